@@ -15,10 +15,10 @@ from typing import Any
 from ansible.errors import AnsibleActionFail, AnsibleError
 
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
-from ..module_utils._results.causes import abbreviate_names
-from ..module_utils._state.maintenance import holder_of
+from ..module_utils._model.names import abbreviate_names
+from ..module_utils._state.maintenance import process_identity
 from ..modules.maintenance import COMMAND
-from ..plugin_utils._execution.arguments import arguments_from, request_of
+from ..plugin_utils._execution.arguments import arguments_from_host_variables, build_validated_request
 from ..plugin_utils._execution.fleet import TopologyHost
 from ..plugin_utils._execution.interruption import is_interrupted
 from ..plugin_utils._execution.module_action import ModuleAction
@@ -39,7 +39,7 @@ class ActionModule(ModuleAction):
         return result
 
     @cached_property
-    def _topology(self) -> TopologyHost | None:
+    def _topology_host(self) -> TopologyHost | None:
         """The inventory host that has the topology's options, or None if the task has them all."""
         variables, given = self._variables, self._task.args
         if "strategy" in given:
@@ -61,14 +61,14 @@ class ActionModule(ModuleAction):
     def _is_redirected(self) -> bool:
         """Whether the task's host is not its topology's host, so that the task's own connection must not be used."""
         target = self._task.delegate_to or self._variables["inventory_hostname"]
-        return self._topology is not None and self._topology.name != target
+        return self._topology_host is not None and self._topology_host.name != target
 
     @property
     def _is_local(self) -> bool:
         return self._is_redirected or super()._is_local
 
     def _configuration_problem(self, variables: Mapping[str, Any]) -> str | None:
-        host = self._topology
+        host = self._topology_host
         if not host:
             return None
         subject = f"topology {host.name!r}"
@@ -87,14 +87,14 @@ class ActionModule(ModuleAction):
         )
 
     def _module_arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
-        ansible, host = parent_process(), self._topology
-        given = {"holder": holder_of((ansible and ansible.pid) or os.getpid()), **self._task.args}
+        ansible, host = parent_process(), self._topology_host
+        given = {"holder": process_identity((ansible and ansible.pid) or os.getpid()), **self._task.args}
         if not host:
             return given
         given.pop("topology", None)
         try:
             options = [option for option in TOPOLOGY_SPEC if option not in given]
-            arguments = {**arguments_from(host.name, host.variables, options, host.resolve), **given}
+            arguments = {**arguments_from_host_variables(host.name, host.variables, options, host.resolve), **given}
         except AnsibleError as error:
             raise AnsibleActionFail(f"topology {host.name!r}: {error}") from None
         if host.resolve("ansible_connection") != "local":
@@ -107,7 +107,7 @@ class ActionModule(ModuleAction):
         if not self._is_redirected:
             return super()._run_module(arguments, variables, events)
         try:
-            request = request_of(arguments, self.command.spec, self._task.check_mode)
+            request = build_validated_request(arguments, self.command.spec, self._task.check_mode)
         except (TypeError, ValueError) as error:
             return {"failed": True, "msg": str(error)}
         return run_topologies(self.command, {"": request}, self._loader.get_basedir(), events)[""]

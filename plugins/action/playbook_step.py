@@ -13,7 +13,7 @@ from ansible.utils.display import Display
 
 from ..module_utils._model.reasons import Verdict
 from ..module_utils._private_api import hide_task_source
-from ..module_utils._results.findings import without_findings
+from ..module_utils._results.findings import drop_warnings_already_in_result
 from ..modules import membership, membership_info
 from ..plugin_utils._execution.fleet import Fleet
 from ..plugin_utils._execution.role_options import RoleOptions
@@ -53,7 +53,7 @@ class ActionModule(ActionBase):
         return {"changed": False, **self._run_step(self.validate_argument_spec(_SPEC)[1], task_vars or {})}
 
     def _run_step(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
-        def resolve(name: str) -> Any:
+        def resolve_variable(name: str) -> Any:
             return self._templar.template(variables.get(name))
 
         step = options["step"]
@@ -65,8 +65,8 @@ class ActionModule(ActionBase):
             own = host_result(variables["inventory_hostname"], variables)
             return {"ansible_stats": custom_stats([own] if own else [])}
         if step == "find_typos":
-            return {"misspelt": warn_of_typos(variables, lambda: resolve(OWN_VARIABLES_OPTION))}
-        problem = RoleOptions(variables, resolve).problem(needs_fork=True)
+            return {"misspelt": warn_of_typos(variables, lambda: resolve_variable(OWN_VARIABLES_OPTION))}
+        problem = RoleOptions(variables, resolve_variable).describe_invalid_options(needs_fork=True)
         return {"failed": True, "msg": problem} if problem else {}
 
     def _run_all_topologies(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
@@ -81,7 +81,7 @@ class ActionModule(ActionBase):
         warnings = [
             warning
             for result in fleet.results.values()
-            for warning in without_findings(result.pop("warnings", ()), result)
+            for warning in drop_warnings_already_in_result(result.pop("warnings", ()), result)
         ]
         return {
             "topologies": {host: {"changed": False, "failed": False, **one} for host, one in fleet.results.items()},

@@ -17,7 +17,7 @@ from ansible.plugins.action import ActionBase
 
 from ..plugin_utils._inventory.variables import OWN_VARIABLES_OPTION, warn_of_typos
 from ..plugin_utils._report.topology_result import TopologyResult, parse_result
-from ..plugin_utils._report.words import status_of
+from ..plugin_utils._report.words import topology_status
 from ..plugin_utils._report.writing import FILES_SPEC, write_files
 
 _SPEC = {
@@ -40,7 +40,7 @@ class ActionModule(ActionBase):
         options = self.validate_argument_spec(_SPEC, required_one_of=[["page", "metrics"]])[1]
         topology_results = _parse_results(options["results"], options["failures"])
         return {
-            "statuses": {one.topology: status_of(one).label for one in topology_results},
+            "statuses": {one.topology: topology_status(one).label for one in topology_results},
             **write_files(topology_results, options, variables, self._task.check_mode),
         }
 

@@ -13,10 +13,16 @@ from ansible.errors import AnsibleError
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
-from ..module_utils._config.values import duration_of, list_of
+from ..module_utils._config.values import parse_duration, split_list_items
 from ..module_utils._model.errors import OptionError
 from ..module_utils._private_api import hide_task_source
-from ..plugin_utils._execution.rolling import failure_message, inventory_host_of, order_of, report_lines, resume_option
+from ..plugin_utils._execution.rolling import (
+    failure_message,
+    find_delegate_host,
+    plan_member_order,
+    report_lines,
+    resume_option,
+)
 from ..plugin_utils._report.table import TableLine
 from ..plugin_utils._report.terminal import print_lines
 
@@ -28,20 +34,24 @@ class ActionModule(ActionBase):
         super().run(tmp, task_vars)
         hide_task_source(self._task)  # our playbook's source lines would not help the user
         self._variables = task_vars or {}
-        steps: dict[str, Callable[..., Any]] = {"check": self._check, "plan": self._plan, "report": self._report}
+        steps: dict[str, Callable[..., Any]] = {
+            "check": self._validate_variables,
+            "plan": self._plan_member_order,
+            "report": self._print_report,
+        }
         try:
             return {"changed": False, **steps[self._task.args["step"]](**self._task.args.get("data", {}))}
         except OptionError as error:
-            return {"failed": True, "msg": f"topology {self._topology!r}: {error}"}
+            return {"failed": True, "msg": f"topology {self._topology_name!r}: {error}"}
 
     @property
-    def _topology(self) -> str:
+    def _topology_name(self) -> str:
         return str(self._variables["inventory_hostname"])
 
-    def _value(self, name: str) -> Any:
+    def _resolve_variable(self, name: str) -> Any:
         return self._templar.template(self._variables.get(name))
 
-    def _check(self, tasks: Any) -> Mapping[str, Any]:
+    def _validate_variables(self, tasks: Any) -> Mapping[str, Any]:
         """Validate the playbook's variables before any member is touched, and return the path of the task file."""
         if "rolling_node" in self._variables:
             raise OptionError("rolling_node", "is set by the playbook. To leave out members, use rolling_skip")
@@ -49,10 +59,10 @@ class ActionModule(ActionBase):
             raise OptionError("list_nodes_tasks", "the playbook rolling needs a driver instead of task files")
         for name in ("rolling_wait_timeout", "rolling_expires_after"):
             if name in self._variables:
-                duration_of(name, self._value(name))
+                parse_duration(name, self._resolve_variable(name))
         if not tasks or not isinstance(tasks, str):
             raise OptionError("rolling_tasks", "must name one task file, as in -e rolling_tasks=restart.yml")
-        directories = filter(None, (os.getcwd(), self._value("topology_directory")))
+        directories = filter(None, (os.getcwd(), self._resolve_variable("topology_directory")))
         paths = list(dict.fromkeys(os.path.join(one, os.path.expanduser(tasks)) for one in directories))
         path = next(filter(os.path.isfile, paths), None)
         if not path:
@@ -66,21 +76,21 @@ class ActionModule(ActionBase):
             raise OptionError("rolling_tasks", f"{path} must be a list of tasks, not a playbook or an empty file")
         return {"path": path}
 
-    def _plan(self, info: Mapping[str, Any], nodes: list[Mapping[str, Any]]) -> Mapping[str, Any]:
-        given = self._value("rolling_skip") or []
-        skipped = list_of(map(str, given if isinstance(given, list) else [given]))
-        ordered, left_out = order_of(info, nodes, skipped)
+    def _plan_member_order(self, info: Mapping[str, Any], nodes: list[Mapping[str, Any]]) -> Mapping[str, Any]:
+        given = self._resolve_variable("rolling_skip") or []
+        skipped = split_list_items(map(str, given if isinstance(given, list) else [given]))
+        ordered, left_out = plan_member_order(info, nodes, skipped)
         for name in sorted(left_out.keys() - set(skipped)):
-            Display().warning(f"topology {self._topology!r}: {name} is {left_out[name]}")
+            Display().warning(f"topology {self._topology_name!r}: {name} is {left_out[name]}")
         groups = self._variables["groups"]
         hosts = [host for host in groups["all"] if host not in groups["topologies"]]
-        members = [{**node, "host": inventory_host_of(node, self._topology, hosts)} for node in ordered]
+        members = [{**node, "host": find_delegate_host(node, self._topology_name, hosts)} for node in ordered]
         plan = {"members": members, "left_out": left_out, "skip": skipped}
         return {**plan, "resume": [resume_option(plan, done) for done in range(len(members))]}
 
-    def _report(self, plan: Mapping[str, Any], visits: list[Mapping[str, Any]]) -> Mapping[str, Any]:
+    def _print_report(self, plan: Mapping[str, Any], visits: list[Mapping[str, Any]]) -> Mapping[str, Any]:
         lines = (f"  {line}" for line in report_lines(plan, visits, self._task.check_mode))
-        print_lines([TableLine(line) for line in (f"{self._topology}: rolling run", *lines)])
+        print_lines([TableLine(line) for line in (f"{self._topology_name}: rolling run", *lines)])
         if visits and visits[-1].get("failure"):
-            return {"failed": True, "msg": f"topology {self._topology!r}: {failure_message(plan, visits)}"}
+            return {"failed": True, "msg": f"topology {self._topology_name!r}: {failure_message(plan, visits)}"}
         return {}

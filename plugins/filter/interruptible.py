@@ -7,14 +7,14 @@ from __future__ import annotations
 
 from typing import TypeVar
 
-from ..plugin_utils._execution.interruption import install_handler
+from ..plugin_utils._execution.interruption import install_signal_handler
 
 T = TypeVar("T")
 
 
 def interruptible(hosts: T) -> T:
     """Install the signal handler and return the hosts unchanged. See interruptible.yml."""
-    install_handler()
+    install_signal_handler()
     return hosts
 
 

@@ -12,7 +12,7 @@ from typing import Any
 from ansible.errors import AnsibleFilterError
 from ansible.utils.display import Display
 
-from ..module_utils._config.policy_options import POLICY_SPEC, check_protect, parse_policy, policy_warnings
+from ..module_utils._config.policy_options import POLICY_SPEC, check_protect_patterns, parse_policy, policy_warnings
 from ..module_utils._model.errors import ClusterError
 from ..module_utils._model.nodes import FAILED, Discovery
 from ..module_utils._model.observation import Observation, Unreachable, View
@@ -51,16 +51,16 @@ def membership_plan(
         )
         # The caller's nodes may have names of any form, such as URLs.
         if not any("/" in name for name in discovery.names):
-            check_protect(checked_policy.protect)
+            check_protect_patterns(checked_policy.protect)
         for warning in policy_warnings(checked_policy, "the filter membership_plan"):
             Display().warning(f"topology {topology!r}: {warning}")
         return _plan_as_dict(
             plan(
-                _require_not_failed(discovery),
+                _reject_failed_discovery(discovery),
                 _build_observation(
-                    _names_by_observer("views", views),
-                    _names_by_observer("down", down),
-                    _names_by_observer("holds", holds),
+                    _parse_names_by_observer("views", views),
+                    _parse_names_by_observer("down", down),
+                    _parse_names_by_observer("holds", holds),
                     _require_mapping("unreachable", unreachable),
                 ),
                 checked_policy,
@@ -77,7 +77,7 @@ def membership_plan(
     raise AnsibleFilterError(f"selfheal.cluster.membership_plan: {problem}")
 
 
-def _require_not_failed(discovery: Discovery) -> Discovery:
+def _reject_failed_discovery(discovery: Discovery) -> Discovery:
     if discovery.status == FAILED:
         raise ValueError(f"cannot plan from a failed discovery: {'; '.join(discovery.reasons)}")
     return discovery
@@ -108,7 +108,7 @@ def _build_observation(
     )
 
 
-def _names_by_observer(argument: str, value: Any) -> dict[str, frozenset[str]]:
+def _parse_names_by_observer(argument: str, value: Any) -> dict[str, frozenset[str]]:
     """Validate an argument that maps each observer to a list of names, and return the lists as sets."""
     by_observer = _require_mapping(argument, value)
     for observer, names in by_observer.items():
@@ -140,7 +140,7 @@ def _plan_as_dict(planned: Plan) -> dict[str, Any]:
     return {
         "connect": action_dicts("observer", "node", "reason", "detail", of=planned.connects),
         "prune": action_dicts("observer", "node", "reason", "detail", of=planned.prunes),
-        "keep": action_dicts("node", "reason", "detail", of=planned.of(KEEP)),
+        "keep": action_dicts("node", "reason", "detail", of=planned.actions_of_kind(KEEP)),
         "refused": [
             {"node": action.node, "action": action.refused, "reason": action.reason.value, "detail": action.detail}
             for action in planned.refusals

@@ -10,7 +10,7 @@ from typing import Any
 
 from ansible.errors import AnsibleFilterError
 
-from ..plugin_utils._inventory.source_options import PluginError, without_tags
+from ..plugin_utils._inventory.source_options import PluginError, strip_ansible_tags
 from ..plugin_utils._schedule.kubernetes_objects import (
     check_roles,
     content_checksum,
@@ -33,7 +33,7 @@ def schedule_kubernetes(
 ) -> dict[str, Any]:
     """Return the cron expression, file contents, RBAC rules and checksum of a schedule. See schedule_kubernetes.yml."""
     try:
-        texts = {path: _read_text_file(path) for path in without_tags(paths)}
+        texts = {path: _read_text_file(path) for path in strip_ansible_tags(paths)}
         files = {os.path.basename(path): text for path, text in texts.items()}
         topologies = parse_topologies(files)
         sources = {source: _read_text_file(path) for source, path in source_files(texts).copied.items()}
@@ -46,8 +46,10 @@ def schedule_kubernetes(
             "topologies": sum(len(found) for found in topologies.values()),
             "roles": required_rbac_rules(topologies, namespace, loop, watch)
             if roles is None
-            else check_roles(without_tags(roles)),
-            "checksum": content_checksum({**files, **sources}, without_tags(secrets or {}), f"{namespace}/{name}"),
+            else check_roles(strip_ansible_tags(roles)),
+            "checksum": content_checksum(
+                {**files, **sources}, strip_ansible_tags(secrets or {}), f"{namespace}/{name}"
+            ),
         }
     except (OSError, PluginError) as error:
         problem = str(error)

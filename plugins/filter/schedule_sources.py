@@ -9,14 +9,14 @@ from typing import Any
 
 from ansible.errors import AnsibleFilterError
 
-from ..plugin_utils._inventory.source_options import PluginError, without_tags
+from ..plugin_utils._inventory.source_options import PluginError, strip_ansible_tags
 from ..plugin_utils._schedule.source_files import source_files
 
 
 def schedule_sources(cluster_files: dict[str, str], name: str, secret_names: list[str] | None = None) -> dict[str, Any]:
     """Return the files to install, and the paths that must exist on the host. See schedule_sources.yml."""
     try:
-        return source_files(without_tags(cluster_files), secret_names or ())._asdict()
+        return source_files(strip_ansible_tags(cluster_files), secret_names or ())._asdict()
     except (OSError, PluginError) as error:
         problem = str(error)
     raise AnsibleFilterError(f"schedule {str(name)!r}: {problem}")

@@ -9,14 +9,14 @@ from typing import Any
 
 from ansible.errors import AnsibleFilterError
 
-from ..module_utils._config.values import duration_of
+from ..module_utils._config.values import parse_duration
 from ..module_utils._model.errors import OptionError
 
 
 def seconds(given: Any, name: str = "duration", strict: bool = True) -> int | float | str:
     """Convert a duration to seconds. If ``strict`` is false, return the error message instead of raising it."""
     try:
-        parsed = duration_of(str(name), given)
+        parsed = parse_duration(str(name), given)
     except OptionError as error:
         problem = str(error)
     else:

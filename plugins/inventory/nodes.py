@@ -140,22 +140,22 @@ from ..module_utils._model.options import Source
 from ..module_utils._strategies.common.programs import NESTED_PROBLEM, NESTED_VARIABLE
 from ..plugin_utils._inventory.cluster_file import (
     RESERVED_NAMES,
+    check_defined_in_one_file,
     check_filters,
     check_keys,
-    check_name,
-    check_one_file,
-    check_top_level,
+    check_top_level_keys,
+    check_topology_name,
     host_name,
     host_vars,
+    invalid_topology_vars,
     load_host_vars,
-    problem_vars,
 )
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
 from ..plugin_utils._inventory.problems import InventoryProblems
 from ..plugin_utils._inventory.raw_text import is_cluster_file, parse_inventory_text
 from ..plugin_utils._inventory.source_options import (
     PluginError,
-    nodes_with_warnings,
+    export_nodes_and_show_warnings,
     run_discovery,
     source_cache_digest,
     validate_source,
@@ -188,11 +188,11 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         try:
             self._read_cluster_file(path, cache)
         except (PluginError, AnsibleError) as error:
-            self._problems.add(self._problems.text(error))
+            self._problems.add(self._problems.format_with_location(error))
         self._problems.report()
 
     def _read_cluster_file(self, path: str, cache: bool) -> None:
-        self._check_file(path)
+        self._check_top_level_keys(path)
         self._read_config_data(path)
         check_filters(self.get_option("filters"))
         topologies = self._add_topologies(path)
@@ -202,22 +202,22 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                 if topology in nodes_by_topology:
                     self._call_and_collect_errors(topology, self._add_nodes, topology, nodes_by_topology[topology])
 
-    def _check_file(self, path: str) -> None:
+    def _check_top_level_keys(self, path: str) -> None:
         """Check the file's top-level keys first. Ansible would ignore a misspelt option and report a missing one."""
         document = parse_inventory_text(
             self.loader.get_text_file_contents(path).rstrip()
         )  # as the lookup ``file`` returns it
         if isinstance(document, Mapping) and document.get("plugin") == self.NAME:
-            check_top_level(document, self.option_definitions)
+            check_top_level_keys(document, self.option_definitions)
 
     def _call_and_collect_errors(self, topology: str, function: Callable[..., Any], *args: Any) -> Any:
         """Call the function and record its error instead of raising, so that the other topologies are still read."""
         try:
             return function(*args)
         except PluginError as error:
-            self._problems.add(self._problems.text(error, topology))
+            self._problems.add(self._problems.format_with_location(error, topology))
         except AnsibleError as error:
-            self._problems.add(f"topology {topology!r}: {self._problems.text(error, topology)}")
+            self._problems.add(f"topology {topology!r}: {self._problems.format_with_location(error, topology)}")
         return None
 
     def _add_topologies(self, path: str) -> dict[str, Mapping[str, Any]]:
@@ -235,16 +235,16 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         return valid
 
     def _add_topology(self, path: str, topology: str, options: Any) -> bool:
-        check_name(topology)
+        check_topology_name(topology)
         self._check_name_unused(topology)
         host = self._add_host(topology, "topologies")
         try:
-            check_one_file(topology, self._register_topology_file(topology, path))
+            check_defined_in_one_file(topology, self._register_topology_file(topology, path))
             check_keys(topology, options)
         except PluginError as error:
-            problem = self._problems.text(error, topology)
+            problem = self._problems.format_with_location(error, topology)
             self._problems.add(problem, reported_on_use=True)
-            _set_vars(host, problem_vars(problem))
+            _set_vars(host, invalid_topology_vars(problem))
             return False
         _set_vars(host, host_vars(path, topology, options, self.templar.is_template))
         return True
@@ -301,7 +301,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         for topology, answer in futures.items():
             discovery = self._call_and_collect_errors(topology, answer.result)
             if discovery is not None:
-                nodes_by_topology[topology] = nodes_with_warnings(topology, discovery)
+                nodes_by_topology[topology] = export_nodes_and_show_warnings(topology, discovery)
                 if (key := keys[topology]) and discovery.status == COMPLETE:
                     self._cache[key] = {"nodes": nodes_by_topology[topology]}
         return nodes_by_topology
@@ -330,7 +330,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             for node in nodes:
                 variables = {f"node_{key}": value for key, value in {"port": None, **node}.items()}
                 if self._passes_filters(variables) and self._call_and_collect_errors(
-                    topology, self._check_node, topology, node["name"]
+                    topology, self._check_host_name_unused, topology, node["name"]
                 ):
                     self._add_node(topology, group, variables)
         except AnsibleError as error:
@@ -350,7 +350,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                 return bool(decision == "include")
         return True
 
-    def _check_node(self, topology: str, node: str) -> bool:
+    def _check_host_name_unused(self, topology: str, node: str) -> bool:
         """Check that the node's host name is unused, and return True.
 
         :raises PluginError: this file or another inventory already uses the name.

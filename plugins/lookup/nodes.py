@@ -73,7 +73,12 @@ from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
-from ..plugin_utils._inventory.source_options import PluginError, nodes_with_warnings, run_discovery, validate_source
+from ..plugin_utils._inventory.source_options import (
+    PluginError,
+    export_nodes_and_show_warnings,
+    run_discovery,
+    validate_source,
+)
 
 _OPTIONS = ("topology", "strategy", "config")
 
@@ -90,13 +95,13 @@ class LookupModule(LookupBase):
                     raise AnsibleLookupError(f"{term!r} is not a topology. Pass a dictionary with {options}.")
                 params = {**shared, **term}
                 nodes += _discover_nodes(
-                    with_controller_paths(params, self._directory(params["topology"], variables or {}))
+                    with_controller_paths(params, self._base_directory(params["topology"], variables or {}))
                 )
         finally:
             _remove_client_files()
         return nodes
 
-    def _directory(self, topology: Any, variables: Mapping[str, Any]) -> str:
+    def _base_directory(self, topology: Any, variables: Mapping[str, Any]) -> str:
         """Return where relative paths start: beside the topology's cluster file, this host's, or the playbook."""
         if topology in variables.get("groups", {}).get("topologies", ()):
             variables = variables["hostvars"][topology]
@@ -115,7 +120,7 @@ def _remove_client_files() -> None:
 def _discover_nodes(params: dict[str, Any]) -> list[dict[str, Any]]:
     topology = str(params.pop("topology"))
     try:
-        return nodes_with_warnings(topology, run_discovery(validate_source(topology, params)))
+        return export_nodes_and_show_warnings(topology, run_discovery(validate_source(topology, params)))
     except PluginError as error:
         problem = str(error)
     raise AnsibleLookupError(problem)

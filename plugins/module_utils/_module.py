@@ -15,16 +15,16 @@ from ._model.endpoints import has_credentials, rejoin_split_passwords
 from ._model.errors import ClusterError, FailedWithResult, MissingLibraryError
 from ._model.results import ModuleResult
 from ._model.suggestions import unknown_options
-from ._private_api import verbosity_of
+from ._private_api import module_verbosity
 from ._reconcile.debug_log import capture_log
-from ._results.findings import REPORTED_VARIABLE, without_findings
+from ._results.findings import REPORTED_VARIABLE, drop_warnings_already_in_result
 
 DEBUG_VERBOSITY = 3
 """From this verbosity on (``-vvv``), a result has the key ``debug_log``."""
 _ENDPOINT_KEYS = ("config", "nodes", "name", "address", "peer_address", "driver_config", "policy", "protect")
 
 
-class Request(NamedTuple):
+class CommandRequest(NamedTuple):
     """The input of a command.
 
     ``params`` are already validated. ``secrets`` must not appear in any output. ``verbosity`` counts Ansible's ``-v``.
@@ -42,7 +42,7 @@ class Request(NamedTuple):
     def masked(self, value: Any) -> Any:
         return mask(value, self.secrets)
 
-    def failure(self, problem: str) -> str:
+    def format_failure(self, problem: str) -> str:
         """Prefix a problem with the topology's name and mask the whole message, since the name may contain a secret."""
         return str(self.masked(f"topology {self.topology!r}: {problem}"))
 
@@ -51,7 +51,7 @@ class Command(NamedTuple):
     """A module's argument spec and the function that implements it. An action plugin can also run a command."""
 
     spec: Mapping[str, Any]
-    run: Callable[[Request], ModuleResult]
+    run: Callable[[CommandRequest], ModuleResult]
 
 
 class CommandResult(NamedTuple):
@@ -62,7 +62,7 @@ class CommandResult(NamedTuple):
     traceback: Optional[str] = None
 
 
-def execute(command: Command, request: Request) -> CommandResult:
+def execute_command(command: Command, request: CommandRequest) -> CommandResult:
     """Run the command. It never raises: a failure is in the result."""
     if request.verbosity < DEBUG_VERBOSITY:
         return _run_catching_errors(command, request)
@@ -72,7 +72,7 @@ def execute(command: Command, request: Request) -> CommandResult:
     return result._replace(returned=ModuleResult({**values, "debug_log": captured.lines()}, warnings))
 
 
-def _run_catching_errors(command: Command, request: Request) -> CommandResult:
+def _run_catching_errors(command: Command, request: CommandRequest) -> CommandResult:
     try:
         return CommandResult(command.run(request))
     except FailedWithResult as error:
@@ -109,25 +109,25 @@ class ClusterModule(AnsibleModule):
     """An AnsibleModule whose failure messages name the topology, including Ansible's own argument errors."""
 
     @property
-    def request(self) -> Request:
-        return Request(self.params, self.check_mode, self.no_log_values, verbosity_of(self))
+    def request(self) -> CommandRequest:
+        return CommandRequest(self.params, self.check_mode, self.no_log_values, module_verbosity(self))
 
     def fail_json(self, msg: str, **kwargs: Any) -> NoReturn:
         # Ansible may return the arguments with the failure.
         self.params = _without_credentials(self.params)
         # Unknown options fail the module in Ansible's own checks, so this is the only place that can add hints.
         super().fail_json(
-            self.request.failure(f"{msg}{unknown_option_hints(self.argument_spec, self.params)}"), **kwargs
+            self.request.format_failure(f"{msg}{unknown_option_hints(self.argument_spec, self.params)}"), **kwargs
         )
 
 
-def run(command: Command) -> NoReturn:
+def run_as_module(command: Command) -> NoReturn:
     """Run the command as a module."""
     module = ClusterModule(argument_spec=command.spec, supports_check_mode=True)  # type: ignore[no-untyped-call]
-    done = execute(command, module.request)
+    done = execute_command(command, module.request)
     values = module.request.masked(done.returned.values)
     warnings = [str(module.request.masked(warning)) for warning in done.returned.warnings]
-    for warning in without_findings(warnings, values) if os.environ.get(REPORTED_VARIABLE) else warnings:
+    for warning in drop_warnings_already_in_result(warnings, values) if os.environ.get(REPORTED_VARIABLE) else warnings:
         module.warn(warning)
     if done.problem is None:
         module.exit_json(**values)

@@ -9,7 +9,7 @@ from contextlib import suppress
 from typing import Any
 
 
-def verbosity_of(module: Any) -> int:
+def module_verbosity(module: Any) -> int:
     """Return the number of ``-v`` options that an AnsibleModule was run with. Fallback: 0, and so no debug log."""
     return int(getattr(module, "_verbosity", 0))
 

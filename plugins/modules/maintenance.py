@@ -181,12 +181,12 @@ waited:
 """
 
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
-from ..module_utils._config.topology import topology_of
-from ..module_utils._config.values import duration_of
+from ..module_utils._config.topology import parse_topology
+from ..module_utils._config.values import parse_duration
 from ..module_utils._model.errors import OptionError
 from ..module_utils._model.results import ModuleResult
-from ..module_utils._module import Command, Request, run
-from ..module_utils._reconcile.maintenance import MaintenanceRequest, maintain
+from ..module_utils._module import Command, CommandRequest, run_as_module
+from ..module_utils._reconcile.maintenance import MaintenanceRequest, run_maintenance
 from ..module_utils._results.events_file import EventsFile
 from ..module_utils._state.directory import topology_directory
 from ..module_utils._state.topology_state import TopologyState
@@ -194,16 +194,16 @@ from ..module_utils._state.topology_state import TopologyState
 _MAX_EXPIRY = 366 * 86400.0
 
 
-def run_module(request: Request) -> ModuleResult:
+def run_module(request: CommandRequest) -> ModuleResult:
     params = request.params
-    topology = topology_of(params)
+    topology = parse_topology(params)
     if not (params["node"] or "").strip():
         raise OptionError("node", "is empty. Give the name, host or address of one member")
     maintenance = MaintenanceRequest(
         params["node"].strip(),
         params["state"] == "present",
-        duration_of("wait_timeout", params["wait_timeout"]),
-        duration_of("expires_after", params["expires_after"], least=1.0, most=_MAX_EXPIRY),
+        parse_duration("wait_timeout", params["wait_timeout"]),
+        parse_duration("expires_after", params["expires_after"], least=1.0, most=_MAX_EXPIRY),
         params["force"],
         params["holder"],
         request.check_mode,
@@ -211,7 +211,7 @@ def run_module(request: Request) -> ModuleResult:
     state = TopologyState(topology, topology_directory(params["memory"], topology))
     if state.store.file_problem:  # it may hold the record of another member
         raise OptionError("memory", state.store.file_problem)
-    return maintain(
+    return run_maintenance(
         topology, maintenance, state, EventsFile(topology.name, params["events_file"], request.masked).append
     )
 
@@ -232,7 +232,7 @@ COMMAND = Command(
 
 
 def main() -> None:
-    run(COMMAND)
+    run_as_module(COMMAND)
 
 
 if __name__ == "__main__":

@@ -586,11 +586,11 @@ rounds:
 from dataclasses import replace
 
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
-from ..module_utils._config.topology import topology_of
-from ..module_utils._config.values import duration_of
+from ..module_utils._config.topology import parse_topology
+from ..module_utils._config.values import parse_duration
 from ..module_utils._model.errors import RoundError
 from ..module_utils._model.results import ModuleResult
-from ..module_utils._module import Command, Request, run
+from ..module_utils._module import Command, CommandRequest, run_as_module
 from ..module_utils._reconcile.loop import run_loop
 from ..module_utils._reconcile.runs import converge, run_with_fail_on
 from ..module_utils._reconcile.timing import parse_loop_timing
@@ -598,16 +598,16 @@ from ..module_utils._results.events_file import EventsFile
 from ..module_utils._state.topology_state import open_state
 
 
-def run_module(request: Request) -> ModuleResult:
+def run_module(request: CommandRequest) -> ModuleResult:
     return run_with_fail_on(request.params["fail_on"], lambda: _converge_once_or_loop(request))
 
 
-def _converge_once_or_loop(request: Request) -> ModuleResult:
+def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
     params = request.params
-    topology = topology_of(params)
+    topology = parse_topology(params)
     timing = parse_loop_timing(topology.source, params)
     topology = replace(topology, warnings=topology.warnings + timing.warnings)
-    state = open_state(topology, params["memory"], duration_of("lock_timeout", params["lock_timeout"]))
+    state = open_state(topology, params["memory"], parse_duration("lock_timeout", params["lock_timeout"]))
     if params["memory_settle"]:
         state.table.override_intent(for_later_runs=not request.check_mode)
     events = EventsFile(topology.name, params["events_file"], request.masked)
@@ -639,7 +639,7 @@ COMMAND = Command(
 
 
 def main() -> None:
-    run(COMMAND)
+    run_as_module(COMMAND)
 
 
 if __name__ == "__main__":

@@ -427,19 +427,19 @@ plan:
 """
 
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
-from ..module_utils._config.topology import topology_of
+from ..module_utils._config.topology import parse_topology
 from ..module_utils._model.results import ModuleResult
-from ..module_utils._module import Command, Request, run
-from ..module_utils._reconcile.runs import inspect, run_with_fail_on
+from ..module_utils._module import Command, CommandRequest, run_as_module
+from ..module_utils._reconcile.runs import inspect_cluster, run_with_fail_on
 from ..module_utils._state.topology_state import open_state
 
 
-def run_module(request: Request) -> ModuleResult:
+def run_module(request: CommandRequest) -> ModuleResult:
     params = request.params
 
     def inspect_topology() -> ModuleResult:
-        topology = topology_of(params)
-        return inspect(topology, params["full"], open_state(topology, params["memory"]), params["node"])
+        topology = parse_topology(params)
+        return inspect_cluster(topology, params["full"], open_state(topology, params["memory"]), params["node"])
 
     return run_with_fail_on(params["fail_on"], inspect_topology)
 
@@ -456,7 +456,7 @@ COMMAND = Command(
 
 
 def main() -> None:
-    run(COMMAND)
+    run_as_module(COMMAND)
 
 
 if __name__ == "__main__":

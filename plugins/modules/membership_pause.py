@@ -110,11 +110,11 @@ import socket
 import time
 
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
-from ..module_utils._config.topology import topology_of
-from ..module_utils._config.values import duration_of
+from ..module_utils._config.topology import parse_topology
+from ..module_utils._config.values import parse_duration
 from ..module_utils._model.errors import OptionError
 from ..module_utils._model.results import ModuleResult
-from ..module_utils._module import Command, Request, run
+from ..module_utils._module import Command, CommandRequest, run_as_module
 from ..module_utils._state.schema import Pause
 from ..module_utils._state.topology_state import open_state
 
@@ -122,9 +122,9 @@ _MAX_PAUSE_SECONDS = 999_999_999 * 86400
 """The state file cannot hold a later time."""
 
 
-def run_module(request: Request) -> ModuleResult:
+def run_module(request: CommandRequest) -> ModuleResult:
     params = request.params
-    state = open_state(topology_of(params), params["memory"])
+    state = open_state(parse_topology(params), params["memory"])
     if not state.folder:
         problem = "; ".join(state.problems) or "this topology has no state directory in which to store the pause"
         raise OptionError("memory", f"{problem}. Set memory to a directory, or set paused_until in the topology.")
@@ -132,7 +132,7 @@ def run_module(request: Request) -> ModuleResult:
     if params["state"] == "present":
         if not params["for"]:
             raise OptionError("for", "is required, such as 2h")
-        seconds = duration_of("for", params["for"], most=_MAX_PAUSE_SECONDS)
+        seconds = parse_duration("for", params["for"], most=_MAX_PAUSE_SECONDS)
         if seconds:
             pause = Pause(time.time() + seconds, str(request.masked(params["why"])), _current_user())
     changed = pause is not None or state.pause.is_stored
@@ -166,7 +166,7 @@ COMMAND = Command(
 
 
 def main() -> None:
-    run(COMMAND)
+    run_as_module(COMMAND)
 
 
 if __name__ == "__main__":

@@ -186,13 +186,13 @@ from ..module_utils._config.topology import parse_source
 from ..module_utils._model.errors import FailedWithResult
 from ..module_utils._model.nodes import FAILED, PARTIAL
 from ..module_utils._model.results import ModuleResult
-from ..module_utils._module import Command, Request, run
+from ..module_utils._module import Command, CommandRequest, run_as_module
 from ..module_utils._reconcile.debug_log import log_discovery, log_duration
 from ..module_utils._results.discovery_data import discovery_to_result
 from ..module_utils._strategies.registry import discover
 
 
-def run_module(request: Request) -> ModuleResult:
+def run_module(request: CommandRequest) -> ModuleResult:
     source = parse_source(request.params)
     with log_duration("discover"):
         discovery = discover(source, request.params["attempt"])
@@ -212,7 +212,7 @@ COMMAND = Command({**DISCOVERY_SPEC, "attempt": {"type": "int", "default": 0}}, 
 
 
 def main() -> None:
-    run(COMMAND)
+    run_as_module(COMMAND)
 
 
 if __name__ == "__main__":

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import sys
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect_cluster
 
 from tests.benchmarks import peak_memory
 from tests.harness.erlang.beam import COOKIE
@@ -23,7 +23,7 @@ def whole(port: int, count: int) -> None:
         "config": {"nodes": [f"app@{address(number)}" for number in range(count)]},
         "driver_config": {"cookie": COOKIE, "port": port},
     }
-    result = inspect(topology_of(topology)).values
+    result = inspect_cluster(parse_topology(topology)).values
     assert result["verdict"] == "whole", result
     assert len(result["islands"][0]) == count
 

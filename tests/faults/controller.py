@@ -63,7 +63,7 @@ class Controller:
 
 
 def _main() -> None:
-    from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+    from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
     from ansible_collections.selfheal.cluster.plugins.module_utils._results import record
 
     from tests.harness.erlang.clusters import run_once
@@ -71,7 +71,7 @@ def _main() -> None:
     request = json.loads(sys.stdin.readline())
     if request["kill"]:
         kill_in_phase(record.RunRecord, *request["kill"])
-    topology = topology_of(request["topology"])
+    topology = parse_topology(request["topology"])
     print("ready", flush=True)
     sys.stdin.readline()
     began = time.monotonic()
@@ -81,7 +81,7 @@ def _main() -> None:
 
 def kill_in_phase(record_class: Any, phase: str, after: float) -> None:
     """Patch the class ``RunRecord`` so that this process gets SIGKILL ``after`` seconds into the phase."""
-    timed = record_class.timed
+    timed = record_class.time_phase
 
     @contextmanager
     def timed_with_kill(self: Any, name: str) -> Any:
@@ -90,7 +90,7 @@ def kill_in_phase(record_class: Any, phase: str, after: float) -> None:
         with timed(self, name):
             yield
 
-    record_class.timed = timed_with_kill
+    record_class.time_phase = timed_with_kill
 
 
 if __name__ == "__main__":

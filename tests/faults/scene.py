@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, join, wait_whole
 from tests.harness.erlang.clusters import clear_link_events, lost_links, run_once
@@ -57,7 +57,7 @@ class FaultSetup:
 
         :param inspects: run ``membership_info`` instead.
         """
-        result = run_once(topology_of({**self.topology, **options}), inspects=inspects, memory=self.memory)
+        result = run_once(parse_topology({**self.topology, **options}), inspects=inspects, memory=self.memory)
         self.results.append(result)
         return result
 

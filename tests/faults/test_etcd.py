@@ -14,7 +14,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 
 from tests.faults.scene import RUNS_PER_FAULT, Row, last_message
 from tests.harness.erlang.clusters import run_once
@@ -89,7 +89,7 @@ class FaultSetup:
             "policy": LIVE,
             **options,
         }
-        result = run_once(topology_of(topology), inspects=False, memory=self._memory)
+        result = run_once(parse_topology(topology), inspects=False, memory=self._memory)
         self.results.append(result)
         return result
 

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 
 from tests.faults.scene import RUNS_PER_FAULT, Row, last_message
 from tests.harness.amqp import Publisher, client
@@ -66,7 +66,7 @@ class FaultSetup:
             "policy": PERMISSIVE,
             **options,
         }
-        return run_once(topology_of(topology), memory=os.path.join(self._memory, topology["topology"]))
+        return run_once(parse_topology(topology), memory=os.path.join(self._memory, topology["topology"]))
 
 
 @pytest.fixture(scope="module")

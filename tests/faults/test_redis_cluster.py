@@ -18,7 +18,7 @@ from contextlib import contextmanager
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import connection
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.connection import NodeConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import DeadlinePassed
@@ -74,7 +74,7 @@ def at_call(word: str, fault: Callable[[], None], *, is_after: bool) -> Iterator
 
 def _killed_run(topology: dict[str, Any], state: str) -> None:
     with at_call(MOVES_KEYS, lambda: os.kill(os.getpid(), signal.SIGKILL), is_after=True):
-        run_once(topology_of(topology), memory=state)
+        run_once(parse_topology(topology), memory=state)
 
 
 def heal_until_whole(cluster: Cluster, nodes: Sequence[RedisNode], **config: Any) -> list[dict[str, Any]]:
@@ -89,7 +89,7 @@ def heal_until_whole(cluster: Cluster, nodes: Sequence[RedisNode], **config: Any
 def test_wrong_source_removes_no_member(rows: list[Row]) -> None:
     with redis_cluster() as cluster:
         config = {"query": "cache.test", "nameservers": ["127.0.0.1"], "port": 1, "timeout": 1}
-        failing = topology_of({**cluster.topology([], ANY_NUMBER), "strategy": "dns", "config": config})
+        failing = parse_topology({**cluster.topology([], ANY_NUMBER), "strategy": "dns", "config": config})
         add_row(rows, "the source fails", cluster, [run_once(failing, memory=str(cluster.home / "state"))])
         add_row(rows, "the source is empty", cluster, [cluster.heal([], ANY_NUMBER)])
         add_row(rows, "the source lists one shard of three", cluster, [cluster.heal(cluster[::3], ANY_NUMBER)])
@@ -205,7 +205,7 @@ def test_invalid_or_missing_reply_at_any_step_of_a_drain_loses_no_key(rows: list
     migration = (
         ["MIGRATESLOTS"] if has_atomic_migration() else ["IMPORTING", "MIGRATING", "GETKEYSINSLOT", "MIGRATE", "NODE"]
     )
-    words, exchange = ["LIST", *migration, "RESET", "FORGET"], connection._exchange
+    words, exchange = ["LIST", *migration, "RESET", "FORGET"], connection._send_and_read_replies
 
     async def faulty(client: Any, commands: Any) -> list[Any]:
         replies = await exchange(client, commands)
@@ -217,7 +217,7 @@ def test_invalid_or_missing_reply_at_any_step_of_a_drain_loses_no_key(rows: list
         return replies
 
     with redis_cluster(replicas=0, keys=20000, first_slots=600) as cluster, pytest.MonkeyPatch.context() as patch:
-        patch.setattr(connection, "_exchange", faulty)
+        patch.setattr(connection, "_send_and_read_replies", faulty)
         results: list[dict[str, Any]] = []
         hit: list[str] = []
         for _run in range(3 * len(words)):
@@ -234,7 +234,7 @@ def test_invalid_or_missing_reply_at_any_step_of_a_drain_loses_no_key(rows: list
 
 def test_two_controllers_draining_the_same_primary_lose_no_write(rows: list[Row]) -> None:
     with redis_cluster(replicas=0, keys=20000, first_slots=600) as cluster:
-        topology = topology_of(cluster.topology(cluster[1:], LIVE))
+        topology = parse_topology(cluster.topology(cluster[1:], LIVE))
         with Writer(cluster) as writer, ThreadPoolExecutor() as threads:
             results = list(threads.map(lambda name: run_once(topology, memory=str(cluster.home / name)), "ab"))
             results += heal_until_whole(cluster, cluster[1:])

@@ -67,7 +67,7 @@ def view(data: bytes) -> bool:
 def message(data: bytes) -> bool:
     """Fuzz the parser of one frame on an established distribution connection."""
     try:
-        PendingCalls("me@127.0.0.1", 4, "app@10.0.0.1 (10.0.0.1:9100)").take(data)
+        PendingCalls("me@127.0.0.1", 4, "app@10.0.0.1 (10.0.0.1:9100)").deliver_reply(data)
     except TermError:
         return False
     return True
@@ -200,7 +200,7 @@ def rancher(data: bytes) -> bool:
 
 def hosts_file(data: bytes) -> bool:
     try:
-        erlang_hosts.parse(data.decode("latin-1"))
+        erlang_hosts.parse_hosts_text(data.decode("latin-1"))
     except ClusterError:
         return False
     return True

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment, now
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import StateBackend, open_state
@@ -32,7 +32,7 @@ def heal(
         "policy": AT_ONCE,
         **options,
     }
-    topology = topology_of(params)
+    topology = parse_topology(params)
     state = open_state(topology, str(nodes[0].directory.parent / "memory"), backend=StateBackend(clock=clock))
     return with_warnings(converge(topology, check, 5, state=state))
 

@@ -5,7 +5,7 @@
 
 run = begin(params, tmp_path)
 end(run)["verdict"]
-kill_after("etcd.driver.remove", params, tmp_path)     # after the change, before its outcome is stored
+kill_after("etcd.driver.remove_member", params, tmp_path)     # after the change, before its outcome is stored
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from tests.harness.paths import ROOT
 _RUN = """
 import functools, importlib, json, os, signal, sys
 HOME = "ansible_collections.selfheal.cluster.plugins.module_utils."
-topology_of = importlib.import_module(HOME + "_config.topology").topology_of
+parse_topology = importlib.import_module(HOME + "_config.topology").parse_topology
 open_state = importlib.import_module(HOME + "_state.topology_state").open_state
 converge = importlib.import_module(HOME + "_reconcile.runs").converge
 
@@ -36,7 +36,7 @@ if killed_in:
         await change(*arguments)
         os.kill(os.getpid(), signal.SIGKILL)
     setattr(owner, name, change_and_die)
-topology = topology_of(params)
+topology = parse_topology(params)
 returned = converge(topology, False, 5, state=open_state(topology, memory))
 json.dump({**returned.values, "warnings": list(returned.warnings)}, sys.stdout)
 """

@@ -28,7 +28,7 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 import redis
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 from redis.crc import key_slot
@@ -276,11 +276,11 @@ class Cluster(list[RedisNode]):
 
     def heal(self, nodes: Sequence[Any], policy: Mapping[str, Any] = AT_ONCE, **config: Any) -> dict[str, Any]:
         """Run ``membership`` once with these desired nodes and this ``driver_config``, and return its result."""
-        return run_once(topology_of(self.topology(nodes, policy, **config)), memory=str(self.home / "state"))
+        return run_once(parse_topology(self.topology(nodes, policy, **config)), memory=str(self.home / "state"))
 
     def check(self, nodes: Sequence[Any], policy: Mapping[str, Any] = AT_ONCE, **config: Any) -> dict[str, Any]:
         """Like :meth:`heal`, in check mode."""
-        topology = topology_of(self.topology(nodes, policy, **config))
+        topology = parse_topology(self.topology(nodes, policy, **config))
         return with_warnings(converge(topology, True, 5, state=open_state(topology, str(self.home / "state"))))
 
     def wait_listed(self, nodes: Sequence[RedisNode]) -> None:

@@ -28,7 +28,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import (
     MaintenanceRequest,
-    maintain,
+    run_maintenance,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
@@ -52,7 +52,7 @@ _WRITE_TIMEOUT = 0.1
 def maintain_once(topology: Topology, memory: Path, request: MaintenanceRequest) -> dict[str, Any]:
     """Run the module ``maintenance`` without Ansible. The result has ``warnings``, and ``msg`` after a failure."""
     try:
-        values, warnings = maintain(topology, request, open_state(topology, str(memory)), lambda _event: None)
+        values, warnings = run_maintenance(topology, request, open_state(topology, str(memory)), lambda _event: None)
     except RoundError as error:
         return {**error.result, "warnings": error.warnings, "msg": str(error)}
     except OptionError as error:

@@ -12,7 +12,7 @@ from multiprocessing.connection import Connection
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import MaintenanceRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 
@@ -73,5 +73,5 @@ def _run(
     logging.basicConfig(filename=log, level=logging.DEBUG, format="%(asctime)s %(process)d %(message)s")
     if killed:
         kill_in_phase(RunRecord, *killed)
-    wanted = topology_of(topology)
+    wanted = parse_topology(topology)
     to.send(maintain_once(wanted, state, maintenance) if maintenance else run_once(wanted, memory=str(state)))

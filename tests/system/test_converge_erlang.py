@@ -14,7 +14,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import pruner
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect_cluster
 
 from tests.harness.clock import within
 from tests.harness.erlang.beam import Beam, beams, is_whole, join
@@ -117,7 +117,7 @@ def test_split_cluster_is_healed_without_losing_a_link(sizes: Sequence[int]) -> 
         for size in sizes:
             join(rest[:size])
             rest = rest[size:]
-        seen = inspect(topology([n.name for n in nodes], nodes[0].port)).values
+        seen = inspect_cluster(topology([n.name for n in nodes], nodes[0].port)).values
         assert [len(island) for island in seen["islands"]] == list(sizes)
         result = heal(nodes)
         assert result["converged"]

@@ -14,9 +14,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect_cluster
 
 from tests.harness.ansible.command import Ansible, result_of
 from tests.harness.certificates import CertificateAuthority
@@ -56,7 +56,7 @@ class Pods:
         }
 
     def converge(self, **driver_config: Any) -> dict[str, Any]:
-        return with_warnings(converge(topology_of(self.options(cookie=COOKIE, **driver_config)), False, 5))
+        return with_warnings(converge(parse_topology(self.options(cookie=COOKIE, **driver_config)), False, 5))
 
     def relabel(self, number: int, labels: dict[str, str]) -> None:
         name = f"chat-{number}"
@@ -140,7 +140,7 @@ def test_unreachable_pod_delays_the_run_by_only_one_timeout(pods: Pods) -> None:
     nodes, api = pods.nodes, pods.api
     api.hang(on="/chat-3/portforward")
     with within(TIMEOUT, work=1.5):
-        seen = inspect(topology_of(pods.options(cookie=COOKIE))).values
+        seen = inspect_cluster(parse_topology(pods.options(cookie=COOKIE))).values
     assert seen["unreachable_nodes"] == {
         nodes[3].name: f"{nodes[3].name}: port-forward to pod 'prod/chat-3': {api.url} did not respond in time"
     }

@@ -12,15 +12,15 @@ import asyncio
 import random
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node, SourceAnswer
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import AbsenceCounter
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import CacheDetector
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import Loop
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import ReconcileLoop
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import LoopTiming
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.history import History
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.history import LoopHistory
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
@@ -66,7 +66,7 @@ class Simulation:
     """A simulated full mesh of ``members`` nodes with a sampling source, and the default policy unless overridden."""
 
     def __init__(self, members: int, cached: bool, seed: int = 1, **policy: object) -> None:
-        self.topology = topology_of(
+        self.topology = parse_topology(
             {
                 "topology": "chat",
                 "strategy": "dns",
@@ -80,10 +80,10 @@ class Simulation:
     def reconciler(self, record: RunRecord) -> Reconciler:
         return Reconciler(self.topology, self.driver, record, self.source.ask)
 
-    def loop(self, seconds: float) -> History:
-        history = History("chat", False, lambda _event: None)
+    def loop(self, seconds: float) -> LoopHistory:
+        history = LoopHistory("chat", False, lambda _event: None)
         pace = LoopTiming(duration=seconds, interval=INTERVAL)
-        run(Loop(self.reconciler(history.record), history, self.topology.source, 5, pace).run())
+        run(ReconcileLoop(self.reconciler(history.record), history, self.topology.source, 5, pace).run())
         return history
 
     async def single_runs(self, seconds: float) -> list[RunRecord]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
     COMPLETE,
@@ -98,7 +98,7 @@ def test_member_is_tried_at_each_additional_address(ns: Nameserver) -> None:
     with beam(f"{BASENAME}@{target}", "::1", port=free_port("::1")) as node:
         ns.replace(APP, SRV=[f"0 5 4369 {target}."])
         seen = run_once(
-            topology_of(
+            parse_topology(
                 {
                     "topology": "chat",
                     "strategy": "dns_srv",

@@ -13,9 +13,9 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common import polling
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import create_driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
@@ -99,7 +99,7 @@ def test_erlang_driver_with_the_ejabberd_preset_equals_the_ejabberd_driver(three
 
 
 def test_a_failed_discovery_changes_nothing(three_members: list[Ejabberd]) -> None:
-    failing = topology_of(
+    failing = parse_topology(
         {
             "strategy": "dns",
             "config": {
@@ -140,7 +140,7 @@ async def _join_concurrently(node: Ejabberd, members: Sequence[Ejabberd], count:
     action = Action("connect", node.name, "missing", members[0].name)
 
     async def run() -> str | None:
-        driver = driver_for(topology([one.name for one in nodes], node.port, **DRIVER))
+        driver = create_driver(topology([one.name for one in nodes], node.port, **DRIVER))
         try:
             await driver.observe(nodes, lambda name: True)
             return await problem_of(driver, action, nodes)

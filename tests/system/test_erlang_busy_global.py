@@ -36,7 +36,7 @@ def test_busy_member_is_reported_and_no_node_is_disconnected(count: int) -> None
 
 def test_node_that_leaves_after_the_run_reconnects_by_itself(monkeypatch: pytest.MonkeyPatch) -> None:
     """Simulate a member that becomes busy right after it returned its view."""
-    monkeypatch.setattr(exclusive, "_why_no_rejoin", lambda *_island: None)
+    monkeypatch.setattr(exclusive, "_why_rejoin_is_unsafe", lambda *_island: None)
     monkeypatch.setattr(connector, "_RECONNECT_DELAY", 1.0)
     with beams(5) as nodes:
         join(nodes)

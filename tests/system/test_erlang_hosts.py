@@ -15,7 +15,10 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import parse, read_hosts_file
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import (
+    parse_hosts_text,
+    read_hosts_file,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 from tests.harness.ansible.command import Ansible, result_of
@@ -87,7 +90,7 @@ def test_hosts_file_is_parsed_as_erlang_parses_it(tmp_path: Path) -> None:
 
     def ours(text: str) -> str:
         try:
-            return " ".join(parse(text))
+            return " ".join(parse_hosts_text(text))
         except DiscoveryError:
             return "error"
 

@@ -29,10 +29,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors i
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import (
     Atom,
-    Bits,
+    Bitstring,
     ExportFun,
     ImproperList,
-    Pairs,
+    MapAsPairs,
     Pid,
     Ref,
     charlist,
@@ -113,7 +113,7 @@ class TestConnecting:
                 call(six, "erlang", "node", cookie="wrong")
 
     def test_epmd_lists_registered_nodes_with_their_ports(self, registered: Beam, epmd_port: int) -> None:
-        found = dict(asyncio.run(client_epmd.names("localhost", epmd_port, 20)))
+        found = dict(asyncio.run(client_epmd.list_registered_nodes("localhost", epmd_port, 20)))
         assert call(registered, "erlang", "node", port=found["registered"]) == registered.name
 
 
@@ -192,7 +192,7 @@ class TestCalling:
                 b"b",
             ),
             *((), (1,), (7,) * 300, [], [1, 2], charlist("h€"), list(range(256)) * 300, {Atom("k"): {1: []}}),
-            *(ImproperList((1, 2), 3), Bits(b"\xa0", 3), Pairs((([1], 2), ([2], 3)))),
+            *(ImproperList((1, 2), 3), Bitstring(b"\xa0", 3), MapAsPairs((([1], 2), ([2], 3)))),
             *(ExportFun(Atom("a"), Atom("b"), 2), Pid(app, 1, 2, 3), Ref(app, 5, (1, 2, 3))),
         ]
         assert call(node, "lists", "reverse", list(reversed(terms))) == terms
@@ -302,7 +302,7 @@ class TestConnectionErrors:
         with pytest.raises(EpmdUnreachable, match=f"epmd for a@127.0.0.1 on 127.0.0.1:{port}: Connection refused"):
             asyncio.run(NodeConnection.open("a@127.0.0.1", cookie=COOKIE, epmd_port=port, timeout=20))
         with pytest.raises(EpmdUnreachable, match="Connection refused"):
-            asyncio.run(client_epmd.names("localhost", port, 20))
+            asyncio.run(client_epmd.list_registered_nodes("localhost", port, 20))
 
     def test_closed_distribution_port_is_reported(self) -> None:
         port = free_port("127.0.0.1")

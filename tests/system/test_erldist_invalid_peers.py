@@ -23,7 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors i
     ProtocolError,
     TlsFailed,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import Tls
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import TlsSettings
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.erlang.beam import COOKIE
@@ -36,7 +36,7 @@ def open_at_fake(
     *,
     as_epmd: bool = False,
     timeout: float = 20,
-    tls: Tls | None = None,
+    tls: TlsSettings | None = None,
     server_tls: ssl.SSLContext | None = None,
 ) -> None:
     """Start a fake node or epmd that runs ``serve``, and open a connection to it."""
@@ -167,7 +167,7 @@ def test_truncated_epmd_name_list_is_an_error(answer: bytes) -> None:
 
         server = await asyncio.start_server(connected, "127.0.0.1", 0)
         try:
-            await client_epmd.names("127.0.0.1", server.sockets[0].getsockname()[1], 20)
+            await client_epmd.list_registered_nodes("127.0.0.1", server.sockets[0].getsockname()[1], 20)
         finally:
             server.close()
 
@@ -179,7 +179,7 @@ class TestTls:
     ALERT = b"\x15\x03\x03\x00\x02\x02"
 
     @pytest.fixture
-    def tls(self) -> Tls | None:
+    def tls(self) -> TlsSettings | None:
         return load_tls({"tls": {"validate_certs": False}})
 
     @pytest.fixture
@@ -200,17 +200,17 @@ class TestTls:
             (b"\x16\x03\x03\x00\x04\x0e\x00\x00\x00", "TLS failed"),
         ],
     )
-    def test_invalid_tls_data_or_alert_is_reported(self, tls: Tls, answer: bytes, text: str) -> None:
+    def test_invalid_tls_data_or_alert_is_reported(self, tls: TlsSettings, answer: bytes, text: str) -> None:
         with pytest.raises(TlsFailed, match=text) as caught:
             open_at_fake(sends(answer), tls=tls)
         assert "app@127.0.0.1" in caught.value.reason
         assert not caught.value.silent
 
-    def test_peer_that_closes_during_the_tls_handshake_is_reported(self, tls: Tls) -> None:
+    def test_peer_that_closes_during_the_tls_handshake_is_reported(self, tls: TlsSettings) -> None:
         with pytest.raises(ConnectionLost, match="during the TLS handshake"):
             open_at_fake(sends(), tls=tls)
 
-    def test_slow_peer_cannot_extend_the_tls_handshake_timeout(self, tls: Tls) -> None:
+    def test_slow_peer_cannot_extend_the_tls_handshake_timeout(self, tls: TlsSettings) -> None:
         with pytest.raises(CallTimeout, match="did not finish the TLS handshake within 2 s") as caught:
             open_at_fake(sends_slowly(b"\x16\x03\x03\x40\x00"), timeout=2, tls=tls)
         assert not caught.value.silent
@@ -220,23 +220,25 @@ class TestTls:
 
     @pytest.mark.parametrize("answer", [b"HTTP/1.1 400 Bad Request\r\n\r\n", b"\x00\x00\x00\x00", b"\xff" * 70_000])
     def test_invalid_handshake_data_inside_tls_is_reported(
-        self, tls: Tls, server_context: ssl.SSLContext, answer: bytes
+        self, tls: TlsSettings, server_context: ssl.SSLContext, answer: bytes
     ) -> None:
         with pytest.raises(ProtocolError, match="app@127.0.0.1"):
             open_at_fake(sends(answer), tls=tls, server_tls=server_context)
 
     def test_peer_that_closes_after_the_tls_handshake_is_reported(
-        self, tls: Tls, server_context: ssl.SSLContext
+        self, tls: TlsSettings, server_context: ssl.SSLContext
     ) -> None:
         with pytest.raises(ConnectionLost, match="closed the connection during the handshake"):
             open_at_fake(sends(), tls=tls, server_tls=server_context)
 
-    def test_slow_peer_inside_tls_cannot_extend_the_timeout(self, tls: Tls, server_context: ssl.SSLContext) -> None:
+    def test_slow_peer_inside_tls_cannot_extend_the_timeout(
+        self, tls: TlsSettings, server_context: ssl.SSLContext
+    ) -> None:
         with pytest.raises(CallTimeout, match="did not finish the handshake within 2 s") as caught:
             open_at_fake(sends_slowly(b"\x00\x00\x0f\xff"), timeout=2, tls=tls, server_tls=server_context)
         assert not caught.value.silent
 
-    def test_invalid_tls_server_name_is_reported(self, tls: Tls) -> None:
+    def test_invalid_tls_server_name_is_reported(self, tls: TlsSettings) -> None:
         opening = NodeConnection.open(f"app@{'x' * 64}.net", "127.0.0.1", cookie=COOKIE, port=1, timeout=20, tls=tls)
         with pytest.raises(TlsFailed, match="not a valid TLS server name"):
             asyncio.run(opening)

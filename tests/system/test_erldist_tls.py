@@ -20,7 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors i
     CookieRejected,
     TlsFailed,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import Address, dial
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import Address, open_tcp_socket
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.erlang.beam import COOKIE, Beam, beam, beams, epmd
@@ -142,7 +142,7 @@ class TestTlsConnection:
 
         async def elsewhere(address: Address, port: int, deadline: float) -> socket.socket:
             dialled.append((address.ip, port))
-            return await dial(Address(socket.AF_INET, mutual_tls_node.address), there, deadline)
+            return await open_tcp_socket(Address(socket.AF_INET, mutual_tls_node.address), there, deadline)
 
         name = call(mutual_tls_node, client_options, "erlang", "node", address="127.0.0.9", port=1, dial=elsewhere)
         assert (name, dialled) == (mutual_tls_node.name, [("127.0.0.9", 1)])

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd import changes, driver, gateway
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
@@ -206,9 +206,9 @@ def test_removal_without_a_reply_is_resolved_before_any_other_change(
 
         async def remove(*arguments: Any) -> Any:
             follower.freeze()
-            return await changes.remove(*arguments)
+            return await changes.remove_member(*arguments)
 
-        monkeypatch.setattr(driver, "remove", remove)
+        monkeypatch.setattr(driver, "remove_member", remove)
         wanted = [*staying, newcomer]
         result = heal(wanted, driver_config={"timeout": 1})
         assert (result["pruned"], result["verdict"]) == ([], "no_quorum"), result["warnings"]
@@ -400,4 +400,4 @@ def test_server_that_is_not_etcd_is_reported(fault: Fault | None, problem: str) 
             "driver_config": {"client_port": port, "timeout": 1},
         }
         with pytest.raises(RoundError, match=problem):
-            converge(topology_of(params), False, 1)
+            converge(parse_topology(params), False, 1)

@@ -13,9 +13,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common import polling
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import create_driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
@@ -82,14 +82,14 @@ def test_unsettled_member_is_reported_and_never_pruned(tmp_path: Path, monkeypat
         (["web1"], {"prune_live": True}, "prune"),
     ):
         policy = {**shared["policy"], **policy}
-        result = converge(topology_of({**shared, "policy": policy, "config": {"nodes": names}}), False, 5).values
+        result = converge(parse_topology({**shared, "policy": policy, "config": {"nodes": names}}), False, 5).values
         assert (result["changed"], result["converged"], result["islands"]) == (False, False, [["web1", "web2"]])
         assert result["refused"] == [{"node": "web2", "action": action, "operation": None, "reason": "unsteady"}]
 
 
 def prune_after_change(directory: Path, change: Callable[[Path], object], strays: tuple[str, ...] = ()) -> str | None:
     """Observe web3 as dead, apply ``change``, and return the error of pruning web3. No disconnect command may run."""
-    wanted = topology_of(
+    wanted = parse_topology(
         {
             "strategy": "static",
             "config": {"nodes": ["web1", "web2"]},
@@ -105,7 +105,7 @@ def prune_after_change(directory: Path, change: Callable[[Path], object], strays
         (directory / name).write_text(json.dumps(members))
 
     async def prune() -> str | None:
-        driver, nodes, gone = driver_for(wanted), [Node("web1"), Node("web2")], Action(PRUNE, "web3", "", "web1")
+        driver, nodes, gone = create_driver(wanted), [Node("web1"), Node("web2")], Action(PRUNE, "web3", "", "web1")
         assert (await driver.observe(nodes, lambda name: True)).down == {"web3"}
         change(directory)
         return await problem_of(driver, gone, nodes)

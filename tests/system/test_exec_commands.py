@@ -13,9 +13,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, RoundError
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect_cluster
 
 from tests.harness.ansible.background import EXIT_TIMEOUT, MEMBERSHIP, is_alive, run
 from tests.harness.ansible.command import Ansible
@@ -75,7 +75,7 @@ def test_json_output_without_a_name_list_makes_the_member_unreachable(
         "list_nodes": shell(test, "{observer}"),
         "driver_config": {"format": "json", "path": "n"},
     }
-    result = with_warnings(inspect(topology_of(files.topology(**options))))
+    result = with_warnings(inspect_cluster(parse_topology(files.topology(**options))))
     assert expected in result["unreachable_nodes"][one]
     assert set(result["views"]) == set(files.names[1:])
 
@@ -123,7 +123,9 @@ def test_slow_members_do_not_delay_the_others(files: FileCluster) -> None:
 def test_parallel_limits_the_number_of_concurrent_commands(files: FileCluster) -> None:
     log = files.directory / "log"
     script = f'echo + >>{log}; sleep 0.1; echo - >>{log}; ls {files.directory}/"$1"'
-    inspect(topology_of(files.topology(list_nodes=shell(script, "{observer}"), driver_config={"parallel": 2})))
+    inspect_cluster(
+        parse_topology(files.topology(list_nodes=shell(script, "{observer}"), driver_config={"parallel": 2}))
+    )
     running = [0]
     for sign in log.read_text().split():
         running.append(running[-1] + (1 if sign == "+" else -1))
@@ -141,10 +143,12 @@ def test_undesired_member_is_queried_only_if_its_name_contains_an_address(files:
     files.heal()
     *staying, stray = files.names
     by_address = ["ls", f"{files.directory}/{{observer_address}}"]
-    assert stray in inspect(topology_of(files.topology(staying, list_nodes=by_address))).values["views"]
+    assert stray in inspect_cluster(parse_topology(files.topology(staying, list_nodes=by_address))).values["views"]
     for name in files.names:
         (files.directory / name / "other").touch()
-    seen = inspect(topology_of(files.topology(staying, list_nodes=by_address, policy={"scope": ["*"]}))).values
+    seen = inspect_cluster(
+        parse_topology(files.topology(staying, list_nodes=by_address, policy={"scope": ["*"]}))
+    ).values
     assert seen["unreachable_nodes"] == {
         "other": "list_nodes needs {observer_address}, but discovery has no address for other"
     }

@@ -12,9 +12,9 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect_cluster
 
 from tests.harness.ansible.command import RUNNER, Ansible
 from tests.harness.clock import within
@@ -25,7 +25,7 @@ MEMBERSHIP = "selfheal.cluster.membership"
 
 
 def heal(nodes: Sequence[Agent], *, check: bool = False, **options: Any) -> dict[str, Any]:
-    return with_warnings(converge(topology_of(topology(nodes, **options)), check, 5))
+    return with_warnings(converge(parse_topology(topology(nodes, **options)), check, 5))
 
 
 def statuses(name: str, observers: Sequence[Agent]) -> set[str | None]:
@@ -77,7 +77,7 @@ def test_two_separate_serf_clusters_are_merged() -> None:
     with agents(5) as nodes:
         join(nodes[:3])
         join(nodes[3:])
-        assert [len(island) for island in inspect(topology_of(topology(nodes))).values["islands"]] == [3, 2]
+        assert [len(island) for island in inspect_cluster(parse_topology(topology(nodes))).values["islands"]] == [3, 2]
         one_join = [{"observer": "web1", "node": "web4"}]
         assert heal(nodes, check=True)["connected"] == one_join
         result = heal(nodes)
@@ -146,7 +146,7 @@ def test_agent_that_was_force_removed_while_running_is_detected() -> None:
         one, forgotten = nodes
         one.serf("force-leave", "-prune", forgotten.name)
         one.serf("join", f"{forgotten.address}:7946")
-        result = with_warnings(inspect(topology_of(topology(nodes))))
+        result = with_warnings(inspect_cluster(parse_topology(topology(nodes))))
         assert result["views"] == {one.name: [], forgotten.name: [one.name]}
         assert (result["converged"], [line["node"] for line in result["plan"]]) == (False, [forgotten.name])
 

@@ -9,7 +9,11 @@ import asyncio
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import EMPTY, atom, match
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import (
+    EMPTY,
+    atom_form,
+    match_form,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import fence as _erlang_fence
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.members import ErlangMembers
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
@@ -87,7 +91,9 @@ def test_two_fenced_nodes_are_unfenced_in_one_run() -> None:
 def test_incomplete_cookie_change_is_rolled_back(monkeypatch: pytest.MonkeyPatch) -> None:
     """Make the fence's final check fail, as if one peer had kept the old cookie."""
     failing_fence = replaced(
-        _erlang_fence._FENCE, match(EMPTY, _erlang_fence._PEERS_WITH_OLD_COOKIE), match(EMPTY, atom("one"))
+        _erlang_fence._FENCE,
+        match_form(EMPTY, _erlang_fence._PEERS_WITH_OLD_COOKIE),
+        match_form(EMPTY, atom_form("one")),
     )
     monkeypatch.setattr(_erlang_fence, "_FENCE", failing_fence)
     with beams(3) as nodes:
@@ -122,7 +128,7 @@ def test_node_that_was_fenced_twice_can_be_unfenced() -> None:
         assert heal(staying, policy=FENCE)["converged"]
         fence = _erlang_fence.Fence(COOKIE)
         again = fence.leave_call(stray.name, [*(node.name for node in staying), "app@127.0.0.99"])
-        call_on(stray, fence.cookie_of(stray.name), again)
+        call_on(stray, fence.fence_cookie(stray.name), again)
         assert heal(nodes, policy=FENCE)["converged"]
         wait_whole(nodes)
         assert stray.names("[erlang:get_cookie(Node) || Node <- ['app@127.0.0.99', node() | nodes(known)]]") == {COOKIE}
@@ -171,7 +177,7 @@ def test_unfencing_restores_a_per_peer_cookie() -> None:
 
 
 def test_before_otp_25_1_a_fenced_node_leaves_by_a_separate_call(monkeypatch: pytest.MonkeyPatch) -> None:
-    missing = replaced(_erlang_fence._FENCE, atom("disconnect"), atom("not_there_yet"))
+    missing = replaced(_erlang_fence._FENCE, atom_form("disconnect"), atom_form("not_there_yet"))
     monkeypatch.setattr(_erlang_fence, "_FENCE", missing)
     with beams(3) as nodes:
         join(nodes)

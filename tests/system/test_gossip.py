@@ -16,7 +16,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.listener import (
-    Channel,
+    GossipChannel,
     dropped_packets,
     open_socket,
 )
@@ -146,7 +146,7 @@ def test_flood_of_valid_heartbeats_makes_the_discovery_partial(nodes: list[Beam]
 
 
 def test_packets_dropped_by_the_kernel_are_counted(port: int) -> None:
-    with open_socket(Channel(GROUP, port, True, LOOPBACK)) as sock, sender() as source:
+    with open_socket(GossipChannel(GROUP, port, True, LOOPBACK)) as sock, sender() as source:
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
         assert dropped_packets(sock) == 0
         for _number in range(100):
@@ -178,7 +178,7 @@ def test_group_packets_are_not_received_before_joining(port: int, monkeypatch: p
                 source.sendto(b"from another interface", (GROUP, port))
 
         monkeypatch.setattr(socket, "socket", Early)
-        with open_socket(Channel(GROUP, port, True, LOOPBACK)) as sock, pytest.raises(BlockingIOError):
+        with open_socket(GossipChannel(GROUP, port, True, LOOPBACK)) as sock, pytest.raises(BlockingIOError):
             sock.recv(100)
 
 
@@ -191,7 +191,7 @@ def test_listener_does_not_steal_unicast_packets_from_a_local_node(nodes: list[B
     nodes[0].eval(
         f"{{ok, Socket}} = gen_udp:open({port}, [binary, {{reuseaddr, true}}, {{active, false}}]), put(socket, Socket)"
     )
-    with open_socket(Channel(GROUP, port, True, LOOPBACK)) as sock, sender() as source:
+    with open_socket(GossipChannel(GROUP, port, True, LOOPBACK)) as sock, sender() as source:
         source.sendto(b"to the node", (LOOPBACK, port))
         source.sendto(b"to all", (GROUP, port))
         assert sock.recv(100) == b"to all"

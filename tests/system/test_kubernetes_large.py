@@ -12,7 +12,10 @@ from collections.abc import Callable
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import build_api_connection
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import ListRequest, list_all
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import (
+    ListRequest,
+    list_all_pages,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 
 from tests.benchmarks.api import NAMESPACE, api, pods
@@ -63,7 +66,7 @@ def test_prefetched_page_request_is_aborted_when_the_listing_fails() -> None:
 
         held, config = ResourceSnapshot(), parse_source(params_of(cluster)).config
         with pytest.raises(DiscoveryError, match="of no use"):
-            list_all(
+            list_all_pages(
                 build_api_connection(config), config, ListRequest("pods", cluster.namespace, None, None, 1, 3600), take
             )
         held.await_threads()

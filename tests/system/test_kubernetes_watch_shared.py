@@ -10,7 +10,7 @@ from contextlib import ExitStack
 from urllib.parse import quote
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_watches import shared_watches
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_watches import share_watches
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watch import Watch
 
 from tests.harness.kubernetes.double import KubeDouble, kube_api
@@ -37,7 +37,7 @@ def selecting(api: KubeDouble, stack: ExitStack, *names: str) -> list[WatchRecor
 
 def test_each_topology_is_notified_only_of_its_own_pods(api: KubeDouble) -> None:
     held = ResourceSnapshot()
-    with shared_watches(), ExitStack() as stack:
+    with share_watches(), ExitStack() as stack:
         chat, shop = selecting(api, stack, "chat", "shop")
         wait_until(lambda: api.watches == 1, WAIT_TIMEOUT, "one watch")
         before = chat.changes
@@ -53,7 +53,7 @@ def test_each_topology_is_notified_only_of_its_own_pods(api: KubeDouble) -> None
 
 
 def test_topologies_can_join_and_leave_a_shared_watch(api: KubeDouble) -> None:
-    with shared_watches(), ExitStack() as stack, ExitStack() as first:
+    with share_watches(), ExitStack() as stack, ExitStack() as first:
         selecting(api, first, "chat")
         shop, again = selecting(api, stack, "shop", "shop")
         first.close()
@@ -65,7 +65,7 @@ def test_topologies_can_join_and_leave_a_shared_watch(api: KubeDouble) -> None:
 
 def test_shared_watch_notifies_a_topology_only_if_all_its_labels_match(api: KubeDouble) -> None:
     name, instance = "app.kubernetes.io/name", "app.kubernetes.io/instance"
-    with shared_watches(), ExitStack() as stack:
+    with share_watches(), ExitStack() as stack:
 
         def selecting(selector: str) -> WatchRecord:
             return stack.enter_context(watching(params_of(api, selector=selector)))
@@ -89,7 +89,7 @@ def test_shared_watch_notifies_a_topology_only_if_all_its_labels_match(api: Kube
 
 
 def test_incompatible_selectors_get_separate_watches(api: KubeDouble) -> None:
-    with shared_watches(), ExitStack() as stack:
+    with share_watches(), ExitStack() as stack:
         for config in (
             {"selector": "app=chat"},
             {"selector": "app=chat", "namespace": "b"},
@@ -107,14 +107,14 @@ def test_incompatible_selectors_get_separate_watches(api: KubeDouble) -> None:
 
 
 def test_sixty_topologies_need_two_watches(api: KubeDouble) -> None:
-    with shared_watches(), ExitStack() as stack:
+    with share_watches(), ExitStack() as stack:
         selecting(api, stack, *(f"app-{number}" for number in range(60)))
         wait_until(lambda: api.watches == 2, WAIT_TIMEOUT, "two watches")
         assert all(len(stream.query["labelSelector"]) < 4096 for stream in requests(api)[1])
 
 
 def test_long_selector_is_split_to_fit_proxy_limits(api: KubeDouble) -> None:
-    with shared_watches(), ExitStack() as stack:
+    with share_watches(), ExitStack() as stack:
         values = (f"{number:a>63}" for number in range(40))
         record = [
             stack.enter_context(watching(params_of(api, selector=f"a={value},b={value},c={value}"))) for value in values
@@ -127,7 +127,7 @@ def test_long_selector_is_split_to_fit_proxy_limits(api: KubeDouble) -> None:
 
 def test_each_topology_is_notified_of_an_error_and_its_recovery(api: KubeDouble) -> None:
     api.restrict([{**PODS, "verbs": ["list"]}])
-    with shared_watches(), ExitStack() as stack:
+    with share_watches(), ExitStack() as stack:
         topologies = [stack.enter_context(watching(params_of(api, selector=f"app={name}"))) for name in "ab"]
         for record in topologies:
             record.await_line("must allow the verb 'watch' on 'pods' of")
@@ -142,7 +142,7 @@ def test_unexpected_watch_error_reaches_every_topology(api: KubeDouble, monkeypa
         raise RuntimeError("can't start new thread")
 
     monkeypatch.setattr(Watch, "run", run)
-    with shared_watches(), ExitStack() as stack:
+    with share_watches(), ExitStack() as stack:
         topologies = [stack.enter_context(watching(params_of(api, selector=f"app={name}"))) for name in "ab"]
         wait_until(lambda: all(record.error for record in topologies), WAIT_TIMEOUT, "the end of both")
         assert all("new thread" in str(record.error) for record in topologies)

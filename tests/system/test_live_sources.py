@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 
 from tests.harness.ansible.background import MEMBERSHIP
 from tests.harness.ansible.command import AS_MODULE, Ansible
@@ -138,7 +138,7 @@ def test_basename_pattern_finds_the_new_node_names_after_a_deploy() -> None:
         def converge(*addresses: str, pattern: str = "shop-*") -> dict[str, Any]:
             config = {"argv": ["echo", json.dumps(addresses)], "node_basename": pattern}
             driver_config = {"cookie": COOKIE, "epmd_port": port}
-            return run_once(topology_of({"strategy": "command", "config": config, "driver_config": driver_config}))
+            return run_once(parse_topology({"strategy": "command", "config": config, "driver_config": driver_config}))
 
         def start(*names: str) -> Any:
             return running(

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect_cluster
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.ansible.inventories import write
@@ -50,7 +50,7 @@ def scenario() -> Iterator[Scenario]:
 
 
 def _explain(scenario: Scenario, node: str) -> dict[str, str]:
-    found = inspect(topology(scenario.listed, scenario.nodes[0].port), node=node).values["story"]
+    found = inspect_cluster(topology(scenario.listed, scenario.nodes[0].port), node=node).values["story"]
     lines = {line["part"]: line["text"] for line in found["lines"]}
     assert len(lines) == len(found["lines"]) <= 13
     assert COOKIE not in json.dumps(lines)

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.ansible.inventories import static, write
@@ -128,7 +128,7 @@ def test_erlang_node_that_is_listed_with_its_port_is_reached_and_kept() -> None:
 
 def _verdict_by_srv(node: Beam, port: int | None, epmd_port: int) -> str:
     with srv("_app", [(node.address, port)], node_basename=BASENAME) as source:
-        wanted = topology_of({**source, "driver_config": {"cookie": COOKIE, "epmd_port": epmd_port}})
+        wanted = parse_topology({**source, "driver_config": {"cookie": COOKIE, "epmd_port": epmd_port}})
         return str(run_once(wanted, inspects=True)["verdict"])
 
 

@@ -15,7 +15,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import generated_scripts
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.driver import RabbitDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
@@ -202,7 +202,7 @@ def test_member_serves_clients_again_after_its_removal_fails(rabbits: Rabbits, t
     with rabbits(3) as nodes:
         cluster(nodes)
         *staying, leaving = nodes
-        topology = topology_of(params(staying, policy=LIVE))
+        topology = parse_topology(params(staying, policy=LIVE))
         with client(staying[0].address) as shop:
             shop.declare("idle", "quorum")
         leaving.start_shovel("idle")

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import Changes
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import MembershipChanger
 
 from tests.harness.amqp import client
 from tests.harness.erlang.rabbitmq import Rabbit, Rabbits, without_disk
@@ -59,11 +59,11 @@ def test_wiped_node_rejoins_with_its_replicas_although_the_metadata_changes(
         *staying, lost = nodes
         members = [*staying, emptied(lost, stack)]
         everyone = {node.name for node in members}
-        make = Changes.make
+        make = MembershipChanger.perform_action
 
-        async def make_late(self: Changes, *arguments: Any) -> Any:
+        async def make_late(self: MembershipChanger, *arguments: Any) -> Any:
             """Change the metadata between the observation and the join."""
-            monkeypatch.setattr(Changes, "make", make)
+            monkeypatch.setattr(MembershipChanger, "perform_action", make)
             with client(nodes[0].address) as shop:
                 shop.declare("new", "classic")
             # The node's own Khepri restarts meanwhile, so the call may fail.
@@ -73,7 +73,7 @@ def test_wiped_node_rejoins_with_its_replicas_although_the_metadata_changes(
                 wait_until(lambda: members[-1].eval(is_member) == "true", 30, "Khepri to write its data")
             return await make(self, *arguments)
 
-        monkeypatch.setattr(Changes, "make", make_late)
+        monkeypatch.setattr(MembershipChanger, "perform_action", make_late)
         result = heal(members, tmp_path)
         assert all(node.members() == everyone for node in members), result["warnings"]
         result = heal(members, tmp_path)
@@ -90,7 +90,7 @@ def test_next_run_continues_after_a_kill_during_replica_removal(rabbits: Rabbits
         members = [*staying, emptied(lost, stack)]
         group = f"{{rabbitmq_metadata, '{staying[0].name}'}}"
         staying[0].eval(f"ra:remove_member({group}, {{rabbitmq_metadata, '{lost.name}'}})")
-        kill_after("rabbitmq.changes.Changes._remove_replicas", params(members), tmp_path)
+        kill_after("rabbitmq.changes.MembershipChanger._remove_replicas", params(members), tmp_path)
         assert staying[0].replicas("orders") == {node.name for node in staying}
         result = heal(members, tmp_path)
         assert result["verdict"] == "whole", result["warnings"]

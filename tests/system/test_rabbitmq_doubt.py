@@ -12,7 +12,9 @@ from pathlib import Path
 from typing import Any, cast
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import probe_call
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import (
+    build_host_probe_call,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 
@@ -72,13 +74,13 @@ def test_partition_is_reported_and_no_member_is_removed(rabbits: Rabbits, tmp_pa
 @pytest.mark.long
 def test_next_run_continues_after_a_kill_during_a_join_or_a_removal(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
-        kill_after("rabbitmq.changes.Changes.make", params(nodes), tmp_path)
+        kill_after("rabbitmq.changes.MembershipChanger.perform_action", params(nodes), tmp_path)
         assert len(nodes[0].members()) == 2
         result = wait_for_result(start_run(params(nodes), tmp_path))
         assert result["verdict"] == "whole", result["warnings"]
         *staying, dead = nodes
         dead.kill()
-        kill_after("rabbitmq.changes.Changes.make", params(staying), tmp_path)
+        kill_after("rabbitmq.changes.MembershipChanger.perform_action", params(staying), tmp_path)
         result = wait_for_result(start_run(params(staying), tmp_path))
         assert (result["verdict"], result["changed"]) == ("whole", False), result["warnings"]
 
@@ -96,7 +98,7 @@ def test_wiped_member_gets_its_replicas_back_although_runs_are_killed(rabbits: R
         members = [*staying, without_disk(lost, stack)]
         everyone = {node.name for node in members}
         for killed_in in ("_remove_replicas", "_join_cluster"):
-            kill_after(f"rabbitmq.changes.Changes.{killed_in}", params(members), tmp_path)
+            kill_after(f"rabbitmq.changes.MembershipChanger.{killed_in}", params(members), tmp_path)
             assert staying[0].replicas("orders") == everyone - {lost.name}
         assert staying[0].members() == everyone
         result = wait_for_result(start_run(params(members), tmp_path))
@@ -159,7 +161,7 @@ def test_probe_queries_the_epmd_of_the_host_for_the_node() -> None:
                 connection = await NodeConnection.open(
                     witness.name, address, cookie=COOKIE, epmd_port=epmd_port, timeout=5
                 )
-                (answer,) = await connection.call_all([probe_call(f"{name}@{address}", None, at, 2)], 10)
+                (answer,) = await connection.call_all([build_host_probe_call(f"{name}@{address}", None, at, 2)], 10)
                 connection.close()
                 return answer
 

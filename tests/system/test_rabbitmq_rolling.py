@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import MaintenanceRequest
 
 from tests.harness.amqp import client
@@ -28,7 +28,7 @@ class Brokers:
     def __init__(self, nodes: list[Rabbit], memory: Path) -> None:
         self.nodes = nodes
         self._memory = memory
-        self._topology = topology_of(params(nodes))
+        self._topology = parse_topology(params(nodes))
 
     def maintain(self, node: Rabbit, is_present: bool, wait: float = 120, **options: Any) -> dict[str, Any]:
         return maintain_once(

@@ -10,11 +10,11 @@ from functools import partial
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import (
     MaintenanceRequest,
-    maintain,
+    run_maintenance,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
@@ -124,9 +124,9 @@ def test_slot_that_only_its_owner_has_dropped_is_reported() -> None:
 
 
 def maintenance(cluster: Cluster, node: RedisNode, is_present: bool, wait: float = PATIENCE) -> Any:
-    topology = topology_of(cluster.topology(cluster))
+    topology = parse_topology(cluster.topology(cluster))
     state = open_state(topology, str(cluster.home / "state"))
-    return maintain(topology, MaintenanceRequest(node.name, is_present, wait), state, lambda _event: None).values
+    return run_maintenance(topology, MaintenanceRequest(node.name, is_present, wait), state, lambda _event: None).values
 
 
 def test_rolling_restart_fails_each_primary_over_and_loses_no_write() -> None:

@@ -72,7 +72,7 @@ class NameServer:
                 raise RuntimeError(f"knotd did not start: {self._read_log()}")
             time.sleep(0.05)
 
-    def publish(self, addresses: Sequence[str]) -> None:
+    def set_dns_addresses(self, addresses: Sequence[str]) -> None:
         """Make the demo's DNS name resolve to exactly these addresses, and wait until it does.
 
         :raises RuntimeError: the server rejected the zone.

@@ -56,7 +56,7 @@ class Sandbox:
             self._launch_node()
         for node in self.nodes.values():
             node.wait_ready(START_TIMEOUT)
-        self.publish(*self.nodes)
+        self.set_dns_addresses(*self.nodes)
         return {
             "directory": str(self.directory),
             "nodes": list(self.nodes),
@@ -73,8 +73,8 @@ class Sandbox:
         node.wait_ready(START_TIMEOUT)
         return node.name
 
-    def publish(self, *names: str) -> None:
-        self.nameserver.publish([self.nodes[name].address for name in names])
+    def set_dns_addresses(self, *names: str) -> None:
+        self.nameserver.set_dns_addresses([self.nodes[name].address for name in names])
 
     def links(self) -> dict[str, dict[str, list[str]]]:
         return {name: node.links() for name, node in self.nodes.items()}
@@ -108,7 +108,7 @@ def supervise(playbook: int, directory: Path) -> None:
         listener.bind("control")
         listener.listen()
         try:
-            _start_and_announce(sandbox)
+            _start_and_print_settings(sandbox)
         except (OSError, RuntimeError) as error:
             sys.exit(str(error))
         while True:
@@ -168,7 +168,7 @@ def _handle_command(sandbox: Sandbox, connection: socket.socket) -> tuple[str, d
         verb, *arguments = json.loads(connection.makefile("rb").read())
         verbs: dict[str, Callable[..., Any]] = {
             "start_node": sandbox.start_node,
-            "publish": sandbox.publish,
+            "publish": sandbox.set_dns_addresses,
             "links": sandbox.links,
             "stop": lambda: None,
         }
@@ -177,7 +177,7 @@ def _handle_command(sandbox: Sandbox, connection: socket.socket) -> tuple[str, d
         return "", {"error": f"{type(error).__name__}: {error}"}
 
 
-def _start_and_announce(sandbox: Sandbox) -> None:
+def _start_and_print_settings(sandbox: Sandbox) -> None:
     """Start the sandbox, print its settings, and close the output pipe, because the reader may wait for its end."""
     print(json.dumps(sandbox.start()), flush=True)
     with open(os.devnull, "wb") as devnull:

@@ -32,8 +32,8 @@ def merge_specs(declarations: Iterable[Options]) -> dict[str, dict[str, Any]]:
     return {name: spec[name] for name in sorted(spec)}
 
 
-CONFIG_SPEC = merge_specs(map(strategies.options_of, strategies.NAMES))
-DRIVER_CONFIG_SPEC = merge_specs(map(drivers.options_of, drivers.NAMES))
+CONFIG_SPEC = merge_specs(map(strategies.get_declared_options, strategies.NAMES))
+DRIVER_CONFIG_SPEC = merge_specs(map(drivers.get_declared_options, drivers.NAMES))
 
 
 DISCOVERY_SPEC: dict[str, dict[str, Any]] = {

@@ -10,10 +10,10 @@ from typing import Any, Collection, Iterable, Iterator, Mapping, Optional
 
 from .._model.endpoints import has_credentials
 from .._model.errors import OptionError
-from .._model.names import spelling_insensitive_key, why_not_a_host
+from .._model.names import spelling_insensitive_key, why_host_is_invalid
 from .._model.options import SECONDS_PER_DAY, Spec
 from .._model.policy import Policy
-from .values import duration_of, list_of
+from .values import parse_duration, split_list_items
 
 POLICY_SPEC: Spec = {
     "accept_loss": {"type": "list", "elements": "str", "default": []},
@@ -71,7 +71,7 @@ def parse_policy(
     values = {key: value for key, value in options.items() if value is not None}
     for key, longest in _MAX_DURATIONS.items():
         if key in values:
-            values[key] = duration_of(f"policy.{key}", values[key], most=longest)
+            values[key] = parse_duration(f"policy.{key}", values[key], most=longest)
     max_prune = str(values.get("max_prune", Policy.max_prune)).strip()
     if not _MAX_PRUNE.fullmatch(max_prune):
         raise OptionError("policy.max_prune", f"{max_prune!r} is neither a count nor a percentage such as '34%'")
@@ -91,8 +91,8 @@ def parse_policy(
             **values,
             "max_prune": max_prune,
             # Splitting "app@ *" at its space would put every member in scope.
-            "scope": tuple(list_of(scope, at_blanks=False) or scope),
-            "protect": tuple(list_of(values.get("protect", ()))),
+            "scope": tuple(split_list_items(scope, at_blanks=False) or scope),
+            "protect": tuple(split_list_items(values.get("protect", ()))),
             # The name of a queue may contain commas and spaces.
             "accept_loss": tuple(pattern.lstrip().rstrip("\r\n") for pattern in values.get("accept_loss", ())),
         },
@@ -103,12 +103,12 @@ def parse_policy(
     )
 
 
-def check_protect(patterns: Iterable[str]) -> None:
+def check_protect_patterns(patterns: Iterable[str]) -> None:
     """Raise :class:`OptionError` if a ``protect`` pattern cannot match any name, and so would protect nothing."""
     for pattern in patterns:
         if has_credentials(pattern):
             raise OptionError("policy.protect", "an entry contains a user name or a password. Give only the host")
-        problem = _why_matches_nothing(pattern)
+        problem = _why_pattern_matches_nothing(pattern)
         if problem:
             raise OptionError(
                 "policy.protect",
@@ -117,12 +117,12 @@ def check_protect(patterns: Iterable[str]) -> None:
             )
 
 
-def _why_matches_nothing(pattern: str) -> Optional[str]:
+def _why_pattern_matches_nothing(pattern: str) -> Optional[str]:
     loose = spelling_insensitive_key(pattern)
     example = _WILDCARD.sub("x", loose)
     if not _NODE_NAME_PATTERN.fullmatch(example):
         return "does not have the form of a name"
-    return why_not_a_host(loose.rpartition("@")[2]) if example == loose else None
+    return why_host_is_invalid(loose.rpartition("@")[2]) if example == loose else None
 
 
 def policy_warnings(policy: Policy, driver_label: str, used: Collection[str] = ()) -> Iterator[str]:

@@ -13,7 +13,7 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from .._drivers import registry as drivers
 from .._model.endpoints import parse_port
 from .._model.errors import OptionError
-from .._model.names import check_node_name, is_basename_pattern, why_not_a_host
+from .._model.names import check_node_name, is_basename_pattern, why_host_is_invalid
 from .._model.nodes import Node
 from .._model.options import (
     CALLS,
@@ -24,15 +24,15 @@ from .._model.options import (
     Options,
     Source,
     Topology,
-    check_known,
+    check_known_choice,
     check_option_names,
 )
 from .._model.reasons import VERDICTS
 from .._model.suggestions import did_you_mean
 from .._strategies import registry as strategies
 from .argument_spec import DEFAULT_DRIVER
-from .policy_options import check_protect, parse_policy, policy_warnings
-from .values import duration_of, list_of, parse_time
+from .policy_options import check_protect_patterns, parse_policy, policy_warnings
+from .values import parse_duration, parse_time, split_list_items
 
 AUTO = "auto"
 _STATIC = "static"
@@ -54,7 +54,7 @@ def source_params(options: Mapping[str, Any]) -> dict[str, Any]:
         return params
     defaults: dict[str, Any] = {}
     has_own_commands = options.get("driver") == "exec" or options.get("list_nodes_tasks")
-    if has_own_commands and "verbatim" in strategies.options_of(params["strategy"]).names:
+    if has_own_commands and "verbatim" in strategies.get_declared_options(params["strategy"]).names:
         defaults["verbatim"] = True
     if is_basename_pattern(config.get("node_basename")) and isinstance(driver_config, Mapping):
         defaults["epmd_port"] = parse_port(driver_config.get("epmd_port"))
@@ -69,16 +69,16 @@ def parse_source(params: Mapping[str, Any]) -> Source:
     :raises OptionError: an option is unknown, missing, or has a value that the strategy doesn't take.
     """
     strategy = params["strategy"]
-    check_known("strategy", strategy, strategies.NAMES)
-    options = strategies.options_of(strategy)
-    config = _with_defaults("config", strategy, options, params.get("config") or {})
+    check_known_choice("strategy", strategy, strategies.NAMES)
+    options = strategies.get_declared_options(strategy)
+    config = _fill_in_defaults("config", strategy, options, params.get("config") or {})
     _check_ranges("config", options, config)
     return Source(
         params.get("topology") or "default", strategy, options.check_combination(config), options.authoritative
     )
 
 
-def topology_of(params: Mapping[str, Any]) -> Topology:
+def parse_topology(params: Mapping[str, Any]) -> Topology:
     """Validate all options of a topology.
 
     :param params: what the argument spec returns.
@@ -86,14 +86,14 @@ def topology_of(params: Mapping[str, Any]) -> Topology:
     """
 
     source = parse_source({**params, **source_params(params)})
-    strategy_options = strategies.options_of(source.strategy)
+    strategy_options = strategies.get_declared_options(source.strategy)
     driver = params.get("driver") or DEFAULT_DRIVER
-    check_known("driver", driver, drivers.NAMES)
-    options = drivers.options_of(driver)
-    driver_config = _with_defaults("driver_config", driver, options, params.get("driver_config") or {})
-    check_supported(f"driver {driver!r}", options, params)
+    check_known_choice("driver", driver, drivers.NAMES)
+    options = drivers.get_declared_options(driver)
+    driver_config = _fill_in_defaults("driver_config", driver, options, params.get("driver_config") or {})
+    check_driver_supports_options(f"driver {driver!r}", options, params)
     _check_ranges("driver_config", options, driver_config)
-    overridden = options.check_nodes(driver_config, _checked_nodes(driver, options, source))
+    overridden = options.check_nodes(driver_config, _validate_source_nodes(driver, options, source))
     options.check_source(driver_config, source.strategy, strategy_options)
     if options.erlang_names and strategy_options.lists_full_names(source.config):
         # Only a poll shows whether the names have an "@", so the strategy has to check them.
@@ -108,14 +108,14 @@ def topology_of(params: Mapping[str, Any]) -> Topology:
     policy = parse_policy(
         params.get("policy") or {}, source.config, strategy_options.may_omit_live_members, options.keeps_table
     )
-    check_protect(policy.protect)
-    used = drivers.options_of(preset or driver).policy
+    check_protect_patterns(policy.protect)
+    used = drivers.get_declared_options(preset or driver).policy
     return Topology(
         source,
         preset or driver,
-        drivers.options_of(preset).own(driver_config) if preset else driver_config,
+        drivers.get_declared_options(preset).select_own_values(driver_config) if preset else driver_config,
         policy,
-        **{call: _unless_builtin(options, call, params.get(call)) for call in CALLS},
+        **{call: _drop_builtin_default(options, call, params.get(call)) for call in CALLS},
         paused_until=parse_paused_until(params.get("paused_until")),
         warnings=(*overridden, *policy_warnings(policy, f"driver {preset or driver!r}", used)),
     )
@@ -140,7 +140,7 @@ def parse_fail_on(requested: Collection[str]) -> list[str]:
 
     :raises OptionError: a word is neither a verdict nor ``busy``.
     """
-    words = list_of(requested)
+    words = split_list_items(requested)
     known = (*VERDICTS, BUSY)
     for word in words:
         if word not in known:
@@ -157,7 +157,7 @@ def parse_paused_until(text: Optional[str]) -> Optional[float]:
     return parse_time("paused_until", text) if text else None
 
 
-def _with_defaults(path: str, chosen: str, options: Options, supplied: Mapping[str, Any]) -> dict[str, Any]:
+def _fill_in_defaults(path: str, chosen: str, options: Options, supplied: Mapping[str, Any]) -> dict[str, Any]:
     """Return the value of every option: parsed if it is given, otherwise its default.
 
     :raises OptionError: an option is unknown, missing, cannot be parsed, or is not one of its choices.
@@ -175,13 +175,13 @@ def _with_defaults(path: str, chosen: str, options: Options, supplied: Mapping[s
 
 def _parse_option_value(path: str, option: Option, value: Any) -> Any:
     if option.type == DURATION:
-        return duration_of(path, value)
+        return parse_duration(path, value)
     if option.type == "list" and isinstance(value, list):
         # An empty entry may be a node whose template rendered nothing, so it must not be dropped silently.
         for index, entry in enumerate(value):
-            if isinstance(entry, str) and not list_of([entry], at_blanks=False):
+            if isinstance(entry, str) and not split_list_items([entry], at_blanks=False):
                 raise OptionError(f"{path}[{index}]", "is empty: fill it in, or remove it and its comma")
-        value = list_of(value, at_blanks=False)
+        value = split_list_items(value, at_blanks=False)
     for one in (value if isinstance(value, list) else [value]) if option.choices else ():
         if one not in option.choices:
             raise OptionError(path, f"{one!r} is not one of {', '.join(option.choices)}")
@@ -202,11 +202,11 @@ def _check_ranges(path: str, options: Options, values: Mapping[str, Any]) -> Non
         option.check(f"{path}.{key}", value)
 
 
-def _checked_nodes(driver: str, options: DriverOptions, source: Source) -> Sequence[Node]:
+def _validate_source_nodes(driver: str, options: DriverOptions, source: Source) -> Sequence[Node]:
     """Check that the source yields nodes of the form that the driver needs, and return those of a static list."""
     config = source.config
     has_basename = config.get("node_basename") or config.get("node_basename_label")
-    has_full_names = strategies.options_of(source.strategy).lists_full_names(config)
+    has_full_names = strategies.get_declared_options(source.strategy).lists_full_names(config)
     if options.erlang_names and "node_basename" in config and not (has_basename or has_full_names):
         raise OptionError("config.node_basename", f"is required by driver {driver!r}")
     if not (options.erlang_names or options.keeps_table):
@@ -234,13 +234,13 @@ def _check_address(option: str, node: Node, has_address: bool, is_erlang: bool) 
         mistake = "an Erlang node cannot have a URL or a peer_port or peer_address"
         raise OptionError(option, f"{mistake}. Write it as app@10.0.0.1:4371")
     # A node with an explicit address answers under its real name, so the planner keeps it despite a typo.
-    problem = None if has_address else why_not_a_host(address)
+    problem = None if has_address else why_host_is_invalid(address)
     if problem:
         example = "app@10.0.0.1 or app@10.0.0.1:4371" if is_erlang else "10.0.0.1 or 10.0.0.1:2379"
         raise OptionError(option, f"the host in {node.name!r} {problem}: write the node as {example}")
 
 
-def check_supported(driver: str, options: DriverOptions, params: Mapping[str, Any]) -> None:
+def check_driver_supports_options(driver: str, options: DriverOptions, params: Mapping[str, Any]) -> None:
     """Reject the options that the driver does not support, or that cannot be combined.
 
     :param driver: the driver's name as messages show it.
@@ -248,18 +248,18 @@ def check_supported(driver: str, options: DriverOptions, params: Mapping[str, An
     :raises OptionError: the topology sets such an option.
     """
     for word in _OPTIONAL_FEATURES:
-        if word not in options.supported and _value_at(word, params) is not None:
+        if word not in options.supported and _get_option_value(word, params) is not None:
             choices = ", ".join(map(_option_path, options.supported)) or "no option of this kind"
             raise OptionError(_option_path(word), f"is not supported by {driver} (which supports {choices}). Remove it")
     for reason, without in options.conflicts.items():
-        value = _unless_builtin(options, reason, _value_at(reason, params))
+        value = _drop_builtin_default(options, reason, _get_option_value(reason, params))
         for word in without if value is not None else ():
-            if _value_at(word, params) is not None:
+            if _get_option_value(word, params) is not None:
                 setting = f"{_option_path(reason)} {value!r}" if isinstance(value, str) else _option_path(reason)
                 raise OptionError(_option_path(word), f"cannot be combined with {setting}. Remove one of them")
 
 
-def _value_at(key_name: str, params: Mapping[str, Any]) -> Any:
+def _get_option_value(key_name: str, params: Mapping[str, Any]) -> Any:
     """Return the value of an option, or None if it is unset or false."""
     current: Any = params
     for key in _option_path(key_name).split("."):
@@ -271,6 +271,6 @@ def _option_path(word: str) -> str:
     return _OPTIONAL_FEATURES.get(word) or f"driver_config.{word}"
 
 
-def _unless_builtin(options: DriverOptions, key: str, value: Any) -> Any:
+def _drop_builtin_default(options: DriverOptions, key: str, value: Any) -> Any:
     """Return the value, or None if it only spells out the driver's built-in behaviour."""
     return None if key in options.builtin_calls and value == options.builtin_calls[key] else value

@@ -53,7 +53,7 @@ _TIME_HINT = "write it as 2027-01-24 or 2027-01-24 18:00, in UTC or with a zone 
 _LIST_ENTRY = r"(?:\[[^\[\]\s]*\]|[^,;%s])+"
 
 
-def duration_of(option: str, value: Any, least: float = 0.0, most: float = math.inf) -> float:
+def parse_duration(option: str, value: Any, least: float = 0.0, most: float = math.inf) -> float:
     """Parse a duration: a number of seconds, or a time span as Go, systemd or ISO 8601 write it.
 
     :returns: seconds.
@@ -127,7 +127,7 @@ def _parse_time_zone(text: str) -> tzinfo:
     return ZoneInfo(text)
 
 
-def list_of(values: Iterable[Any], at_blanks: bool = True) -> list[Any]:
+def split_list_items(values: Iterable[Any], at_blanks: bool = True) -> list[Any]:
     """Split the strings in a list at commas, semicolons and newlines, strip the parts, and drop empty parts.
 
     Ansible has already split a single string at its commas, but has kept the spaces. Other entries are unchanged.

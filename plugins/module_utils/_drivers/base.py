@@ -6,7 +6,7 @@
 A driver reads the members and applies the plan. It makes no decisions: the planner decides which members leave, and
 the driver's rules decide how and in what order. Each round uses a driver like this::
 
-    driver = driver_for(topology)
+    driver = create_driver(topology)
     try:
         observation = await driver.observe(nodes, in_scope)
         for stage in plan(discovery, observation, policy, driver.rules).stages:
@@ -54,7 +54,7 @@ NOT_QUERIED = Unreachable(
 )
 
 
-class Phase(NamedTuple):
+class ConnectionPhase(NamedTuple):
     """One step in reading a member, with advice and the path of a guide for when the step fails."""
 
     name: str
@@ -71,7 +71,9 @@ class Driver:
 
     preparation: str = ""
     """What the driver does before the first change of a run, as check mode reports it."""
-    phases: Sequence[Phase] = (Phase("view", "check how the driver reads the members", "architecture.rst"),)
+    phases: Sequence[ConnectionPhase] = (
+        ConnectionPhase("view", "check how the driver reads the members", "architecture.rst"),
+    )
     listed_as: Mapping[str, str] = MappingProxyType({})
     """The name under which the source last listed each member of a table, by ID. Runs set it before they observe."""
 
@@ -128,7 +130,7 @@ class Driver:
         raise NotImplementedError
 
 
-def report_problems(problems: Problems, report: OutcomeCallback) -> None:
+def report_action_outcomes(problems: Problems, report: OutcomeCallback) -> None:
     """Report each action as ``Failed`` if it has a problem, and otherwise as ``Done``."""
     for action, problem in problems.items():
         report(action, Done() if problem is None else Failed(problem))

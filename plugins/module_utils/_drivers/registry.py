@@ -27,7 +27,7 @@ _DRIVERS: Mapping[str, tuple[Callable[[Topology], Driver], DriverOptions]] = {
 NAMES = tuple(_DRIVERS)
 
 
-def driver_for(topology: Topology) -> Driver:
+def create_driver(topology: Topology) -> Driver:
     """Create the topology's driver. No connection is opened yet.
 
     :raises OptionError: an option is invalid in a way that shows only now, such as an unreadable cookie file.
@@ -36,7 +36,7 @@ def driver_for(topology: Topology) -> Driver:
     return create(topology)
 
 
-def options_of(driver: str) -> DriverOptions:
+def get_declared_options(driver: str) -> DriverOptions:
     """Return the options that a driver declares."""
     if driver not in _DRIVERS:
         raise ValueError(driver)

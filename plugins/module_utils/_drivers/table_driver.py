@@ -31,7 +31,7 @@ from .._model.plan import PRUNE, Action, Stage
 from .._rules.tables.voting import VotingRules
 from .base import Driver, OutcomeCallback
 from .common.atomic import apply_and_report
-from .common.member_lists import ClusterSnapshot, Member, NodePorts, R, authoritative_report, host_of, is_foreign
+from .common.member_lists import ClusterSnapshot, Member, NodePorts, R, authoritative_report, is_foreign_node, node_host
 from .common.polling import observe_until_settled, poll_until
 
 _POLL_SECONDS = 0.5
@@ -50,7 +50,7 @@ _LISTED_TWICE = (
 )
 
 
-class Step(NamedTuple):
+class MembershipChange(NamedTuple):
     """One change, as :meth:`TableDriver.apply` gets it.
 
     ``action``: what was planned, with its ``operation``. ``via``: the member on which to make the call. ``node``: the
@@ -64,7 +64,7 @@ class Step(NamedTuple):
     members: Sequence[Member]
 
 
-class Retry(NamedTuple):
+class RetryableRefusal(NamedTuple):
     """A temporary refusal: nothing was done, and the same call may soon succeed."""
 
     reason: str
@@ -104,11 +104,11 @@ class TableDriver(Driver, Generic[R]):
         """
         raise NotImplementedError
 
-    async def apply(self, step: Step) -> Outcome:
+    async def apply(self, step: MembershipChange) -> Outcome:
         """Request one operation. A ``ClusterError``, ``OSError`` or ``ValueError`` is passed to :meth:`classify`."""
         raise NotImplementedError
 
-    def classify(self, error: Exception) -> Union[Failed, Retry, Unknown]:
+    def classify(self, error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
         """Classify an error of :meth:`apply`. It is ``Unknown`` unless it proves that nothing was or will be done."""
         raise NotImplementedError
 
@@ -116,7 +116,7 @@ class TableDriver(Driver, Generic[R]):
 
     def connection_key(self, node: Node) -> Hashable:
         """Return what identifies the connection to a node. Nodes at the same place are read once."""
-        return host_of(node), node.port
+        return node_host(node), node.port
 
     def choose_list(self, reports: Iterable[R]) -> Optional[R]:
         """Return the authoritative report, or None if there is none.
@@ -127,9 +127,11 @@ class TableDriver(Driver, Generic[R]):
 
     def is_foreign(self, report: R, main: R) -> bool:
         """Return True if a node is not a member of the cluster of the authoritative report."""
-        return is_foreign(report, main)
+        return is_foreign_node(report, main)
 
-    async def ports_of(self, desired: Sequence[Node], snapshot: ClusterSnapshot[R]) -> Mapping[str, NodePorts]:
+    async def desired_node_ports(
+        self, desired: Sequence[Node], snapshot: ClusterSnapshot[R]
+    ) -> Mapping[str, NodePorts]:
         """Return the ports and hosts by which each desired node is found in the member list if it does not respond.
 
         :param snapshot: has the reports and the addresses, but no ``ports`` and no ``silent`` yet.
@@ -139,7 +141,7 @@ class TableDriver(Driver, Generic[R]):
     def listed_endpoints(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
         """Return where a started member may respond, according to the member list."""
         return [
-            Node(member.own_name, one.host, port=one.port) for one in map(try_parse_endpoint, member.clients) if one
+            Node(member.name_or_host, one.host, port=one.port) for one in map(try_parse_endpoint, member.clients) if one
         ]
 
     async def read_connections(self, node: Node, report: R) -> Optional[AbstractSet[str]]:
@@ -159,7 +161,7 @@ class TableDriver(Driver, Generic[R]):
     async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         """Read the desired nodes and the other members, and build the table.
 
-        An override reads with :meth:`read_all`, and passes what it found to :meth:`store_reports`.
+        An override reads with :meth:`read_nodes_concurrently`, and passes what it found to :meth:`store_reports`.
         """
         reports, unreachable, others = await self._read_desired_and_other_members(desired)
         main = self.choose_list(reports.values())
@@ -177,7 +179,7 @@ class TableDriver(Driver, Generic[R]):
             report.connected is None or main.ids <= {member_id, *report.connected}
             for member_id, (_node, report) in responding.items()
         )
-        hosts = {*map(host_of, desired), *_member_hosts(main.members)} if silent or not is_complete else ()
+        hosts = {*map(node_host, desired), *_member_hosts(main.members)} if silent or not is_complete else ()
         snapshot = ClusterSnapshot(
             main,
             inside,
@@ -191,9 +193,10 @@ class TableDriver(Driver, Generic[R]):
             },
             listed_as=self.listed_as,
         )
-        ports = await self.ports_of(desired, snapshot)
+        ports = await self.desired_node_ports(desired, snapshot)
         places = {
-            node.name: {host_of(node), *snapshot.addresses[host_of(node)], *ports[node.name].hosts} for node in silent
+            node.name: {node_host(node), *snapshot.addresses[node_host(node)], *ports[node.name].hosts}
+            for node in silent
         }
         snapshot = replace(snapshot, ports=ports, silent=places)
         wanted = {node.name for node in desired if node.state != TERMINATING}
@@ -227,13 +230,15 @@ class TableDriver(Driver, Generic[R]):
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         latest: dict[Action, Outcome] = {}
 
-        def keep_and_report(action: Action, outcome: Outcome) -> None:
+        def store_and_report_outcome(action: Action, outcome: Outcome) -> None:
             latest[action] = outcome
             report(action, outcome)
 
         for action in stage:
-            while action not in latest or _is_partial(latest[action]):
-                await apply_and_report(action, partial(self._apply_and_verify, action, desired), keep_and_report)
+            while action not in latest or _is_partly_done(latest[action]):
+                await apply_and_report(
+                    action, partial(self._apply_and_verify, action, desired), store_and_report_outcome
+                )
 
     def start_run(self) -> None:
         self._timed_out.clear()
@@ -251,7 +256,7 @@ class TableDriver(Driver, Generic[R]):
         """Keep the authoritative list, and the reports by their names in the plan, for the steps that follow."""
         self._members, self._responding = members, responding
 
-    async def read_all(self, nodes: Sequence[Node]) -> tuple[dict[str, R], dict[str, Unreachable]]:
+    async def read_nodes_concurrently(self, nodes: Sequence[Node]) -> tuple[dict[str, R], dict[str, Unreachable]]:
         """Read nodes at different places concurrently. Return the reports and the failures, by name."""
         return _split_reports_and_failures(zip(nodes, await asyncio.gather(*map(self._read_node, nodes))))
 
@@ -298,14 +303,14 @@ class TableDriver(Driver, Generic[R]):
         """
         reads: dict[Hashable, asyncio.Future[Union[R, Unreachable]]] = {}
 
-        def read(node: Node) -> asyncio.Future[Union[R, Unreachable]]:
+        def read_endpoint_once(node: Node) -> asyncio.Future[Union[R, Unreachable]]:
             place = self.connection_key(node)
             if place not in reads:
                 reads[place] = asyncio.ensure_future(self._read_node(node))
             return reads[place]
 
         try:
-            listed = [(node, read(node)) for node in desired]
+            listed = [(node, read_endpoint_once(node)) for node in desired]
             pending = set(reads.values())
             while True:
                 if pending:
@@ -316,7 +321,11 @@ class TableDriver(Driver, Generic[R]):
                 main = self.choose_list(reports.values())
                 answered = {report.id for report in reports.values() if main and not self.is_foreign(report, main)}
                 absent = [one for one in (main.members if main else ()) if one.started and one.id not in answered]
-                own = [(one.id, node, read(node)) for one in absent for node in self.listed_endpoints(one, desired)]
+                own = [
+                    (one.id, node, read_endpoint_once(node))
+                    for one in absent
+                    for node in self.listed_endpoints(one, desired)
+                ]
                 if not pending:
                     break
             others = {}
@@ -339,13 +348,13 @@ class TableDriver(Driver, Generic[R]):
         """Return the addresses of each host, empty if its name does not resolve."""
         deadline = asyncio.get_running_loop().time() + self.timeout
 
-        async def resolve(host: str) -> tuple[str, frozenset[str]]:
+        async def resolve_one_host(host: str) -> tuple[str, frozenset[str]]:
             try:
                 return host, frozenset(address.ip for address in await resolve_host(host, deadline, UnreachableError))
             except UnreachableError:
                 return host, frozenset()
 
-        return dict(await asyncio.gather(*map(resolve, hosts)))
+        return dict(await asyncio.gather(*map(resolve_one_host, hosts)))
 
     async def _read_peer_connections(self, responding: Mapping[str, tuple[Node, R]]) -> dict[str, AbstractSet[str]]:
         """Read the peer connections of each member that reports them."""
@@ -361,16 +370,16 @@ class TableDriver(Driver, Generic[R]):
         member = next((one for one in self._members if entry and one.id == entry.id), None)
         if action.kind == PRUNE and not member:
             return Pending("the member list no longer has a member of this name")
-        if self._rules.is_outdated(action, self.table):
+        if self._rules.is_action_outdated(action, self.table):
             return Pending("the member list has changed since the step was planned")
         listed = next((node for node in desired if node.name == action.node), Node(action.node))
-        step = Step(action, via, self.responding_node(action.node) or listed, member, self._members)
+        step = MembershipChange(action, via, self.responding_node(action.node) or listed, member, self._members)
         outcome = await self._apply_with_retry(step)
         if isinstance(outcome, Done) or (isinstance(outcome, Pending) and outcome.is_change and action.kind != PRUNE):
             return await self._verify_change(step) or outcome
         return outcome
 
-    async def _apply_with_retry(self, step: Step) -> Outcome:
+    async def _apply_with_retry(self, step: MembershipChange) -> Outcome:
         now = asyncio.get_running_loop().time
         deadline = now() + _RETRY_TIMEOUT
         while True:
@@ -378,13 +387,13 @@ class TableDriver(Driver, Generic[R]):
                 return await self.apply(step)
             except (ClusterError, OSError, ValueError) as error:
                 problem = self.classify(error)
-            if not isinstance(problem, Retry):
+            if not isinstance(problem, RetryableRefusal):
                 return problem
             if now() > deadline:
                 return Failed(problem.reason)
             await asyncio.sleep(_RETRY_POLL)
 
-    async def _verify_change(self, step: Step) -> Optional[Unknown]:
+    async def _verify_change(self, step: MembershipChange) -> Optional[Unknown]:
         """Wait until all members that stay and respond show the change. Return the outcome if they do not."""
         name, is_removal = step.action.node, step.action.kind == PRUNE
         if step.member:
@@ -404,12 +413,12 @@ class TableDriver(Driver, Generic[R]):
             and report.proven >= requested_on.proven
         ]
 
-        async def all_show_change() -> bool:
+        async def do_all_members_show_change() -> bool:
             answers = await asyncio.gather(*map(self._read_node, staying))
             listing = [member_id in one.ids for one in answers if not isinstance(one, Unreachable) and one.members]
             return bool(listing) and is_removal not in listing
 
-        if await poll_until(all_show_change, _PROPAGATION_TIMEOUT):
+        if await poll_until(do_all_members_show_change, _PROPAGATION_TIMEOUT):
             return None
         return Unknown(f"some members still {'list it' if is_removal else 'do not list it'}")
 
@@ -426,7 +435,7 @@ def _split_reports_and_failures(
     return reports, unreachable
 
 
-def _is_partial(outcome: Outcome) -> bool:
+def _is_partly_done(outcome: Outcome) -> bool:
     return isinstance(outcome, Pending) and outcome.is_partial
 
 

@@ -4,7 +4,7 @@
 """The driver that reads and changes members through the user's task files.
 
 The registry does not list this driver. Only a playbook can run tasks, so the caller creates the driver and passes it a
-:class:`Tasks`.
+:class:`TaskFileRunner`.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from .._model.observation import Observation, Unreachable, View
 from .._model.options import DriverOptions
 from .._model.plan import PRUNE, Action, Stage
 from .._rules.base import Rules
-from .base import Driver, OutcomeCallback, Problems, report_problems
+from .base import Driver, OutcomeCallback, Problems, report_action_outcomes
 
 CONNECT, DISCONNECT = "connect", "disconnect"
 MAX_POLLS = 5
@@ -26,14 +26,14 @@ POLL_INTERVAL = 1.0
 OPTIONS = DriverOptions()
 
 
-class Tasks:
+class TaskFileRunner:
     """The interface through which the driver runs the task files."""
 
     def list_nodes(self, desired: Sequence[Node], pause: float) -> Observation:
         """Wait ``pause`` seconds, then run the tasks that list the members."""
         raise NotImplementedError
 
-    def change(self, step: str, actions: Sequence[Action]) -> Problems:
+    def run_change_tasks(self, step: str, actions: Sequence[Action]) -> Problems:
         """Run the tasks of the step, CONNECT or DISCONNECT, once for each action."""
         raise NotImplementedError
 
@@ -44,7 +44,7 @@ class TaskDriver(Driver):
     :param rules: the rules that the user declares.
     """
 
-    def __init__(self, tasks: Tasks, rules: Rules) -> None:
+    def __init__(self, tasks: TaskFileRunner, rules: Rules) -> None:
         self._tasks = tasks
         self._rules = rules
         self._last: Optional[Observation] = None
@@ -70,16 +70,18 @@ class TaskDriver(Driver):
         """Run the tasks for a whole stage. They loop over its actions, so all outcomes are reported together."""
         self.forget_views()
         if stage[0].kind == PRUNE:
-            report_problems(await self._prune(stage, desired), report)
+            report_action_outcomes(await self._prune(stage, desired), report)
         else:
-            report_problems(self._tasks.change(CONNECT, stage), report)
+            report_action_outcomes(self._tasks.run_change_tasks(CONNECT, stage), report)
 
     async def _prune(self, actions: Stage, desired: Sequence[Node]) -> Problems:
         """Run the disconnect tasks. The views decide whether a prune worked, whatever the tasks report."""
-        problems = self._tasks.change(DISCONNECT, actions)
+        problems = self._tasks.run_change_tasks(DISCONNECT, actions)
         gone = frozenset(action.node for action in actions)
-        seen = await self.settle(desired, lambda _name: True, lambda seen: not _members_listing(seen, gone, gone))
-        return {action: _prune_problem(action, problems[action], seen, gone) for action in actions}
+        seen = await self.settle(
+            desired, lambda _name: True, lambda seen: not _members_that_list_nodes(seen, gone, gone)
+        )
+        return {action: _why_prune_failed(action, problems[action], seen, gone) for action in actions}
 
     async def close(self) -> None:
         """Do nothing: this driver holds no connections."""
@@ -89,13 +91,13 @@ class TaskDriver(Driver):
         return self._last
 
 
-def _members_listing(seen: Observation, nodes: frozenset[str], gone: frozenset[str]) -> list[str]:
+def _members_that_list_nodes(seen: Observation, nodes: frozenset[str], gone: frozenset[str]) -> list[str]:
     """Return the remaining members that list any of ``nodes``."""
     return sorted(name for name, view in seen.views.items() if name not in gone and view.peers & nodes)
 
 
-def _prune_problem(action: Action, problem: Optional[str], seen: Observation, gone: frozenset[str]) -> Optional[str]:
-    listing = _members_listing(seen, frozenset({action.node}), gone)
+def _why_prune_failed(action: Action, problem: Optional[str], seen: Observation, gone: frozenset[str]) -> Optional[str]:
+    listing = _members_that_list_nodes(seen, frozenset({action.node}), gone)
     if listing:
         return problem or f"{listing[0]} still lists it"
     if action.observer not in seen.views:

@@ -8,8 +8,8 @@ from __future__ import annotations
 import asyncio
 from typing import Any, Optional, Sequence, Union
 
-from .decoder import VERSION, decode_at, decode_part_at
-from .encoder import encode, encode_part
+from .decoder import VERSION, decode_nested_term_at, decode_term_at
+from .encoder import encode, encode_nested_term
 from .errors import BadRpc
 from .terms import Atom, Pid, Ref, TermError
 
@@ -18,7 +18,7 @@ _SEND = 2
 _BADRPC = "badrpc"
 
 _REG_SEND = 6
-_GEN_CALL = bytes((VERSION, 104, 3)) + encode_part(Atom("$gen_call"))
+_GEN_CALL = bytes((VERSION, 104, 3)) + encode_nested_term(Atom("$gen_call"))
 """The encoded prefix of the tuple ``{'$gen_call', {Pid, Ref}, Call}``."""
 _MAX_REQUEST_NUMBER = 2**32 - 1
 
@@ -34,7 +34,7 @@ class RemoteCall:
 
     def __init__(self, module: str, function: str, args: Sequence[Any]) -> None:
         self.text = f"{module}:{function}/{len(args)}"
-        self.encoded = encode_part((Atom("call"), Atom(module), Atom(function), list(args), Atom("user")))
+        self.encoded = encode_nested_term((Atom("call"), Atom(module), Atom(function), list(args), Atom("user")))
 
 
 CallResult = Union[Any, BadRpc]
@@ -54,7 +54,7 @@ class CallBatch:
     def complete(self) -> bool:
         return not self._missing
 
-    def answer(self, index: int, term: Any, where: str) -> None:
+    def store_reply(self, index: int, term: Any, where: str) -> None:
         self._answers[index] = _call_result(term, self.calls[index], where)
         self._missing -= 1
         if not self._missing and not self.future.done():
@@ -80,42 +80,46 @@ class PendingCalls:
     def _request_ref(self, number: int) -> Ref:
         return Ref(self._node, self._creation, (0, number, 0))
 
-    def requests(self, batch: CallBatch) -> bytes:
+    def register_and_encode(self, batch: CallBatch) -> bytes:
         """Register the calls of a batch as pending, and return their encoded frames."""
         frames = []
         for index, call in enumerate(batch.calls):
             self._last_request = self._last_request % _MAX_REQUEST_NUMBER + 1
             self._waiting[self._last_request] = (batch, index)
-            body = self._frame_prefix + encode_part((self._pid, self._request_ref(self._last_request))) + call.encoded
+            body = (
+                self._frame_prefix
+                + encode_nested_term((self._pid, self._request_ref(self._last_request)))
+                + call.encoded
+            )
             frames.append(len(body).to_bytes(4, "big") + body)
         return b"".join(frames)
 
-    def abandon(self, batch: CallBatch) -> None:
+    def abandon_batch(self, batch: CallBatch) -> None:
         """Stop waiting for the calls of a batch. Late replies to them are ignored."""
         self._waiting = {number: entry for number, entry in self._waiting.items() if entry[0] is not batch}
 
-    def batches(self) -> list[CallBatch]:
+    def waiting_batches(self) -> list[CallBatch]:
         """Return the batches that are still waiting for a reply."""
         return list({id(batch): batch for batch, _index in self._waiting.values()}.values())
 
-    def take(self, frame: bytes) -> None:
+    def deliver_reply(self, frame: bytes) -> None:
         """Deliver a frame from the peer to the call that it replies to. Ignore other messages.
 
         :raises TermError: the frame is not a valid message, or its terms exceed the limits.
         """
         if frame[:1] != bytes((_PASS_THROUGH,)):
             raise TermError(f"unsupported message type {frame[:1].hex()}")
-        control, position = decode_at(frame, 1)
+        control, position = decode_term_at(frame, 1)
         if not isinstance(control, tuple) or not control or control[0] != _SEND:
             return
         number, position = self._parse_reply_header(frame, position)
         if number not in self._waiting:
             return
-        answer, end = decode_part_at(frame, position)
+        answer, end = decode_nested_term_at(frame, position)
         if end != len(frame):
             raise TermError(f"{len(frame) - end} unexpected bytes follow the message")
         batch, index = self._waiting.pop(number)
-        batch.answer(index, answer, self._where)
+        batch.store_reply(index, answer, self._where)
 
     def _parse_reply_header(self, frame: bytes, position: int) -> tuple[int, int]:
         """Parse the start of a ``{Ref, Reply}`` message.
@@ -124,7 +128,7 @@ class PendingCalls:
         """
         if frame[position : position + 3] != bytes((VERSION, 104, 2)):
             return 0, position
-        ref, position = decode_part_at(frame, position + 3)
+        ref, position = decode_nested_term_at(frame, position + 3)
         if not isinstance(ref, Ref) or len(ref.words) != 3 or ref != self._request_ref(ref.words[1]):
             return 0, position
         return ref.words[1], position

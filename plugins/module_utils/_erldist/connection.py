@@ -13,11 +13,11 @@ from .._io.net import (
     Address,
     DeadlinePassed,
     Dial,
-    await_until,
-    dial,
+    await_with_deadline,
+    open_tcp_socket,
     parse_ip_literal,
     resolve_host,
-    with_shared_deadline,
+    split_deadline_among_addresses,
 )
 from .._model.errors import UnreachableError
 from . import epmd
@@ -26,7 +26,7 @@ from .decoder import MAX_BYTES
 from .errors import CallTimeout, ConnectionLost, EpmdUnreachable, NodeUnreachable, ProtocolError, TlsFailed
 from .handshake import Handshake
 from .terms import TermError
-from .tls_session import Tls, TlsStream
+from .tls_session import TlsSettings, TlsStream
 
 _TLS_ALERT = b"\x15\x03"
 _AMQP = b"AMQP"
@@ -75,8 +75,8 @@ class NodeConnection(asyncio.Protocol):
         epmd_port: int = 4369,
         own_name: Optional[str] = None,
         first: Sequence[RemoteCall] = (),
-        dial: Dial = dial,
-        tls: Optional[Tls] = None,
+        dial: Dial = open_tcp_socket,
+        tls: Optional[TlsSettings] = None,
         timeout: float,
     ) -> NodeConnection:
         """Connect to a member as a hidden node.
@@ -87,7 +87,7 @@ class NodeConnection(asyncio.Protocol):
         :param port: the distribution port. If None, it is looked up in epmd.
         :param own_name: our node name. If None, the member assigns a name.
         :param first: calls to send with our challenge reply. The member is not authenticated at that point, so they
-            must not contain a secret. :meth:`first_answers` returns their results after authentication.
+            must not contain a secret. :meth:`initial_call_results` returns their results after authentication.
         :param dial: the function that opens a socket to a port of the member.
         :param tls: the TLS settings, or None for plain TCP. The connection to epmd never uses TLS.
         :param timeout: seconds for the whole operation, including name resolution.
@@ -103,7 +103,7 @@ class NodeConnection(asyncio.Protocol):
             list(dict.fromkeys([*addresses, *filter(None, map(parse_ip_literal, others))])) if others else addresses
         )
         failure: UnreachableError = kind(f"{name}: host {address or host!r} has no address")
-        for target, address_deadline in with_shared_deadline(addresses, deadline):
+        for target, address_deadline in split_deadline_among_addresses(addresses, deadline):
             try:
                 member_port = port or await epmd.look_up_port(name, target, epmd_port, address_deadline, dial)
                 where = f"{name} ({target.text(member_port)})"
@@ -126,9 +126,9 @@ class NodeConnection(asyncio.Protocol):
             raise NodeUnreachable(f"{self._where} did not accept the connection within {timeout:g} s") from None
         try:
             await self._loop.create_connection(lambda: self, sock=sock)
-            await await_until(deadline, self._ready)
+            await await_with_deadline(deadline, self._ready)
         except DeadlinePassed:
-            self._abort_with_error(self._handshake_timeout(timeout))
+            self._abort_with_error(self._handshake_timeout_error(timeout))
             raise cast(UnreachableError, self._close_reason) from None
         except BaseException:
             self.close()
@@ -159,10 +159,10 @@ class NodeConnection(asyncio.Protocol):
         if not calls:
             return []
         batch = CallBatch(calls, self._loop.create_future())
-        self._send(self._calls.requests(batch))
+        self._send(self._calls.register_and_encode(batch))
         return await self._wait_for_results(batch, self._calls, timeout)
 
-    async def first_answers(self, timeout: float) -> list[CallResult]:
+    async def initial_call_results(self, timeout: float) -> list[CallResult]:
         """Return the results of the calls that were sent with the handshake; see :meth:`call_all`."""
         if not self._calls:
             raise ConnectionLost(f"the connection to {self._where} is not open")
@@ -171,13 +171,13 @@ class NodeConnection(asyncio.Protocol):
     async def _wait_for_results(self, batch: CallBatch, calls: PendingCalls, timeout: float) -> list[CallResult]:
         received_before = self._bytes_received
         try:
-            return list(await await_until(self._loop.time() + timeout, batch.future))
+            return list(await await_with_deadline(self._loop.time() + timeout, batch.future))
         except DeadlinePassed:
             texts = ", ".join(call.text for call in batch.calls)
             raise self._timeout_error(f"answer {texts}", timeout, received_before) from None
         finally:
             if not batch.complete:
-                calls.abandon(batch)
+                calls.abandon_batch(batch)
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.Transport, transport)
@@ -194,7 +194,7 @@ class NodeConnection(asyncio.Protocol):
                 ConnectionLost(f"{self._where} closed the connection during the TLS handshake: check that it uses TLS")
             )
         else:
-            self._abort_with_error(self._handshake.on_close())
+            self._abort_with_error(self._handshake.error_for_early_close())
 
     def eof_received(self) -> None:
         self.connection_lost(None)  # by default, asyncio would wait until the write buffer is flushed
@@ -255,7 +255,7 @@ class NodeConnection(asyncio.Protocol):
     def _handle_frame(self, frame: bytes) -> None:
         if self._calls:
             if frame:
-                self._calls.take(frame)
+                self._calls.deliver_reply(frame)
             else:
                 self._send_tick()
             return
@@ -263,7 +263,7 @@ class NodeConnection(asyncio.Protocol):
         if reply:
             self.own_name = self._handshake.own_name
             self._after_handshake = PendingCalls(self.own_name, self._handshake.creation, self._where)
-            self._send(reply + self._after_handshake.requests(self._first_batch))
+            self._send(reply + self._after_handshake.register_and_encode(self._first_batch))
         if self._handshake.done:
             self._calls = self._after_handshake
             if not self._ready.done():
@@ -278,7 +278,7 @@ class NodeConnection(asyncio.Protocol):
         if data and self._transport and not self._transport.is_closing():
             self._transport.write(self._tls.encrypt(data) if self._tls else data)
 
-    def _handshake_timeout(self, timeout: float) -> CallTimeout:
+    def _handshake_timeout_error(self, timeout: float) -> CallTimeout:
         if self._tls and not self._tls.open:
             return self._timeout_error("finish the TLS handshake", timeout, 0, ": check that it uses TLS")
         return self._timeout_error("finish the handshake", timeout, 0)
@@ -296,7 +296,7 @@ class NodeConnection(asyncio.Protocol):
         self._buffer = bytearray()
         waiting: list[asyncio.Future[Any]] = [self._ready]
         if self._calls:
-            waiting += [batch.future for batch in self._calls.batches()]
+            waiting += [batch.future for batch in self._calls.waiting_batches()]
         for future in waiting:
             if not future.done():
                 future.set_exception(error)

@@ -13,11 +13,11 @@ from .terms import (
     MAX_ATOM_CHARACTERS,
     MAX_INTEGER_BYTES,
     Atom,
-    Bits,
+    Bitstring,
     ExportFun,
     Fun,
     ImproperList,
-    Pairs,
+    MapAsPairs,
     Pid,
     Port,
     Ref,
@@ -42,13 +42,13 @@ def decode(data: bytes, max_terms: int = MAX_TERMS) -> Any:
 
     :raises TermError: the data is not one complete term, or exceeds MAX_BYTES, MAX_DEPTH or ``max_terms``.
     """
-    term, end = decode_at(data, 0, max_terms)
+    term, end = decode_term_at(data, 0, max_terms)
     if end != len(data):
         raise TermError(f"{len(data) - end} unexpected bytes follow the term")
     return term
 
 
-def decode_at(data: bytes, position: int, max_terms: int = MAX_TERMS) -> tuple[Any, int]:
+def decode_term_at(data: bytes, position: int, max_terms: int = MAX_TERMS) -> tuple[Any, int]:
     """Decode the term whose version byte is at ``position``, and return the term and the position after it.
 
     :raises TermError: see :func:`decode`.
@@ -58,13 +58,13 @@ def decode_at(data: bytes, position: int, max_terms: int = MAX_TERMS) -> tuple[A
     parser = _TermParser(data, position, max_terms)
     if (version := parser.read_uint(1)) != VERSION:
         raise TermError(f"the term format version is {version}, expected {VERSION}")
-    return parser.term(), parser.position
+    return parser.read_term(), parser.position
 
 
-def decode_part_at(data: bytes, position: int) -> tuple[Any, int]:
+def decode_nested_term_at(data: bytes, position: int) -> tuple[Any, int]:
     """Decode a nested term, which has no version byte, and return the term and the position after it."""
     parser = _TermParser(data, position, MAX_TERMS)
-    return parser.term(), parser.position
+    return parser.read_term(), parser.position
 
 
 class _TermParser:
@@ -85,7 +85,7 @@ class _TermParser:
     def read_uint(self, size: int) -> int:
         return int.from_bytes(self.read_bytes(size), "big")
 
-    def term(self) -> Any:
+    def read_term(self) -> Any:
         tag = self.read_uint(1)
         if tag in _ATOM_FORMATS:
             return self._read_atom_text(*_ATOM_FORMATS[tag])
@@ -93,7 +93,7 @@ class _TermParser:
             raise TermError(f"unknown term tag {tag}")
         return _READERS_BY_TAG[tag](self)
 
-    def terms(self, count: int) -> list[Any]:
+    def read_terms(self, count: int) -> list[Any]:
         """Read the items of a tuple, a list or a map."""
         left = len(self._data) - self.position
         if count > left:
@@ -102,11 +102,11 @@ class _TermParser:
             raise TermError(f"terms are nested more than {MAX_DEPTH} levels deep")
         self._count_terms(count)
         self._depth += 1
-        items = [self.term() for _each in range(count)]
+        items = [self.read_term() for _each in range(count)]
         self._depth -= 1
         return items
 
-    def atom(self) -> Atom:
+    def read_atom(self) -> Atom:
         tag = self.read_uint(1)
         if tag not in _ATOM_FORMATS:
             raise TermError(f"expected an atom, found tag {tag}")
@@ -126,7 +126,7 @@ class _TermParser:
         if self._terms_left < 0:
             raise TermError("the message has more terms than the limit allows")
 
-    def big_integer(self, size: int) -> int:
+    def read_big_integer(self, size: int) -> int:
         if size > MAX_INTEGER_BYTES:
             raise TermError(f"an integer has {size} bytes, but the limit is {MAX_INTEGER_BYTES}")
         sign, magnitude = self.read_uint(1), int.from_bytes(self.read_bytes(size), "little")
@@ -134,63 +134,63 @@ class _TermParser:
             raise TermError(f"an integer has the invalid sign byte {sign}")
         return -magnitude if sign else magnitude
 
-    def finite_float(self) -> float:
+    def read_finite_float(self) -> float:
         value: float = struct.unpack(">d", self.read_bytes(8))[0]
         if not math.isfinite(value):
             raise TermError("a float is infinite or NaN")
         return value
 
-    def string(self) -> list[int]:
+    def read_string(self) -> list[int]:
         size = self.read_uint(2)
         self._count_terms(size)
         return list(self.read_bytes(size))
 
-    def bits(self) -> Bits:
+    def read_bitstring(self) -> Bitstring:
         size, last = self.read_uint(4), self.read_uint(1)
         if not 1 <= last <= 8 or not size:
             raise TermError(f"invalid bitstring: {size} bytes, with {last} bits in the last byte")
-        return Bits(self.read_bytes(size), last)
+        return Bitstring(self.read_bytes(size), last)
 
-    def any_list(self) -> Any:
-        items = self.terms(self.read_uint(4))
+    def read_list(self) -> Any:
+        items = self.read_terms(self.read_uint(4))
         if self.read_uint(1) == _NIL:
             return items
         if not items:
             raise TermError("an empty list has a tail")
         self.position -= 1  # that byte is the tag of the tail
-        (tail,) = self.terms(1)
+        (tail,) = self.read_terms(1)
         if isinstance(tail, list):
             return items + tail
         if isinstance(tail, ImproperList):
             return ImproperList((*items, *tail.items), tail.tail)
         return ImproperList(tuple(items), tail)
 
-    def map(self) -> Any:
+    def read_map(self) -> Any:
         count = self.read_uint(4)
-        items = self.terms(2 * count)
+        items = self.read_terms(2 * count)
         pairs = tuple(zip(items[::2], items[1::2]))
         # A sender can choose many keys with the same hash, unless they are of a type whose hashes Python salts.
         if count > _MAX_UNSALTED_KEYS and not set(map(type, items[::2])) <= {Atom, bytes}:
-            return Pairs(pairs)
+            return MapAsPairs(pairs)
         try:
             as_dict = dict(pairs)
         except TypeError:
-            return Pairs(pairs)
-        return as_dict if len(as_dict) == count else Pairs(pairs)
+            return MapAsPairs(pairs)
+        return as_dict if len(as_dict) == count else MapAsPairs(pairs)
 
-    def ref(self) -> Ref:
+    def read_reference(self) -> Ref:
         count = self.read_uint(2)
         if not 1 <= count <= _MAX_REF_WORDS:
             raise TermError(f"a reference has an invalid length of {count} words")
-        return Ref(self.atom(), self.read_uint(4), tuple(self.read_uint(4) for _word in range(count)))
+        return Ref(self.read_atom(), self.read_uint(4), tuple(self.read_uint(4) for _word in range(count)))
 
-    def export_fun(self) -> ExportFun:
-        module, function = self.atom(), self.atom()
+    def read_export_fun(self) -> ExportFun:
+        module, function = self.read_atom(), self.read_atom()
         if self.read_uint(1) != _SMALL_INTEGER:
             raise TermError("an external fun has no arity")
         return ExportFun(module, function, self.read_uint(1))
 
-    def fun(self) -> Fun:
+    def read_local_fun(self) -> Fun:
         size = self.read_uint(4)
         if size < 4:
             raise TermError(f"a fun has an invalid size of {size} bytes")
@@ -198,23 +198,23 @@ class _TermParser:
 
 
 _READERS_BY_TAG: dict[int, Callable[[_TermParser], Any]] = {
-    70: _TermParser.finite_float,
-    77: _TermParser.bits,
-    88: lambda parser: Pid(parser.atom(), parser.read_uint(4), parser.read_uint(4), parser.read_uint(4)),
-    89: lambda parser: Port(parser.atom(), parser.read_uint(4), parser.read_uint(4)),
-    90: _TermParser.ref,
+    70: _TermParser.read_finite_float,
+    77: _TermParser.read_bitstring,
+    88: lambda parser: Pid(parser.read_atom(), parser.read_uint(4), parser.read_uint(4), parser.read_uint(4)),
+    89: lambda parser: Port(parser.read_atom(), parser.read_uint(4), parser.read_uint(4)),
+    90: _TermParser.read_reference,
     _SMALL_INTEGER: lambda parser: parser.read_uint(1),
     98: lambda parser: int.from_bytes(parser.read_bytes(4), "big", signed=True),
-    104: lambda parser: tuple(parser.terms(parser.read_uint(1))),
-    105: lambda parser: tuple(parser.terms(parser.read_uint(4))),
+    104: lambda parser: tuple(parser.read_terms(parser.read_uint(1))),
+    105: lambda parser: tuple(parser.read_terms(parser.read_uint(4))),
     _NIL: lambda _parser: [],
-    107: _TermParser.string,
-    108: _TermParser.any_list,
+    107: _TermParser.read_string,
+    108: _TermParser.read_list,
     109: lambda parser: parser.read_bytes(parser.read_uint(4)),
-    110: lambda parser: parser.big_integer(parser.read_uint(1)),
-    111: lambda parser: parser.big_integer(parser.read_uint(4)),
-    112: _TermParser.fun,
-    113: _TermParser.export_fun,
-    116: _TermParser.map,
-    120: lambda parser: Port(parser.atom(), parser.read_uint(8), parser.read_uint(4)),
+    110: lambda parser: parser.read_big_integer(parser.read_uint(1)),
+    111: lambda parser: parser.read_big_integer(parser.read_uint(4)),
+    112: _TermParser.read_local_fun,
+    113: _TermParser.read_export_fun,
+    116: _TermParser.read_map,
+    120: lambda parser: Port(parser.read_atom(), parser.read_uint(8), parser.read_uint(4)),
 }

@@ -14,11 +14,11 @@ from .terms import (
     MAX_ATOM_CHARACTERS,
     MAX_INTEGER_BYTES,
     Atom,
-    Bits,
+    Bitstring,
     ExportFun,
     Fun,
     ImproperList,
-    Pairs,
+    MapAsPairs,
     Pid,
     Port,
     Ref,
@@ -34,10 +34,10 @@ def encode(term: Any) -> bytes:
     :raises TermError: the value contains something that is not an Erlang term (a plain ``str``, None, an object, a
         non-finite float), or exceeds MAX_DEPTH, MAX_INTEGER_BYTES or the size of a field.
     """
-    return bytes((VERSION,)) + encode_part(term)
+    return bytes((VERSION,)) + encode_nested_term(term)
 
 
-def encode_part(term: Any) -> bytes:
+def encode_nested_term(term: Any) -> bytes:
     """Encode a nested term, which has no version byte."""
     try:
         return _encode_term(term, MAX_DEPTH + 1)
@@ -102,7 +102,7 @@ _SIMPLE_ENCODERS: dict[type, Callable[[Any], bytes]] = {
     int: _encode_integer,
     float: _encode_float,
     bytes: lambda value: struct.pack(">BI", 109, len(value)) + value,
-    Bits: lambda bits: struct.pack(">BIB", 77, len(bits.data), bits.last) + bits.data,
+    Bitstring: lambda bits: struct.pack(">BIB", 77, len(bits.data), bits.last) + bits.data,
     Pid: lambda pid: bytes((88,)) + _encode_atom(pid.node) + struct.pack(">III", pid.id, pid.serial, pid.creation),
     Port: _encode_port,
     Ref: _encode_ref,
@@ -116,32 +116,32 @@ _Parts = Tuple[bytes, Iterable[Any], bytes]
 """A compound term: the bytes before its items, the items, and the bytes after them."""
 
 
-def _tuple_parts(value: tuple[Any, ...]) -> _Parts:
+def _split_tuple_for_encoding(value: tuple[Any, ...]) -> _Parts:
     count = len(value)
     return struct.pack(">BB", 104, count) if count < 256 else struct.pack(">BI", 105, count), value, b""
 
 
-def _list_parts(value: list[Any]) -> _Parts:
+def _split_list_for_encoding(value: list[Any]) -> _Parts:
     if len(value) < 65536 and set(map(type, value)) == {int} and 0 <= min(value) <= max(value) < 256:
         # STRING_EXT, the compact encoding of a list of bytes. It decodes to the same list.
         return struct.pack(">BH", 107, len(value)) + bytes(value), (), b""
     return struct.pack(">BI", 108, len(value)) if value else b"", value, _NIL
 
 
-def _improper_list_parts(value: ImproperList) -> _Parts:
+def _split_improper_list_for_encoding(value: ImproperList) -> _Parts:
     if not value.items or isinstance(value.tail, (list, ImproperList)):
         raise TermError("an improper list needs at least one item, and a tail that is not a list")
     return struct.pack(">BI", 108, len(value.items)), (*value.items, value.tail), b""
 
 
-def _map_parts(pairs: Collection[tuple[Any, Any]]) -> _Parts:
+def _split_map_for_encoding(pairs: Collection[tuple[Any, Any]]) -> _Parts:
     return struct.pack(">BI", 116, len(pairs)), (part for pair in pairs for part in pair), b""
 
 
 _COMPOUND_ENCODERS: dict[type, Callable[[Any], _Parts]] = {
-    tuple: _tuple_parts,
-    list: _list_parts,
-    ImproperList: _improper_list_parts,
-    dict: lambda value: _map_parts(value.items()),
-    Pairs: lambda value: _map_parts(value.pairs),
+    tuple: _split_tuple_for_encoding,
+    list: _split_list_for_encoding,
+    ImproperList: _split_improper_list_for_encoding,
+    dict: lambda value: _split_map_for_encoding(value.items()),
+    MapAsPairs: lambda value: _split_map_for_encoding(value.pairs),
 }

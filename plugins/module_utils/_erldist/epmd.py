@@ -10,8 +10,16 @@ import errno
 import re
 from typing import Callable, Optional, Sequence
 
-from .._io.net import Address, DeadlinePassed, Dial, await_until, dial, resolve_host, with_shared_deadline
-from .._io.text import printable
+from .._io.net import (
+    Address,
+    DeadlinePassed,
+    Dial,
+    await_with_deadline,
+    open_tcp_socket,
+    resolve_host,
+    split_deadline_among_addresses,
+)
+from .._io.text import make_printable
 from .._model.errors import UnreachableError
 from .errors import EpmdUnreachable, NotRegistered, ProtocolError
 
@@ -25,7 +33,9 @@ _NAMES_HINT_TIMEOUT = 2.0
 _NAME_LINE = re.compile(r"name (\S+) at port ([0-9]{1,5})")
 
 
-async def look_up_port(node: str, address: Address, epmd_port: int, deadline: float, dial: Dial = dial) -> int:
+async def look_up_port(
+    node: str, address: Address, epmd_port: int, deadline: float, dial: Dial = open_tcp_socket
+) -> int:
     """Look up the distribution port of a node in epmd.
 
     :param node: the full node name. epmd registers only the part before the first ``@``.
@@ -41,7 +51,7 @@ async def look_up_port(node: str, address: Address, epmd_port: int, deadline: fl
         where, address, epmd_port, request, _MAX_PORT_RESPONSE, _is_complete_port_response, deadline, dial
     )
     if response[:2] == bytes((_PORT2_RESP, 1)):
-        known = await _registered_names(where, address, epmd_port, deadline, dial)
+        known = await _describe_registered_nodes(where, address, epmd_port, deadline, dial)
         raise NotRegistered(
             f"{node} is not registered with epmd on {address.text(epmd_port)}{known}: check that it is running"
         )
@@ -53,7 +63,7 @@ async def look_up_port(node: str, address: Address, epmd_port: int, deadline: fl
     return port
 
 
-async def names(host: str, epmd_port: int, timeout: float) -> list[tuple[str, int]]:
+async def list_registered_nodes(host: str, epmd_port: int, timeout: float) -> list[tuple[str, int]]:
     """Return the name (without ``@host``) and the distribution port of each node registered with epmd on ``host``.
 
     :param timeout: seconds for the whole operation.
@@ -62,13 +72,13 @@ async def names(host: str, epmd_port: int, timeout: float) -> list[tuple[str, in
     """
     deadline = asyncio.get_running_loop().time() + timeout
     failure = EpmdUnreachable(f"host {host!r} has no address")
-    for address, address_deadline in with_shared_deadline(
+    for address, address_deadline in split_deadline_among_addresses(
         await resolve_host(host, deadline, EpmdUnreachable), deadline
     ):
         where = f"epmd on {address.text(epmd_port)}"
         try:
             response = await _query_epmd(
-                where, address, epmd_port, _NAMES_REQUEST, _MAX_NAMES_RESPONSE, None, address_deadline, dial
+                where, address, epmd_port, _NAMES_REQUEST, _MAX_NAMES_RESPONSE, None, address_deadline, open_tcp_socket
             )
         except EpmdUnreachable as error:
             failure = error
@@ -84,12 +94,12 @@ async def names(host: str, epmd_port: int, timeout: float) -> list[tuple[str, in
 
 def describe_names(registered: Sequence[tuple[str, int]]) -> str:
     """Return a phrase for messages with the names that an epmd lists."""
-    found = sorted({printable(name[:80]) for name, _port in registered})
+    found = sorted({make_printable(name[:80]) for name, _port in registered})
     more = f" and {len(found) - _MAX_SHOWN_NAMES} more" if len(found) > _MAX_SHOWN_NAMES else ""
     return f"epmd lists {', '.join(found[:_MAX_SHOWN_NAMES]) or 'no nodes'}{more}"
 
 
-async def _registered_names(where: str, address: Address, epmd_port: int, deadline: float, dial: Dial) -> str:
+async def _describe_registered_nodes(where: str, address: Address, epmd_port: int, deadline: float, dial: Dial) -> str:
     """Return the names that epmd lists as a suffix for a message, or nothing if the query fails."""
     deadline = min(deadline, asyncio.get_running_loop().time() + _NAMES_HINT_TIMEOUT)
     try:
@@ -158,8 +168,8 @@ async def _query_epmd(
         raise EpmdUnreachable(f"cannot connect to {where}: the connection timed out") from None
     loop, response = asyncio.get_running_loop(), b""
     try:
-        await await_until(deadline, loop.sock_sendall(sock, request))
-        while data := await await_until(deadline, loop.sock_recv(sock, 65536)):
+        await await_with_deadline(deadline, loop.sock_sendall(sock, request))
+        while data := await await_with_deadline(deadline, loop.sock_recv(sock, 65536)):
             response += data
             if len(response) > limit or (is_complete and is_complete(response)):
                 break

@@ -91,10 +91,10 @@ class Handshake:
         except (struct.error, UnicodeDecodeError):
             raise self._protocol_error("a truncated frame") from None
 
-    def on_close(self) -> UnreachableError:
+    def error_for_early_close(self) -> UnreachableError:
         """Return the error to report if the peer closes the connection at the current step."""
         if self._step == self._on_acknowledgement:
-            return self._cookie_rejected()
+            return self._cookie_rejected_error()
         return ConnectionLost(f"{self._where} closed the connection during the handshake")
 
     def _on_status(self, frame: bytes) -> bytes:
@@ -135,7 +135,7 @@ class Handshake:
         if frame[:1] != b"a" or len(frame) != 17:
             raise self._protocol_error("something other than an acknowledgement")
         if not hmac.compare_digest(frame[1:], self._challenge_digest(self._challenge)):
-            raise self._cookie_rejected()
+            raise self._cookie_rejected_error()
         self.done = True
         return b""
 
@@ -145,7 +145,7 @@ class Handshake:
     def _challenge_digest(self, challenge: int) -> bytes:
         return hashlib.md5(self._cookie + b"%d" % challenge, **_NOT_FOR_SECURITY).digest()  # noqa: S324
 
-    def _cookie_rejected(self) -> CookieRejected:
+    def _cookie_rejected_error(self) -> CookieRejected:
         return CookieRejected(
             f"cookie rejected by {self._where}: check that driver_config.cookie or cookie_file matches the "
             "node's cookie"

@@ -71,7 +71,7 @@ class Fun:
 
 
 @dataclass(frozen=True)
-class Bits:
+class Bitstring:
     """An Erlang bitstring. Only the ``last`` (1 to 8) most significant bits of the final byte are used."""
 
     data: bytes
@@ -87,7 +87,7 @@ class ImproperList:
 
 
 @dataclass(frozen=True)
-class Pairs:
+class MapAsPairs:
     """An Erlang map that a dict cannot hold: its keys are lists, or are equal only in Python (1 and 1.0)."""
 
     pairs: tuple[tuple[Any, Any], ...]

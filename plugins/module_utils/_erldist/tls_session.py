@@ -39,7 +39,7 @@ _CLIENT_CERTIFICATE_OPTIONS = "driver_config.tls.client_cert and client_key"
 
 
 @dataclass(frozen=True)
-class Tls:
+class TlsSettings:
     """The TLS settings for all members of a topology.
 
     :param context: may verify certificates, but never checks the host name.
@@ -62,7 +62,7 @@ class TlsStream:
     :raises TlsFailed: ``host`` is not a valid TLS server name.
     """
 
-    def __init__(self, tls: Tls, host: str, where: str) -> None:
+    def __init__(self, tls: TlsSettings, host: str, where: str) -> None:
         self._tls = tls
         self._host = host
         self._where = where

@@ -34,7 +34,7 @@ class Address:
         return f"[{self.ip}]:{port}" if self.family == socket.AF_INET6 else f"{self.ip}:{port}"
 
 
-async def await_until(deadline: float, work: Awaitable[Any]) -> Any:
+async def await_with_deadline(deadline: float, work: Awaitable[Any]) -> Any:
     """Await ``work`` and return its result; at the deadline, cancel it and raise DeadlinePassed.
 
     Unlike ``asyncio.wait_for``, this never loses a cancellation, and does not mistake a TimeoutError raised by ``work``
@@ -61,14 +61,14 @@ async def resolve_host(host: str, deadline: float, error: Callable[[str], Unreac
     if address:
         return [address]
     try:
-        return list(await await_until(deadline, to_thread(lambda: _resolve_blocking(host))))
+        return list(await await_with_deadline(deadline, to_thread(lambda: _resolve_blocking(host))))
     except DeadlinePassed:
         raise error(f"host {host!r}: DNS resolution timed out") from None
     except OSError as failure:
         raise error(f"host {host!r} has no address: {failure.strerror or failure}") from None
 
 
-def with_shared_deadline(addresses: Sequence[Address], deadline: float) -> Iterator[tuple[Address, float]]:
+def split_deadline_among_addresses(addresses: Sequence[Address], deadline: float) -> Iterator[tuple[Address, float]]:
     """Yield each address with a deadline that gives it an equal share of the remaining time.
 
     An address that drops all packets then leaves time to try the next address.
@@ -106,10 +106,10 @@ def _resolve_blocking(host: str) -> list[Address]:
 
 
 Dial = Callable[[Address, int, float], Awaitable[socket.socket]]
-"""The type of :func:`dial`, for transports that reach members in another way."""
+"""The type of :func:`open_tcp_socket`, for transports that reach members in another way."""
 
 
-async def dial(address: Address, port: int, deadline: float) -> socket.socket:
+async def open_tcp_socket(address: Address, port: int, deadline: float) -> socket.socket:
     """Open a TCP connection and return its non-blocking socket.
 
     :raises OSError: the connection failed.
@@ -120,7 +120,7 @@ async def dial(address: Address, port: int, deadline: float) -> socket.socket:
         sock.setblocking(False)
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         sockaddr = (address.ip, port, *address.flow_and_scope)
-        await await_until(deadline, asyncio.get_running_loop().sock_connect(sock, sockaddr))
+        await await_with_deadline(deadline, asyncio.get_running_loop().sock_connect(sock, sockaddr))
     except BaseException as error:
         sock.close()
         if isinstance(error, OSError) and error.errno:  # asyncio's message names the address, not the cause

@@ -13,7 +13,7 @@ import subprocess
 from typing import Mapping, NamedTuple, Optional, Sequence, cast
 
 from .._model.errors import UnreachableError
-from .text import to_one_line
+from .text import summarize_output
 
 MAX_OUTPUT_BYTES = 4 << 20
 """The default limit on a command's output in bytes: about 15,000 members in Serf's JSON."""
@@ -24,11 +24,11 @@ _GUARD = ("/bin/sh", "-c", 'read -r group && { read -r finished || kill -s KILL 
 """Reads a process group ID, and kills that group if its input ends before a second line."""
 
 
-class TimedOut(UnreachableError):
+class CommandTimeoutError(UnreachableError):
     """A command did not finish in time."""
 
 
-class Finished(NamedTuple):
+class FinishedCommand(NamedTuple):
     """The output of a command that has exited.
 
     ``failure``: a phrase such as "failed with exit code 2", or None if the exit code was 0.
@@ -48,7 +48,7 @@ async def run(label: str, argv: Sequence[str], timeout: float) -> bytes:
     """
     done = await run_to_exit(label, argv, timeout)
     if done.failure:
-        reason = to_one_line(done.stderr) or to_one_line(done.stdout)
+        reason = summarize_output(done.stderr) or summarize_output(done.stdout)
         raise UnreachableError(f"{label} {done.failure}" + (f": {reason}" if reason else ""))
     return done.stdout
 
@@ -60,7 +60,7 @@ async def run_to_exit(
     directory: Optional[str] = None,
     environment: Optional[Mapping[str, str]] = None,
     max_output: int = MAX_OUTPUT_BYTES,
-) -> Finished:
+) -> FinishedCommand:
     """Run a command in a new process group, without input, until it exits with any exit code.
 
     On a timeout or a cancellation, the whole group is killed.
@@ -71,15 +71,15 @@ async def run_to_exit(
     """
     with contextlib.ExitStack() as stack:
         try:
-            guard = stack.enter_context(contextlib.closing(_Guard()))
-            command = await _start(_RunningCommand(guard, max_output), argv, directory, environment)
+            guard = stack.enter_context(contextlib.closing(_OrphanKiller()))
+            command = await _start_command(_RunningCommand(guard, max_output), argv, directory, environment)
         except (OSError, ValueError) as error:
             reason = error.strerror if isinstance(error, OSError) and error.strerror else str(error)
             raise UnreachableError(f"{label} could not be started: {reason}") from None
         try:
             await asyncio.wait_for(command.ended, timeout)
         except asyncio.TimeoutError:
-            raise TimedOut(f"{label} {command.describe_timeout()} within {timeout:g} s") from None
+            raise CommandTimeoutError(f"{label} {command.describe_timeout()} within {timeout:g} s") from None
         finally:
             await command.close()
     if command.exceeds_output_limit():
@@ -87,7 +87,7 @@ async def run_to_exit(
     return command.result()
 
 
-class _Guard:
+class _OrphanKiller:
     """A small process that kills a command's process group when this process dies, even by SIGKILL.
 
     The kernel then closes the guard's input. Linux's parent-death signal would not reach the command's own children.
@@ -113,7 +113,7 @@ class _Guard:
 class _RunningCommand(asyncio.SubprocessProtocol):
     """A running command. ``ended`` resolves when it has exited and closed its output, or has printed too much."""
 
-    def __init__(self, guard: _Guard, max_output: int) -> None:
+    def __init__(self, guard: _OrphanKiller, max_output: int) -> None:
         loop = asyncio.get_running_loop()
         self._guard = guard
         self._max_output = max_output
@@ -134,12 +134,12 @@ class _RunningCommand(asyncio.SubprocessProtocol):
         elif not self.exceeds_output_limit():
             self.output += data
             if self.exceeds_output_limit():
-                self._end()
+                self._mark_ended()
 
     def connection_lost(self, exc: Optional[Exception]) -> None:
         """Called once the process is gone and both of its pipes are closed."""
         self._is_complete = True
-        self._end()
+        self._mark_ended()
 
     def process_exited(self) -> None:
         self._exited.set_result(None)
@@ -149,12 +149,12 @@ class _RunningCommand(asyncio.SubprocessProtocol):
             return "exited, but a child process did not close its output"
         return "did not finish"
 
-    def result(self) -> Finished:
+    def result(self) -> FinishedCommand:
         code = self._transport.get_returncode() if self._transport else None
         failure = None
         if code:
             failure = f"failed with exit code {code}" if code > 0 else f"was killed by {_signal_name(abs(code))}"
-        return Finished(bytes(self.output), bytes(self._stderr), failure, len(self._stderr) >= _MAX_STDERR_BYTES)
+        return FinishedCommand(bytes(self.output), bytes(self._stderr), failure, len(self._stderr) >= _MAX_STDERR_BYTES)
 
     async def close(self) -> None:
         """Kill the command's process group if it is still running. Safe to call twice."""
@@ -172,12 +172,12 @@ class _RunningCommand(asyncio.SubprocessProtocol):
     def exceeds_output_limit(self) -> bool:
         return len(self.output) > self._max_output
 
-    def _end(self) -> None:
+    def _mark_ended(self) -> None:
         if not self.ended.done():
             self.ended.set_result(None)
 
 
-async def _start(
+async def _start_command(
     command: _RunningCommand, argv: Sequence[str], directory: Optional[str], environment: Optional[Mapping[str, str]]
 ) -> _RunningCommand:
     """Start a command in a new session.

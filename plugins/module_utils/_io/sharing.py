@@ -26,8 +26,8 @@ _registry = _SharedInstances()
 
 
 @contextmanager
-def sharing() -> Iterator[None]:
-    """Make :func:`shared` return the same objects to all threads in this context, and close them on exit."""
+def share_instances() -> Iterator[None]:
+    """Make :func:`get_shared_instance` give all threads in this context the same objects; close them on exit."""
     instances = _registry.shared = {}
     try:
         yield
@@ -37,8 +37,8 @@ def sharing() -> Iterator[None]:
             instance.close()
 
 
-def shared(kind: type[T]) -> Optional[T]:
-    """Return the shared instance of a class, or None outside :func:`sharing`."""
+def get_shared_instance(kind: type[T]) -> Optional[T]:
+    """Return the shared instance of a class, or None outside :func:`share_instances`."""
     instances = _registry.shared
     # setdefault is atomic, so concurrent threads get the same instance.
     return None if instances is None else instances.setdefault(kind, kind())

@@ -30,23 +30,23 @@ _CREDENTIAL_PATTERNS = (
 )
 
 
-def printable(text: str, instead: str = "?") -> str:
+def make_printable(text: str, instead: str = "?") -> str:
     """Replace control characters and line breaks in the text."""
     return "".join(character if character.isprintable() else instead for character in text)
 
 
-def one_line(text: str) -> str:
+def truncate_to_one_line(text: str) -> str:
     """Return the text as one printable line of limited length."""
-    return " ".join(printable(text[:_MAX_SCANNED_LENGTH], " ").split())[:MAX_LINE_LENGTH]
+    return " ".join(make_printable(text[:_MAX_SCANNED_LENGTH], " ").split())[:MAX_LINE_LENGTH]
 
 
-def to_one_line(output: bytes) -> str:
+def summarize_output(output: bytes) -> str:
     """Shorten a command's output to one printable line, for use in a message."""
     lines = (line.strip() for line in output[:4096].decode(errors="replace").split("\n"))
-    return printable(" ".join(filter(None, lines))[:200])
+    return make_printable(" ".join(filter(None, lines))[:200])
 
 
-def masked(text: str, secrets: Iterable[str]) -> str:
+def mask_credentials(text: str, secrets: Iterable[str]) -> str:
     """Mask the given secrets in the text, and anything else that looks like a credential."""
     for secret in sorted(set(secrets), key=len, reverse=True):
         if len(secret) >= _MIN_SECRET_LENGTH:

@@ -21,7 +21,7 @@ def start_daemon_thread(function: Callable[[], T]) -> Future[T]:
     """
     future: Future[T] = Future()
     future.set_running_or_notify_cancel()
-    threading.Thread(target=_run_into_future, args=(future, function), daemon=True).start()
+    threading.Thread(target=_run_and_resolve_future, args=(future, function), daemon=True).start()
     return future
 
 
@@ -44,7 +44,7 @@ def run_with_timeout(seconds: float, function: Callable[[], T], abort: Callable[
             abort()
 
 
-def _run_into_future(future: Future[Any], function: Callable[[], Any]) -> None:
+def _run_and_resolve_future(future: Future[Any], function: Callable[[], Any]) -> None:
     try:
         future.set_result(function())
     except BaseException as error:

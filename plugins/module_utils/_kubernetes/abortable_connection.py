@@ -47,16 +47,16 @@ class AbortableConnection:
         """Make every connection that a urllib3 pool opens from now on abortable."""
         owner = self
 
-        class GuardedConnection(pool.ConnectionCls):  # type: ignore[misc]
+        class SocketTrackingConnection(pool.ConnectionCls):  # type: ignore[misc]
             def _new_conn(self) -> socket.socket:
                 # Not ``connect``, which returns only after the proxy and TLS handshakes.
                 sock: socket.socket = super()._new_conn()
-                owner.adopt(sock)
+                owner.track_socket(sock)
                 return sock
 
-        pool.ConnectionCls = GuardedConnection
+        pool.ConnectionCls = SocketTrackingConnection
 
-    def adopt(self, sock: socket.socket) -> None:
+    def track_socket(self, sock: socket.socket) -> None:
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
         for option, value in KEEPALIVE.items():
             if hasattr(socket, option):

@@ -69,7 +69,7 @@ class ApiConnection:
     tls_identity: object = field(repr=False)
 
     @property
-    def is_basic(self) -> bool:
+    def uses_basic_auth(self) -> bool:
         """Whether requests use HTTP basic authentication."""
         return dict(self.headers).get("authorization", "").lower().startswith("basic ")
 
@@ -93,12 +93,12 @@ def build_api_connection(config: Mapping[str, Any]) -> ApiConnection:
     :raises DiscoveryError: the kubeconfig's credential plugin returned no credentials.
     :raises MissingLibraryError: the kubernetes client, or urllib3, is not installed.
     """
-    options = _with_environment(config)
+    options = _add_environment_defaults(config)
     loaded = _load_settings(options)
     configuration = loaded.configuration
     require_urllib3()
     _apply_options(options, configuration)
-    host = _checked_host(configuration.host)
+    host = _validate_host(configuration.host)
     digest = tls_digest(configuration)
     tls = create_tls_context(configuration) if host.startswith("https:") else None
     credentials = _authorization_header(configuration)
@@ -122,7 +122,7 @@ def api_server_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
 
     :raises OptionError: the kubeconfig is wrong, or there is none.
     """
-    options = _with_environment(config)
+    options = _add_environment_defaults(config)
     source = _kubeconfig_source(options)
     if source:
         chosen = select_context(source, options["context"])
@@ -139,7 +139,7 @@ def connection_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
     return tuple(config[option] for option in _VARIABLES_BY_OPTION)
 
 
-def _with_environment(config: Mapping[str, Any]) -> dict[str, Any]:
+def _add_environment_defaults(config: Mapping[str, Any]) -> dict[str, Any]:
     if config["kubeconfig"]:
         from_environment: tuple[str, ...] = ()
     elif config["host"]:
@@ -209,7 +209,7 @@ def _check_readable(option: str, path: str) -> str:
         raise OptionError(option, f"{path!r} can't be read: {error.strerror}") from None
 
 
-def _checked_host(host: str) -> str:
+def _validate_host(host: str) -> str:
     if re.match(r"https?://[^/]*@", host):
         raise OptionError("config.host", "contains credentials (not shown); remove them and set api_key to a token")
     if not re.fullmatch(r"https?://[^\s/?#]+(/[^\s?#]*)?", host):

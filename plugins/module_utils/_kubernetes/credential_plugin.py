@@ -25,12 +25,12 @@ from concurrent.futures import Future
 from datetime import datetime
 from typing import Any, Callable, Collection, Hashable, Mapping, NamedTuple, Optional, Sequence
 
-from .._io.sharing import shared
-from .._io.text import masked, one_line
+from .._io.sharing import get_shared_instance
+from .._io.text import mask_credentials, truncate_to_one_line
 from .._io.threads import start_daemon_thread
 from .._model.errors import DiscoveryError
 from .kubeconfig_files import MalformedKubeconfigError, get_string
-from .kuberc import why_not_allowed
+from .kuberc import why_plugin_is_not_allowed
 
 PLUGIN_TIMEOUT = 60.0
 """Timeout of a credential plugin, in seconds. It is long because some plugins call a cloud API and retry."""
@@ -71,19 +71,21 @@ def get_plugin_credentials(user_label: str, settings: Any, cluster: Mapping[str,
         raise MalformedKubeconfigError(f"'exec' of {user_label} is not a mapping")
     argv, version = _plugin_argv(settings, what), get_string(settings, "apiVersion", what)
     plugin_env = _plugin_environment(settings, what)
-    info = _exec_info(version, cluster if settings.get("provideClusterInfo") else None)
+    info = _build_exec_info_json(version, cluster if settings.get("provideClusterInfo") else None)
 
-    def run() -> Credentials:
+    def run_and_parse_plugin() -> Credentials:
         environment = {**os.environ, **plugin_env, "KUBERNETES_EXEC_INFO": info}
         output = _run_plugin([_find_executable(argv[0], settings), *argv[1:]], environment)
         return _parse_credentials(argv[0], output, version, _secret_values(environment, argv[1:]))
 
     try:
-        if refusal := why_not_allowed(argv[0]):
+        if refusal := why_plugin_is_not_allowed(argv[0]):
             raise _CredentialPluginError(refusal)
         if get_string(settings, "interactiveMode", what) == "Always":
             raise _CredentialPluginError("it needs a terminal (interactiveMode: Always), but none is available")
-        return _run_or_reuse(repr((argv, plugin_env, info, cluster.get("server"))), run).user
+        return _run_plugin_or_reuse_token(
+            repr((argv, plugin_env, info, cluster.get("server"))), run_and_parse_plugin
+        ).user
     except _CredentialPluginError as error:
         raise DiscoveryError(f"{what}: {error}") from None
 
@@ -120,7 +122,7 @@ def _secret_values(environment: Mapping[str, str], arguments: Sequence[str]) -> 
     return [value for name, value in named_values if value and _SECRET_NAME.search(name) and not os.path.exists(value)]
 
 
-def _exec_info(version: str, cluster: Optional[Mapping[str, Any]]) -> str:
+def _build_exec_info_json(version: str, cluster: Optional[Mapping[str, Any]]) -> str:
     spec: dict[str, Any] = {"interactive": False}
     if cluster is not None:
         spec["cluster"] = {key: cluster[key] for key in _CLUSTER_INFO_KEYS if key in cluster}
@@ -157,8 +159,10 @@ def _find_executable(command: str, settings: Mapping[str, Any]) -> str:
     executable = shutil.which(command, path=path)
     if not executable:
         hint = settings.get("installHint")
-        advice = f"; {one_line(hint)}" if isinstance(hint, str) else ""
-        raise _CredentialPluginError(f"{command!r} is not on the PATH, which is {one_line(path)!r} here{advice}")
+        advice = f"; {truncate_to_one_line(hint)}" if isinstance(hint, str) else ""
+        raise _CredentialPluginError(
+            f"{command!r} is not on the PATH, which is {truncate_to_one_line(path)!r} here{advice}"
+        )
     return executable
 
 
@@ -255,7 +259,7 @@ def _stderr_summary(stderr: str, known: Sequence[str]) -> str:
     """Return the first meaningful line of standard error, masked. In a Python traceback, that is the exception."""
     for line in stderr.splitlines():
         if line.strip() and not line[0].isspace() and not line.startswith("Traceback "):
-            return f": {one_line(masked(line[:_MAX_LINE_LENGTH], known))}"
+            return f": {truncate_to_one_line(mask_credentials(line[:_MAX_LINE_LENGTH], known))}"
     return ""
 
 
@@ -316,18 +320,18 @@ class _CredentialCache:
             self._runs = {}
 
 
-def _run_or_reuse(plugin: Hashable, run: Callable[[], Credentials]) -> Credentials:
+def _run_plugin_or_reuse_token(plugin: Hashable, run: Callable[[], Credentials]) -> Credentials:
     """Run the plugin. Within ``sharing``, reuse a run that is in progress or whose token is still valid.
 
     :param plugin: a cache key made of everything that the plugin's output depends on.
     :raises Exception: any exception from ``run``.
     """
-    runs = shared(_CredentialCache)
+    runs = get_shared_instance(_CredentialCache)
     return runs.get_or_start(plugin, run).result() if runs else run()
 
 
 def evict_tokens(refused: Collection[str]) -> None:
     """Remove tokens that an API server rejected from the cache, so that their plugins run again."""
-    runs = shared(_CredentialCache)
+    runs = get_shared_instance(_CredentialCache)
     if runs:
         runs.forget(refused)

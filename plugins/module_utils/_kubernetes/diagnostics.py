@@ -13,7 +13,7 @@ from typing import Any, Mapping, Optional
 from urllib.parse import urlsplit
 
 from .._io.secrets import mask
-from .._io.text import one_line
+from .._io.text import truncate_to_one_line
 from .auth import ApiConnection
 
 _TIME_FORMAT = "%Y-%m-%d %H:%M UTC"
@@ -57,7 +57,7 @@ def _unauthorized_advice(connection: ApiConnection) -> str:
     sent = []
     if certificate := _client_certificate_advice(connection):
         sent.append(certificate)
-    if connection.is_basic:
+    if connection.uses_basic_auth:
         sent.append("the user name or the password of the kubeconfig is wrong")
     elif connection.secrets:
         sent.append("the token (config.api_key, the kubeconfig's or the service account's) is wrong or expired")
@@ -73,7 +73,7 @@ def _client_certificate_advice(connection: ApiConnection) -> Optional[str]:
         subject, begins, ends = read_certificate(path)
     except (ImportError, OSError, ValueError):  # the details are not worth requiring cryptography
         return "the client certificate is not accepted"
-    now, what = datetime.now(timezone.utc), f"the client certificate of {one_line(subject)!r}"
+    now, what = datetime.now(timezone.utc), f"the client certificate of {truncate_to_one_line(subject)!r}"
     if now > ends:
         return f"{what} expired on {ends:{_TIME_FORMAT}}: renew the certificate or get a new kubeconfig"
     if now < begins:
@@ -165,7 +165,7 @@ def sanitize_server_message(connection: ApiConnection, message: Any) -> str:
     """Return a message from the API server on one line, shortened and with secrets masked."""
     if not isinstance(message, str):
         return "(no message)"
-    return one_line(mask(message, connection.secrets))
+    return truncate_to_one_line(mask(message, connection.secrets))
 
 
 def root_cause(error: BaseException) -> BaseException:

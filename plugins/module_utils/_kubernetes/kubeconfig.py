@@ -23,10 +23,10 @@ from .kubeconfig_files import (
     KubeContext,
     MalformedKubeconfigError,
     get_string,
-    not_a_kubeconfig,
+    invalid_kubeconfig_error,
     select_context,
 )
-from .token_configuration import token_configuration_of
+from .token_configuration import build_token_configuration
 from .transport import is_proxied
 
 _IMPORT_LOCK = threading.Lock()
@@ -58,8 +58,8 @@ def load_kubeconfig(source: KubeconfigSource, context: Optional[str], host: Opti
         proxy = _validated_proxy_url(chosen.cluster)
         user = _user_with_credentials(chosen, user_label)
     except MalformedKubeconfigError as error:
-        raise not_a_kubeconfig(chosen.source.paths, str(error)) from None
-    token_only = token_configuration_of(chosen.cluster, user)
+        raise invalid_kubeconfig_error(chosen.source.paths, str(error)) from None
+    token_only = build_token_configuration(chosen.cluster, user)
     if token_only and not is_proxied(host or token_only.host):
         return LoadedConfig(token_only, chosen.namespace, headers)
     configuration = client_configuration()
@@ -158,9 +158,9 @@ def _load_client_configuration(chosen: KubeContext, user: Mapping[str, Any], con
                 configuration
             )
     except client.ConfigException as error:
-        raise not_a_kubeconfig(paths, _strip_quoted_entries(str(error))) from None
+        raise invalid_kubeconfig_error(paths, _strip_quoted_entries(str(error))) from None
     except (AttributeError, KeyError, TypeError, ValueError) as error:
-        raise not_a_kubeconfig(paths, f"{type(error).__name__} in context {name!r}") from None
+        raise invalid_kubeconfig_error(paths, f"{type(error).__name__} in context {name!r}") from None
     except Exception as error:  # the client's auth providers pass on any exception from their libraries
         raise DiscoveryError(
             f"the credentials of {chosen.source} could not be obtained: {type(error).__name__}"
@@ -186,7 +186,7 @@ def impersonation_headers(user: Mapping[str, Any], user_label: str) -> tuple[tup
     :raises MalformedKubeconfigError: a value has the wrong type, or is not valid in an HTTP header.
     """
     name, uid = get_string(user, "as", user_label), get_string(user, "as-uid", user_label)
-    groups = _string_list(user.get("as-groups") or [], "as-groups", user_label)
+    groups = _require_string_list(user.get("as-groups") or [], "as-groups", user_label)
     extra = user.get("as-user-extra") or {}
     if not isinstance(extra, dict) or not all(isinstance(key, str) and key for key in extra):
         raise MalformedKubeconfigError(f"'as-user-extra' of {user_label} is not a mapping with string keys")
@@ -199,7 +199,7 @@ def impersonation_headers(user: Mapping[str, Any], user_label: str) -> tuple[tup
     headers += [("Impersonate-Group", group) for group in groups]
     for key, values in extra.items():
         header = f"Impersonate-Extra-{quote(key.lower(), safe=_HEADER_SAFE)}"
-        headers += [(header, value) for value in _string_list(values, "as-user-extra", user_label)]
+        headers += [(header, value) for value in _require_string_list(values, "as-user-extra", user_label)]
     if not all(value.isascii() and value.isprintable() and value == value.strip() for _header, value in headers):
         raise MalformedKubeconfigError(
             f"an 'as' key of {user_label} contains characters that are invalid in an HTTP header: use ASCII without"
@@ -208,7 +208,7 @@ def impersonation_headers(user: Mapping[str, Any], user_label: str) -> tuple[tup
     return tuple(headers)
 
 
-def _string_list(values: Any, key: str, user_label: str) -> list[str]:
+def _require_string_list(values: Any, key: str, user_label: str) -> list[str]:
     if not isinstance(values, list) or not all(isinstance(value, str) for value in values):
         raise MalformedKubeconfigError(f"{key!r} of {user_label} must be a list of strings; write numbers in quotes")
     return values

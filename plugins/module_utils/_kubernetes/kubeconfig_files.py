@@ -88,18 +88,18 @@ def select_context(source: KubeconfigSource, context: Optional[str]) -> KubeCont
         problem = f"is not set, and no file in the KUBECONFIG variable exists: {named}"
         raise OptionError(_OPTION, problem)
     if all(file.is_empty for file in files):
-        raise not_a_kubeconfig(source.paths, "it is empty")
+        raise invalid_kubeconfig_error(source.paths, "it is empty")
     read = KubeconfigSource(tuple(file.path for file in files), source.must_exist)
     merged = {kind: ChainMap(*(dict(file.entries[kind]) for file in files)) for kind in _KINDS}
     current = next((file.current for file in files if file.current), "")
-    name = _checked_context(read, context or current, merged["contexts"])
+    name = _validate_context_name(read, context or current, merged["contexts"])
     try:
         return _resolve_context(read, name, merged)
     except MalformedKubeconfigError as error:
-        raise not_a_kubeconfig(read.paths, str(error)) from None
+        raise invalid_kubeconfig_error(read.paths, str(error)) from None
 
 
-def not_a_kubeconfig(paths: Sequence[str], problem: str) -> OptionError:
+def invalid_kubeconfig_error(paths: Sequence[str], problem: str) -> OptionError:
     return OptionError(_OPTION, f"{', '.join(map(repr, paths))} is not a kubeconfig: {problem}")
 
 
@@ -127,7 +127,7 @@ def _read_files(source: KubeconfigSource) -> Iterator[_KubeconfigFile]:
         try:
             yield _parse_file(path, content)
         except MalformedKubeconfigError as error:
-            raise not_a_kubeconfig([path], str(error)) from None
+            raise invalid_kubeconfig_error([path], str(error)) from None
 
 
 def _parse_file(path: str, content: bytes) -> _KubeconfigFile:
@@ -194,7 +194,7 @@ def _normalize_entry(entry: Mapping[str, Any], base: str, what: str) -> Mapping[
     return settings
 
 
-def _checked_context(source: KubeconfigSource, name: str, contexts: Entries) -> str:
+def _validate_context_name(source: KubeconfigSource, name: str, contexts: Entries) -> str:
     choices = f"(its contexts: {', '.join(sorted(contexts)) or 'none'})"
     if not name:
         raise OptionError("config.context", f"is not set, and {source} has no current-context {choices}")

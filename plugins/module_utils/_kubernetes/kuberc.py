@@ -17,7 +17,7 @@ from .kubeconfig_files import MalformedKubeconfigError, parse_yaml_mapping
 _MAX_BYTES = 1024 * 1024
 
 
-def why_not_allowed(command: str) -> Optional[str]:
+def why_plugin_is_not_allowed(command: str) -> Optional[str]:
     """Return why the user's kuberc does not allow this credential plugin; None if it may run.
 
     An unreadable kuberc forbids every plugin. kubectl differs: it ignores an unreadable default kuberc, with a warning.
@@ -30,7 +30,7 @@ def why_not_allowed(command: str) -> Optional[str]:
         return None
     try:
         with open(path, "rb") as file:
-            problem = _policy_refusal(command, parse_yaml_mapping(file.read(_MAX_BYTES + 1), _MAX_BYTES))
+            problem = _why_policy_denies_plugin(command, parse_yaml_mapping(file.read(_MAX_BYTES + 1), _MAX_BYTES))
     except OSError as error:
         problem = f"it cannot be read: {error.strerror}"
     except MalformedKubeconfigError as error:
@@ -38,7 +38,7 @@ def why_not_allowed(command: str) -> Optional[str]:
     return problem and f"{command!r} is not allowed by the kuberc {path!r}, since {problem}"
 
 
-def _policy_refusal(command: str, preferences: Mapping[str, Any]) -> Optional[str]:
+def _why_policy_denies_plugin(command: str, preferences: Mapping[str, Any]) -> Optional[str]:
     policy = preferences.get("credentialPluginPolicy") or "AllowAll"
     entries = preferences.get("credentialPluginAllowlist")
     if policy != "Allowlist":

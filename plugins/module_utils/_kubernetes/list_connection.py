@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from typing import Any, Hashable, Iterator, Optional
 
-from .._io.sharing import shared
+from .._io.sharing import get_shared_instance
 from .abortable_connection import AbortableConnection
 from .auth import ApiConnection
 from .transport import create_pool
@@ -48,7 +48,7 @@ class ListConnection:
     def is_expired(self) -> bool:
         return time.monotonic() - self._created_at >= LIFETIME
 
-    def used_by(self, api: ApiConnection) -> ApiConnection:
+    def bind_api_connection(self, api: ApiConnection) -> ApiConnection:
         """Return a copy of ``api`` that sends its requests, with its own token and headers, over this connection."""
         return replace(api, pool=self._manager)
 
@@ -134,7 +134,7 @@ class _ConnectionQueues:
 
 
 @contextmanager
-def list_connection(api: ApiConnection) -> Iterator[ListConnection]:
+def borrow_list_connection(api: ApiConnection) -> Iterator[ListConnection]:
     """Provide a connection for the requests of one list.
 
     The connection is reused only within ``sharing``, and only if the list succeeds: behind a load balancer, a new
@@ -142,7 +142,7 @@ def list_connection(api: ApiConnection) -> Iterator[ListConnection]:
 
     :raises urllib3.exceptions.HTTPError: see :class:`ListConnection`.
     """
-    servers, route = shared(_ConnectionQueues), _connection_sharing_key(api)
+    servers, route = get_shared_instance(_ConnectionQueues), _connection_sharing_key(api)
     connection = servers.acquire(route) if servers else None
     kept = None
     try:

@@ -25,7 +25,7 @@ from .._model.errors import ClusterError, DiscoveryError, OptionError
 from .auth import ApiConnection
 from .credential_plugin import evict_tokens
 from .diagnostics import disconnect_advice, http_error_advice, not_found_advice, root_cause, status_message, tls_advice
-from .list_connection import ListConnection, list_connection
+from .list_connection import ListConnection, borrow_list_connection
 from .resources import RESOURCES, Resource, drop_unused_fields, parse_list_page, peek_continue_token
 
 MAX_BYTES = 256 * 1024 * 1024
@@ -104,7 +104,7 @@ class ApiResponse(NamedTuple):
     headers: Mapping[str, str]
 
 
-def list_all(
+def list_all_pages(
     connection: ApiConnection,
     config: Mapping[str, Any],
     listing: ListRequest,
@@ -119,7 +119,7 @@ def list_all(
     :raises ApiError: any page failed.
     :raises OptionError: the API server refuses a selector.
     """
-    with translated_errors(connection, listing.describe(), listing.timeout), list_connection(
+    with translate_request_errors(connection, listing.describe(), listing.timeout), borrow_list_connection(
         connection
     ) as shared_connection:
         return _read_pages(
@@ -184,7 +184,7 @@ def _get_page(
     return answer
 
 
-def requested_delay(headers: Mapping[str, str]) -> float:
+def parse_retry_after(headers: Mapping[str, str]) -> float:
     """Return the seconds in ``Retry-After``, up to MAX_RETRY_AFTER; 0 if the header is missing or a date."""
     text = headers.get("Retry-After") or ""
     return min(float(text), MAX_RETRY_AFTER) if _RETRY_AFTER_SECONDS.fullmatch(text) else 0.0
@@ -193,7 +193,7 @@ def requested_delay(headers: Mapping[str, str]) -> float:
 def retry_delay(status: int, headers: Mapping[str, str]) -> Optional[float]:
     """Return the seconds after which to repeat a request: for a 429 or a 5xx with ``Retry-After``, otherwise None."""
     if (status == 429 or status >= 500) and _RETRY_AFTER_SECONDS.fullmatch(headers.get("Retry-After") or ""):
-        return requested_delay(headers)
+        return parse_retry_after(headers)
     return None
 
 
@@ -204,9 +204,11 @@ def _get_page_once(
 
     deadline = time.monotonic() + listing.timeout
 
-    def request(read_timeout: float = listing.timeout) -> ApiResponse:
+    def send_request(read_timeout: float = listing.timeout) -> ApiResponse:
         with send_get_request(
-            shared_connection.used_by(connection), path, urllib3.Timeout(total=listing.timeout, read=read_timeout)
+            shared_connection.bind_api_connection(connection),
+            path,
+            urllib3.Timeout(total=listing.timeout, read=read_timeout),
         ) as response:
             return read_response(listing, response, budget, deadline)
 
@@ -217,14 +219,16 @@ def _get_page_once(
         """
         shared_connection.was_idle = False
         try:
-            return request(listing.timeout * _IDLE_TIMEOUT_FRACTION)
+            return send_request(listing.timeout * _IDLE_TIMEOUT_FRACTION)
         except urllib3.exceptions.HTTPError:
             if time.monotonic() >= deadline:
                 raise
-        return request()
+        return send_request()
 
     return run_with_timeout(
-        listing.timeout, retry_if_dropped if shared_connection.was_idle else request, shared_connection.abortable.abort
+        listing.timeout,
+        retry_if_dropped if shared_connection.was_idle else send_request,
+        shared_connection.abortable.abort,
     )
 
 
@@ -265,7 +269,7 @@ def read_response(listing: ListRequest, response: Any, budget: int, deadline: fl
 
 
 @contextlib.contextmanager
-def translated_errors(connection: ApiConnection, what: str, timeout: float) -> Iterator[None]:
+def translate_request_errors(connection: ApiConnection, what: str, timeout: float) -> Iterator[None]:
     """Convert urllib3 errors and timeouts into an ApiError that includes advice.
 
     :param what: describes the request in messages.
@@ -343,7 +347,7 @@ def error_for_response(
         return OptionError(f"config.{option}", f"{config[option]!r} is refused by the API server: {message}")
     problem = f"{listing.describe(verb)}: {connection.host} answered {answer.status}: {message}"
     advice = f"; {explained}" if explained else _advice_for_status(connection, listing, answer, verb)
-    return ApiError(problem + advice, answer.status, requested_delay(answer.headers))
+    return ApiError(problem + advice, answer.status, parse_retry_after(answer.headers))
 
 
 def _advice_for_status(connection: ApiConnection, listing: ListRequest, answer: ApiResponse, verb: str) -> str:

@@ -9,10 +9,10 @@ import re
 from dataclasses import dataclass
 from typing import Any, Mapping, Optional
 
-from .._model.addresses import canonical
+from .._model.addresses import canonical_ip
 from .._model.errors import DiscoveryError
 from .auth import ApiConnection
-from .list_requests import ListRequest, list_all
+from .list_requests import ListRequest, list_all_pages
 from .resources import LABEL
 
 _POD_NAME = re.compile(rf"{LABEL}(?:\.{LABEL})*")
@@ -38,7 +38,7 @@ class PodNameHints:
     pod_name: Optional[str] = None
     namespace: Optional[str] = None
 
-    def within(self, namespaces: list[str]) -> list[str]:
+    def candidate_namespaces(self, namespaces: list[str]) -> list[str]:
         """Return the given namespaces in which the pod could be."""
         return [namespace for namespace in namespaces if self.namespace in (None, namespace)]
 
@@ -55,12 +55,12 @@ def pod_hints_from_node_name(host: str, mode: str, cluster_domain: str) -> Optio
     :param mode: the naming mode of strategy ``kubernetes``.
     """
     if mode == "ip":
-        ip = canonical(host)
+        ip = canonical_ip(host)
         return PodNameHints(ip) if ip else None
     domain = re.escape(cluster_domain)
     if mode == "dns":
         match = re.fullmatch(rf"([0-9A-Fa-f-]{{2,45}})\.({LABEL})\.pod\.{domain}", host)
-        ip = match and (canonical(match[1].replace("-", ".")) or canonical(match[1].replace("-", ":")))
+        ip = match and (canonical_ip(match[1].replace("-", ".")) or canonical_ip(match[1].replace("-", ":")))
         return PodNameHints(ip, namespace=match[2]) if match and ip else None
     # By default only StatefulSet pods have such names, and their host name is the pod's name.
     match = re.fullmatch(rf"({LABEL})\.{LABEL}\.({LABEL})\.svc\.{domain}", host)
@@ -77,7 +77,7 @@ def find_pod_by_ip(connection: ApiConnection, ip: str, namespaces: list[str], ti
     """
     for namespace in namespaces:
         listing = ListRequest("pods", namespace, None, f"status.podIP={ip}", _PAGE_SIZE, timeout)
-        for names in list_all(connection, _NO_SELECTORS, listing, _running_pod_names):
+        for names in list_all_pages(connection, _NO_SELECTORS, listing, _running_pod_names):
             if names:
                 return Pod(namespace, names[0])
     return None

@@ -25,8 +25,8 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Callable, Mapping, Optional, Sequence
 from urllib.parse import urlsplit
 
-from .._io.net import Address, DeadlinePassed, dial, resolve_host, with_shared_deadline
-from .._io.text import one_line
+from .._io.net import Address, DeadlinePassed, open_tcp_socket, resolve_host, split_deadline_among_addresses
+from .._io.text import truncate_to_one_line
 from .._io.threads import to_thread
 from .._model.errors import ClusterError, MissingLibraryError, PortForwardError
 from .auth import USER_AGENT, ApiConnection, build_api_connection
@@ -111,8 +111,8 @@ class ApiServer:
             problem = f"{way} is unreachable: {error.strerror or type(error).__name__}; check config.host"
         except InvalidHandshake as error:
             problem = (
-                f"{host} rejected the WebSocket handshake ({one_line(str(error))}); check that it is the API server"
-                " and not a proxy"
+                f"{host} rejected the WebSocket handshake ({truncate_to_one_line(str(error))}); check that it is the "
+                f"API server and not a proxy"
             )
         except ImportError:
             problem = "a SOCKS proxy requires the Python library python-socks[asyncio], which is missing"
@@ -150,9 +150,9 @@ class ApiServer:
         url = urlsplit(self.connection.host)
         port = url.port or (443 if self.connection.tls else 80)
         failure: Exception = OSError("it has no address")
-        for address, address_deadline in with_shared_deadline(self.addresses, deadline):
+        for address, address_deadline in split_deadline_among_addresses(self.addresses, deadline):
             try:
-                return await dial(address, port, address_deadline)
+                return await open_tcp_socket(address, port, address_deadline)
             except (OSError, DeadlinePassed) as error:
                 failure = error
         raise failure
@@ -327,5 +327,5 @@ def _kubelet_error(message: bytes) -> str:
 
     That is the most common error, and each container runtime words it differently and adds paths on its host.
     """
-    text = one_line(message.decode(errors="replace"))
+    text = truncate_to_one_line(message.decode(errors="replace"))
     return _REFUSED if _REFUSED.lower() in text.lower() else text or "no reason given"

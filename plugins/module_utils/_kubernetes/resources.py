@@ -12,7 +12,7 @@ import re
 from typing import Any, NamedTuple
 
 from .._model.errors import DiscoveryError
-from .stream import resource_version_in
+from .stream import get_resource_version
 
 _PEEK_BYTES = 8192
 _LEADING_CONTINUE_TOKEN = re.compile(rb'\{[^{}]*"metadata": ?\{[^{}]*"continue": ?"([\w=-]+)"')
@@ -66,7 +66,7 @@ def list_resource_version(payload: Any, resource: Resource) -> str:
     :raises DiscoveryError: the payload is not a list of this resource, or has no valid resourceVersion.
     """
     parse_list_page(payload, resource)
-    version = resource_version_in(payload.get("metadata"))
+    version = get_resource_version(payload.get("metadata"))
     if version is None:
         raise DiscoveryError(f"the API server's {resource.kind} has no valid 'resourceVersion'")
     return version

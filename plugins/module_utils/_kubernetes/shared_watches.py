@@ -25,7 +25,7 @@ from urllib.parse import quote
 from .._model.errors import ClusterError
 from .auth import connection_key
 from .list_requests import ListRequest
-from .watch import Callback, ErrorListener, LabelValues, Watch, until_one_fails
+from .watch import Callback, ErrorListener, LabelValues, Watch, run_until_first_error
 
 _SUBSCRIBE_DELAY = 0.5
 """Seconds to wait for more topologies to subscribe before a shared watch starts."""
@@ -44,7 +44,7 @@ class _Subscriber(NamedTuple):
     values: LabelValues
     changed: Callback
     report_error: Callable[[str, ClusterError], None]
-    report_working: Callable[[str], None]
+    report_recovery: Callable[[str], None]
     failed: Callable[[Exception], None]
 
 
@@ -74,7 +74,7 @@ class _SharedWatch:
         loop = asyncio.get_running_loop()
         failed: asyncio.Future[None] = loop.create_future()
 
-        def fail(error: Exception) -> None:
+        def fail_subscription(error: Exception) -> None:
             if not failed.done():
                 failed.set_exception(error)
 
@@ -83,8 +83,8 @@ class _SharedWatch:
             values,
             on_caller_loop(changed),
             on_caller_loop(reporter.report_error),
-            on_caller_loop(reporter.report_working),
-            on_caller_loop(fail),
+            on_caller_loop(reporter.report_recovery),
+            on_caller_loop(fail_subscription),
         )
         self._loop.call_soon_threadsafe(self._add_subscriber, subscriber)
         try:
@@ -117,7 +117,7 @@ class _SharedWatch:
             replace(self._listing, label_selector=one) for one in _covering_selectors(self._labels, self._watched)
         ]
         try:
-            await until_one_fails(
+            await run_until_first_error(
                 Watch(self._config, one, self._notify_subscribers, self, self._labels).run() for one in listings
             )
         except Exception as error:  # whatever the error, each topology must learn that its watch has stopped
@@ -134,24 +134,24 @@ class _SharedWatch:
         for subscriber in self._subscribers:
             subscriber.report_error(what, error)
 
-    def report_working(self, what: str) -> None:
+    def report_recovery(self, what: str) -> None:
         for subscriber in self._subscribers:
-            subscriber.report_working(what)
+            subscriber.report_recovery(what)
 
 
 def _covering_selectors(labels: Sequence[str], watched: AbstractSet[LabelValues]) -> Iterator[str]:
     """Yield label selectors that together cover all watched values. They also match other value combinations."""
     ordered = sorted(watched)
     for start in range(0, len(ordered), _MAX_TOPOLOGIES):
-        yield from _short_selectors(labels, ordered[start : start + _MAX_TOPOLOGIES])
+        yield from _split_long_selector(labels, ordered[start : start + _MAX_TOPOLOGIES])
 
 
-def _short_selectors(labels: Sequence[str], part: Sequence[LabelValues]) -> Iterator[str]:
+def _split_long_selector(labels: Sequence[str], part: Sequence[LabelValues]) -> Iterator[str]:
     selector = ",".join(f"{label} in ({','.join(sorted(set(values)))})" for label, values in zip(labels, zip(*part)))
     middle = len(part) // 2
     if middle and len(quote(selector, safe="")) > _MAX_SELECTOR_LENGTH:
-        yield from _short_selectors(labels, part[:middle])
-        yield from _short_selectors(labels, part[middle:])
+        yield from _split_long_selector(labels, part[:middle])
+        yield from _split_long_selector(labels, part[middle:])
     else:
         yield selector
 
@@ -167,7 +167,7 @@ def _bind_to_event_loop(loop: asyncio.AbstractEventLoop, function: Callable[...,
 
 
 class _WatchRegistry:
-    """The shared watches of this process, and the event loop that runs them (None outside :func:`shared_watches`)."""
+    """The shared watches of this process, and the event loop that runs them (None outside :func:`share_watches`)."""
 
     def __init__(self) -> None:
         self.loop: Optional[asyncio.AbstractEventLoop] = None
@@ -178,16 +178,16 @@ _registry = _WatchRegistry()
 
 
 @contextmanager
-def shared_watches() -> Iterator[None]:
+def share_watches() -> Iterator[None]:
     """Share watches among all threads in this context, where their selectors allow it."""
     began: Future[tuple[asyncio.AbstractEventLoop, asyncio.Event]] = Future()
 
-    async def main() -> None:
+    async def wait_until_stopped() -> None:
         stop = asyncio.Event()
         began.set_result((asyncio.get_running_loop(), stop))
         await stop.wait()
 
-    thread = threading.Thread(target=lambda: asyncio.run(main()), daemon=True)
+    thread = threading.Thread(target=lambda: asyncio.run(wait_until_stopped()), daemon=True)
     thread.start()
     _registry.loop, stop = began.result()
     try:

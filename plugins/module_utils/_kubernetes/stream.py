@@ -82,14 +82,14 @@ def parse_watch_event(line: bytearray) -> WatchEvent:
         raise InvalidStreamError("the stream contains JSON that is not a watch event")
     if type_ == ERROR:
         return WatchEvent(type_, "", object_)
-    version = resource_version_in(object_.get("metadata"))
+    version = get_resource_version(object_.get("metadata"))
     if version is None:
         raise InvalidStreamError("an event has no valid 'resourceVersion'")
     labels = object_["metadata"].get("labels")
     return WatchEvent(type_, version, {}, labels if isinstance(labels, dict) else {})
 
 
-def resource_version_in(metadata: Any) -> Optional[str]:
+def get_resource_version(metadata: Any) -> Optional[str]:
     """Return the resourceVersion in an object's or list's metadata, or None if it is missing or invalid."""
     version = metadata.get("resourceVersion") if isinstance(metadata, dict) else None
     return version if isinstance(version, str) and _RESOURCE_VERSION.fullmatch(version) else None

@@ -38,7 +38,7 @@ class TokenConfiguration:
         return {"BearerToken": {"value": value}} if value else {}
 
 
-def token_configuration_of(cluster: Mapping[str, Any], user: Mapping[str, Any]) -> Optional[TokenConfiguration]:
+def build_token_configuration(cluster: Mapping[str, Any], user: Mapping[str, Any]) -> Optional[TokenConfiguration]:
     """Build a TokenConfiguration from kubeconfig entries that have only a server, its CA and a token.
 
     :param cluster: the cluster entry, with absolute paths.

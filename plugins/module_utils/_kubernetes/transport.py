@@ -42,7 +42,7 @@ def create_tls_context(configuration: Any) -> ssl.SSLContext:
     # Trust a configured certificate even if it is not self-signed. Python names this flag from 3.10 on.
     context.verify_flags |= getattr(ssl, "VERIFY_X509_PARTIAL_CHAIN", 0)
     try:
-        _load_authorities(context, configuration)
+        _load_ca_certificates(context, configuration)
     except (OSError, ValueError) as error:
         raise _unreadable_file_error("the API server's CA certificate", "config.ca_cert", error) from None
     try:
@@ -71,7 +71,7 @@ def _file_content(path: Optional[str]) -> object:
         return path
 
 
-def _load_authorities(context: ssl.SSLContext, configuration: Any) -> None:
+def _load_ca_certificates(context: ssl.SSLContext, configuration: Any) -> None:
     data = getattr(configuration, "ca_cert_data", None)
     if configuration.ssl_ca_cert or data:
         context.load_verify_locations(cafile=configuration.ssl_ca_cert, cadata=data)

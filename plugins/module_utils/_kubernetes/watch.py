@@ -30,7 +30,7 @@ ChangeCallback = Callable[[AbstractSet[LabelValues]], None]
 OnMessage = Callable[[str], None]
 
 
-async def until_one_fails(watches: Iterable[Coroutine[Any, Any, None]]) -> None:
+async def run_until_first_error(watches: Iterable[Coroutine[Any, Any, None]]) -> None:
     """Run watches concurrently until cancelled, or until one raises, which ends the others.
 
     The exception is raised as it is, not in an exception group: ansible-rulebook shows only the text of an exception,
@@ -50,7 +50,7 @@ class ErrorListener(Protocol):
 
     def report_error(self, what: str, error: ClusterError) -> None: ...
 
-    def report_working(self, what: str) -> None: ...
+    def report_recovery(self, what: str) -> None: ...
 
 
 class WatchErrorReporter:
@@ -70,7 +70,7 @@ class WatchErrorReporter:
         if not known:
             self._on_message(f"{error}; trying again")
 
-    def report_working(self, what: str) -> None:
+    def report_recovery(self, what: str) -> None:
         resolved = self._errors_by_watch.pop(what, set()).difference(*self._errors_by_watch.values())
         if resolved:
             self._on_message(f"{what}: works again")
@@ -129,7 +129,7 @@ class Watch:
 
     def _mark_healthy(self) -> None:
         self._has_worked = True
-        self._reporter.report_working(self._listing.describe("watch"))
+        self._reporter.report_recovery(self._listing.describe("watch"))
 
     def _next_delay(self, attempt: WatchAttempt, error: Optional[ClusterError]) -> float:
         """Process the outcome of a watch attempt, and return the seconds to wait before the next attempt.
@@ -137,15 +137,15 @@ class Watch:
         :raises ClusterError: retrying would not help.
         """
         status = error.status if isinstance(error, ApiError) else None
-        if attempt.lasted >= MIN_HEALTHY_SECONDS:
+        if attempt.stream_duration >= MIN_HEALTHY_SECONDS:
             self._mark_healthy()
-            if attempt.lasted >= MAX_DELAY:
+            if attempt.stream_duration >= MAX_DELAY:
                 self._backoff.reset()
             # Servers, load balancers and proxies routinely close streams every few minutes. No event is lost.
             is_routine = isinstance(error, ApiError) and not isinstance(error, WatchTimeoutError) and status is None
             if error is None or is_routine:
                 return 0.0
-        if status == _HTTP_GONE and (attempt.lasted >= MIN_HEALTHY_SECONDS or not attempt.listed):
+        if status == _HTTP_GONE and (attempt.stream_duration >= MIN_HEALTHY_SECONDS or not attempt.listed):
             self._version, self._may_have_missed_events = "", True
             return 0.0
         if error is None:

@@ -28,7 +28,7 @@ from .list_requests import (
     read_page,
     read_response,
     send_get_request,
-    translated_errors,
+    translate_request_errors,
 )
 from .resources import list_resource_version
 from .stream import BOOKMARK, ERROR, InvalidStreamError, WatchDecoder, WatchEvent
@@ -74,7 +74,7 @@ class WatchAttempt:
         self._changed = changed
 
     @property
-    def lasted(self) -> float:
+    def stream_duration(self) -> float:
         """Seconds since the stream began."""
         return 0.0 if self.opened_at is None else time.monotonic() - self.opened_at
 
@@ -88,7 +88,7 @@ class WatchAttempt:
         """
         # Connect again for each attempt, because tokens and certificates are rotated during a long watch.
         connection = build_api_connection(self._config)
-        with translated_errors(connection, self._listing.describe("watch"), self._listing.timeout):
+        with translate_request_errors(connection, self._listing.describe("watch"), self._listing.timeout):
             pool = connection.pool.connection_from_url(connection.host)
         try:
             self._abortable.attach_to_pool(pool)
@@ -110,7 +110,7 @@ class WatchAttempt:
         self._abortable.set_time_limit(listing.timeout)
         deadline = time.monotonic() + listing.timeout
         timeout = urllib3.Timeout(total=listing.timeout)
-        translated = translated_errors(connection, listing.describe(), listing.timeout)
+        translated = translate_request_errors(connection, listing.describe(), listing.timeout)
         with translated, send_get_request(connection, listing.path(), timeout) as response:
             answer = read_response(listing, response, MAX_BYTES, deadline)
         if answer.status != 200:
@@ -124,7 +124,7 @@ class WatchAttempt:
         seconds = random.SystemRandom().randint(*WATCH_TIMEOUT_RANGE)
         stream_timeout = seconds + listing.timeout
         self._abortable.set_time_limit(listing.timeout)
-        with translated_errors(connection, listing.describe("watch"), listing.timeout):
+        with translate_request_errors(connection, listing.describe("watch"), listing.timeout):
             path = listing.watch_path(self.version, seconds)
             response = send_get_request(connection, path, urllib3.Timeout(connect=listing.timeout, read=stream_timeout))
             if response.status != 200:

@@ -22,17 +22,17 @@ class Ip(NamedTuple):
     number: int
 
 
-class Prefix(NamedTuple):
+class Ipv6Prefix(NamedTuple):
     """An IPv6 prefix: the value of its bits, and their number."""
 
     bits: int
     length: int
 
 
-_IPV4_MAPPED_PREFIX = Prefix(0xFFFF, 96)
-_NAT64 = Prefix(0x0064FF9B << 64, 96)
+_IPV4_MAPPED_PREFIX = Ipv6Prefix(0xFFFF, 96)
+_NAT64 = Ipv6Prefix(0x0064FF9B << 64, 96)
 # RFC 8215
-_LOCAL_NAT64 = Prefix(0x0064FF9B0001, 48)
+_LOCAL_NAT64 = Ipv6Prefix(0x0064FF9B0001, 48)
 # RFC 6052 section 2.2
 _PREFIX_LENGTHS = (32, 40, 48, 56, 64, 96)
 # RFC 7050: 192.0.0.170 and 192.0.0.171, from which a DNS64 resolver synthesises the AAAA records of ipv4only.arpa.
@@ -70,7 +70,7 @@ def format_address(ip: Ip) -> str:
     return str(ipaddress.IPv6Address(number))
 
 
-def canonical(text: Any) -> Optional[str]:
+def canonical_ip(text: Any) -> Optional[str]:
     """Return the canonical text of an address, or None if the value is not an address or has a zone."""
     if not isinstance(text, str):
         return None
@@ -114,7 +114,7 @@ def normalize_address(text: str) -> str:
         return text
 
 
-def why_unusable(ip: Ip) -> Optional[str]:
+def why_address_is_unusable(ip: Ip) -> Optional[str]:
     """Return why no host can be reached at an address, or None if the address is usable."""
     version, number = ip
     if version == 6 and not _has_prefix(number, _IPV4_MAPPED_PREFIX):
@@ -132,10 +132,10 @@ def usable_addresses(texts: Sequence[str]) -> Sequence[str]:
     """Return the addresses at which a host can be reached."""
     if not any(map(_MAY_BE_UNUSABLE, texts)):
         return texts
-    return [text for text in texts if why_unusable(parse_ip(text)) is None]
+    return [text for text in texts if why_address_is_unusable(parse_ip(text)) is None]
 
 
-def embedded_ipv4(number: int, prefixes: Sequence[Prefix] = ()) -> Iterator[int]:
+def embedded_ipv4(number: int, prefixes: Sequence[Ipv6Prefix] = ()) -> Iterator[int]:
     """Yield the IPv4 addresses that an IPv6 address may represent.
 
     IPv4-mapped addresses (RFC 4291 section 2.5.5.2) and addresses in a NAT64 prefix (RFC 6052) belong to no host.
@@ -154,14 +154,14 @@ def possible_embedded_ipv4(number: int) -> Sequence[int]:
     return [_extract_ipv4(number, length) for length in _PREFIX_LENGTHS]
 
 
-def nat64_prefixes(synthesized: Iterable[str]) -> list[Prefix]:
+def nat64_prefixes(synthesized: Iterable[str]) -> list[Ipv6Prefix]:
     """Determine the network's NAT64 prefixes.
 
     :param synthesized: the AAAA records of ``ipv4only.arpa``, which has none of its own (RFC 7050 section 3).
     """
     numbers = [parse_ip(text).number for text in synthesized]
     prefixes = {
-        Prefix(number >> (128 - length), length)
+        Ipv6Prefix(number >> (128 - length), length)
         for number in numbers
         for length in _PREFIX_LENGTHS
         if _extract_ipv4(number, length) in _IPV4_ONLY
@@ -176,5 +176,5 @@ def _extract_ipv4(number: int, length: int) -> int:
     return (number >> 64 << 56 | number & _LOW_56_BITS) >> (88 - length) & _IPV4_MASK
 
 
-def _has_prefix(number: int, prefix: Prefix) -> bool:
+def _has_prefix(number: int, prefix: Ipv6Prefix) -> bool:
     return number >> (128 - prefix.length) == prefix.bits

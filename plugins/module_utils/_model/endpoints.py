@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from typing import Any, NamedTuple, Optional, Sequence
 
-from .addresses import canonical
+from .addresses import canonical_ip
 
 HTTP, HTTPS = "http", "https"
 
@@ -110,4 +110,4 @@ def parse_port(value: Any) -> Optional[int]:
 
 def _is_ipv6(host: str) -> bool:
     address, _percent, zone = host.partition("%")
-    return ":" in address and bool(canonical(address) and _ZONE.fullmatch(zone))
+    return ":" in address and bool(canonical_ip(address) and _ZONE.fullmatch(zone))

@@ -10,7 +10,7 @@ from typing import Collection, Mapping
 from .observation import View
 
 
-def islands(views: Mapping[str, View], among: Collection[str]) -> tuple[tuple[str, ...], ...]:
+def find_islands(views: Mapping[str, View], among: Collection[str]) -> tuple[tuple[str, ...], ...]:
     """Return the connected components, largest first and then by name. A link counts even if only one end lists it.
 
     :param among: the nodes to consider. A node belongs to no island unless it responded or is linked to a node that
@@ -20,7 +20,7 @@ def islands(views: Mapping[str, View], among: Collection[str]) -> tuple[tuple[st
     island_of: dict[str, set[str]] = {}
     for start in views:
         if start in counted and start not in island_of:
-            island = _reachable_from(start, views, counted)
+            island = _nodes_reachable_from(start, views, counted)
             # Links count in both directions, but a node visited earlier may not list the nodes that list it.
             known = {id(island_of[name]): island_of[name] for name in island if name in island_of}
             island.update(*known.values())
@@ -29,7 +29,7 @@ def islands(views: Mapping[str, View], among: Collection[str]) -> tuple[tuple[st
     return tuple(sorted((tuple(sorted(island)) for island in distinct.values()), key=lambda one: (-len(one), one)))
 
 
-def _reachable_from(start: str, views: Mapping[str, View], counted: frozenset[str]) -> set[str]:
+def _nodes_reachable_from(start: str, views: Mapping[str, View], counted: frozenset[str]) -> set[str]:
     """Return the nodes reachable from ``start`` through the views. In a full mesh this takes a single step."""
     reached = {start}
     frontier = {start}
@@ -56,10 +56,10 @@ def missing_links(views: Mapping[str, View], among: Collection[str]) -> dict[str
     return missing
 
 
-def missing_inside_islands(views: Mapping[str, View], among: Collection[str]) -> dict[str, set[str]]:
+def missing_links_inside_islands(views: Mapping[str, View], among: Collection[str]) -> dict[str, set[str]]:
     """Return the missing links within each island, ignoring links between islands."""
     missing: dict[str, set[str]] = {}
-    for island in islands(views, among):
+    for island in find_islands(views, among):
         missing.update(missing_links(views, island))
     return missing
 

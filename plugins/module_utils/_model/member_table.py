@@ -40,7 +40,7 @@ class TableReport(NamedTuple):
     partitions: Optional[frozenset[str]] = frozenset()
 
 
-class Entry(NamedTuple):
+class MemberEntry(NamedTuple):
     """One member in a member table.
 
     ``name``: the name used in plans.
@@ -78,7 +78,7 @@ class Entry(NamedTuple):
     new_peers: tuple[str, ...] = ()
 
 
-class Details(NamedTuple):
+class MemberDetails(NamedTuple):
     """Information about a member that is only displayed and never affects a plan. Unknown values are None.
 
     ``display_name``: a name that stays the same whether or not the source lists the member.
@@ -123,7 +123,7 @@ class MemberTable:
     """
 
     system: str
-    entries: tuple[Entry, ...]
+    entries: tuple[MemberEntry, ...]
     leader: Optional[str] = None
     blocker: str = ""
     missing: frozenset[str] = frozenset()
@@ -139,9 +139,9 @@ class MemberTable:
     cluster_id: Optional[str] = None
     established: bool = True
     note: str = ""
-    details: Mapping[str, Details] = field(default_factory=dict, compare=False)
+    details: Mapping[str, MemberDetails] = field(default_factory=dict, compare=False)
 
-    def role_of(self, entry: Entry) -> Role:
+    def member_role(self, entry: MemberEntry) -> Role:
         if self.shards:
             return Role.REPLICA if self.shards.members[entry.name].primary else Role.PRIMARY
         if not self.needs_leader:
@@ -151,15 +151,15 @@ class MemberTable:
         return Role.VOTER if entry.voter else Role.LEARNER
 
     @cached_property
-    def by_name(self) -> Mapping[str, Entry]:
+    def by_name(self) -> Mapping[str, MemberEntry]:
         return {entry.name: entry for entry in self.entries}
 
     @cached_property
-    def voters(self) -> tuple[Entry, ...]:
+    def voters(self) -> tuple[MemberEntry, ...]:
         return tuple(entry for entry in self.entries if entry.voter)
 
     @cached_property
-    def running(self) -> tuple[Entry, ...]:
+    def running(self) -> tuple[MemberEntry, ...]:
         """The voters that are running."""
         return tuple(entry for entry in self.voters if entry.state == RUNS)
 
@@ -175,16 +175,20 @@ class MemberTable:
 
     @property
     def quorum(self) -> int:
-        return quorum_of(len(self.voters))
+        return quorum_size(len(self.voters))
 
     @property
     def tolerance(self) -> int:
         """The number of further voter failures that the cluster tolerates. Negative if the quorum is lost."""
         # A shard also fails with its last copy.
-        replicas = [len(self.shards.synced_replicas_of(name)) for name in self.shards.owners] if self.shards else []
+        replicas = (
+            [len(self.shards.synced_replicas_of_primary(name)) for name in self.shards.slot_counts_by_primary]
+            if self.shards
+            else []
+        )
         return min([len(self.running) - self.quorum, *replicas])
 
 
-def quorum_of(voters: int) -> int:
+def quorum_size(voters: int) -> int:
     """Return the size of a majority of ``voters``."""
     return voters // 2 + 1

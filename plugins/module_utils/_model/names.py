@@ -1,15 +1,17 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Validates and compares the names of nodes."""
+"""Validates, compares and formats the names of nodes."""
 
 from __future__ import annotations
 
 import re
-from typing import Any, Optional
+from typing import Any, Iterable, Optional
 
-from .addresses import canonical, normalize_host
+from .addresses import canonical_ip, normalize_host
 from .errors import OptionError
+
+_MAX_NAMES_SHOWN = 5
 
 _BASENAME = re.compile(r"[A-Za-z0-9_-]+")
 _WILDCARD = re.compile(r"[*?]")
@@ -36,10 +38,10 @@ def has_port(text: str) -> bool:
     return _WITH_PORT.fullmatch(text) is not None
 
 
-def why_not_a_host(text: str) -> Optional[str]:
+def why_host_is_invalid(text: str) -> Optional[str]:
     """Return why the text is neither an IP address nor a host name, for mistakes that look like one of them."""
     if ":" in text or _DOTTED_NUMBERS.fullmatch(text):
-        return None if canonical(text.partition("%")[0]) else "is not a valid IP address"
+        return None if canonical_ip(text.partition("%")[0]) else "is not a valid IP address"
     return "is not a valid host name" if ".." in text or text.startswith(".") else None
 
 
@@ -52,7 +54,7 @@ def spelling_insensitive_key(name: str) -> str:
     base, at, host = _URL.sub(r"\1", name.strip()).rpartition("@")
     if with_port := _WITH_PORT.fullmatch(host):
         host = with_port["host"]
-    if host.startswith("[") and canonical(host[1:-1]):
+    if host.startswith("[") and canonical_ip(host[1:-1]):
         host = host[1:-1]
     if _DOTTED_NUMBERS.fullmatch(host):
         host = re.sub(r"\b0+(?=[0-9])", "", host)
@@ -102,3 +104,22 @@ def check_name(option: str, name: Any) -> str:
             "with any of .%-",
         )
     return name
+
+
+def abbreviate_names(names: Iterable[str]) -> str:
+    """Join the first few names in natural order for a message, and count the rest."""
+    ordered = natural_sorted(names)
+    shown = ", ".join(ordered[:_MAX_NAMES_SHOWN])
+    omitted = len(ordered) - _MAX_NAMES_SHOWN
+    return f"{shown} and {omitted} more" if omitted > 0 else shown
+
+
+def natural_sorted(names: Iterable[str]) -> tuple[str, ...]:
+    """Sort names in natural order, so that node9 comes before node10."""
+    return tuple(
+        sorted(names, key=lambda name: ([_natural_sort_key(part) for part in re.split(r"([0-9]+)", name)], name))
+    )
+
+
+def _natural_sort_key(part: str) -> tuple[int, int, str]:
+    return (1, int(part), "") if part.isdecimal() and len(part) < 1000 else (0, 0, part)

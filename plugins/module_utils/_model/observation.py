@@ -79,12 +79,12 @@ class Observation:
     unreachable: Mapping[str, Unreachable] = field(default_factory=dict)
     member_table: Optional[MemberTable] = None
 
-    def names_of(self, member: str) -> tuple[str, ...]:
+    def member_aliases(self, member: str) -> tuple[str, ...]:
         """Return all names of a member. The policy's patterns may match any of them."""
         entry = self.member_table.by_name.get(member) if self.member_table else None
         return (member, *(entry.names if entry else ()))
 
-    def listed_as(self, member: str, known: Mapping[str, str]) -> str:
+    def name_in_source(self, member: str, known: Mapping[str, str]) -> str:
         """Return the name under which the source lists or last listed a member.
 
         :param known: maps member IDs to their names in the source.
@@ -120,7 +120,7 @@ class Observation:
         return reported_by
 
     @cached_property
-    def disagreeing(self) -> Mapping[str, str]:
+    def disagreeing_members(self) -> Mapping[str, str]:
         """Maps each member to the first other member, by name, that disagrees with it on which members exist and run.
 
         This applies to systems in which each member lists all others. A member with an empty list is ignored, because
@@ -129,7 +129,7 @@ class Observation:
         disagreements: dict[str, str] = {}
         listing = sorted(name for name, view in self.views.items() if view.peers and not view.stopping)
         for one, other in combinations(listing, 2):
-            if self._disagree(self.views[one], self.views[other]):
+            if self._do_views_disagree(self.views[one], self.views[other]):
                 disagreements.setdefault(one, other)
                 disagreements.setdefault(other, one)
         return disagreements
@@ -137,10 +137,14 @@ class Observation:
     @cached_property
     def disagreement(self) -> Optional[str]:
         """A message that names the first two members that disagree, or None."""
-        return " and ".join(min(self.disagreeing.items())) + f" {DISAGREEMENT_TEXT}" if self.disagreeing else None
+        return (
+            " and ".join(min(self.disagreeing_members.items())) + f" {DISAGREEMENT_TEXT}"
+            if self.disagreeing_members
+            else None
+        )
 
     @staticmethod
-    def _disagree(one: View, other: View) -> bool:
+    def _do_views_disagree(one: View, other: View) -> bool:
         if other.observer not in one.peers and one.observer not in other.peers:
             return False
         both_run = other.observer in one.linked and one.observer in other.linked

@@ -55,15 +55,15 @@ class Option:
         return {"type": kind, **{key: value for key, value in entry.items() if value}}
 
 
-def port(default: Optional[int] = None) -> Option:
+def port_option(default: Optional[int] = None) -> Option:
     return Option("int", default, check=_check_port)
 
 
-def count(default: int) -> Option:
+def count_option(default: int) -> Option:
     return Option("int", default, check=_check_positive)
 
 
-def seconds(default: float) -> Option:
+def duration_option(default: float) -> Option:
     return Option(DURATION, default, check=_check_positive)
 
 
@@ -77,7 +77,7 @@ def _check_positive(option: str, value: float) -> None:
         raise OptionError(option, f"{value!r} must be greater than 0 and at most {SECONDS_PER_DAY}")
 
 
-BASENAME_OPTIONS = {"node_basename": Option(check=check_basename), "epmd_port": port(4369)}
+BASENAME_OPTIONS = {"node_basename": Option(check=check_basename), "epmd_port": port_option(4369)}
 """The part of node names before the ``@``, and the port of the epmd that lists the names if that part is a pattern."""
 
 
@@ -95,7 +95,7 @@ class Options:
     def spec(self) -> dict[str, dict[str, Any]]:
         return {name: option.spec for name, option in self.options.items()}
 
-    def own(self, values: Mapping[str, Any]) -> dict[str, Any]:
+    def select_own_values(self, values: Mapping[str, Any]) -> dict[str, Any]:
         """Return only the values that belong to these options."""
         return {name: value for name, value in values.items() if name in self.options}
 
@@ -191,7 +191,7 @@ class DriverOptions(Options):
     check_nodes: Callable[[Mapping[str, Any], Sequence[Node]], Sequence[str]] = accept_any_nodes
 
 
-def check_known(option: str, value: Any, known: Collection[str]) -> None:
+def check_known_choice(option: str, value: Any, known: Collection[str]) -> None:
     """Raise :class:`OptionError` unless the value is the name of a known strategy or driver."""
     if value not in known:
         hint = did_you_mean(str(value), known)

@@ -71,20 +71,20 @@ class Plan:
         """
         return self.order(self.actions)
 
-    def of(self, kind: str) -> tuple[Action, ...]:
+    def actions_of_kind(self, kind: str) -> tuple[Action, ...]:
         return tuple(action for action in self.actions if action.kind == kind)
 
     @property
     def connects(self) -> tuple[Action, ...]:
-        return self.of(CONNECT)
+        return self.actions_of_kind(CONNECT)
 
     @property
     def prunes(self) -> tuple[Action, ...]:
-        return self.of(PRUNE)
+        return self.actions_of_kind(PRUNE)
 
     @property
     def refusals(self) -> tuple[Action, ...]:
-        return self.of(REFUSE)
+        return self.actions_of_kind(REFUSE)
 
     @property
     def converged(self) -> bool:

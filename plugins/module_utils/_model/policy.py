@@ -27,7 +27,7 @@ def format_minutes(seconds: int) -> str:
 
 
 @dataclass(frozen=True)
-class Absence:
+class AbsenceEvidence:
     """The evidence about unlisted members that the planner receives from earlier polls and other topologies.
 
     ``missing``: for each member that the last poll omitted, the seconds that count towards ``absent_for``.
@@ -60,7 +60,8 @@ class Policy:
     ``absent_for``, ``absent_for_live``: the required absence of dead and of running members. The option sets both.
     Their defaults differ for sources that may return samples.
     ``include_not_ready``: whether nodes that are not ready are connected. It comes from the strategy's config.
-    ``scope_of_nodes``: the scope is derived from the basenames of the discovered nodes; see :meth:`for_discovery`.
+    ``scope_of_nodes``: the scope is derived from the basenames of the discovered nodes; see
+    :meth:`with_resolved_scope`.
     ``written_scope``: the scope before splitting and stripping. It is part of the state directory's name.
     """
 
@@ -87,7 +88,7 @@ class Policy:
     scope_of_nodes: bool = False
     written_scope: tuple[str, ...] = field(default=(), compare=False)
 
-    def for_discovery(self, discovery: Discovery) -> Policy:
+    def with_resolved_scope(self, discovery: Discovery) -> Policy:
         """Return the policy with its scope resolved for a discovery.
 
         With ``scope_of_nodes``, the scope covers every discovered basename. A member whose basename is no longer

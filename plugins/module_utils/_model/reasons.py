@@ -11,7 +11,7 @@ from __future__ import annotations
 from enum import Enum
 
 
-class _Code(str, Enum):
+class _StringEnum(str, Enum):
     """An enum whose members print as their value on every Python, like ``enum.StrEnum`` of Python 3.11."""
 
     def __str__(self) -> str:
@@ -21,7 +21,7 @@ class _Code(str, Enum):
         return format(self.value, spec)
 
 
-class Reason(_Code):
+class Reason(_StringEnum):
     """The reason for an action in a plan."""
 
     # Why a node is connected or pruned.
@@ -80,7 +80,7 @@ class Reason(_Code):
     UNSTEADY = "unsteady"
 
 
-class Operation(_Code):
+class Operation(_StringEnum):
     """The operation that a connect or prune performs on a member table, named as in the system's own manual."""
 
     ADD_LEARNER = "add_learner"
@@ -99,7 +99,7 @@ class Operation(_Code):
     DRAIN = "drain"
 
 
-class Role(_Code):
+class Role(_StringEnum):
     """The role of a member in a member table. MEMBER is for systems in which all members are equal."""
 
     LEADER = "leader"
@@ -110,7 +110,7 @@ class Role(_Code):
     REPLICA = "replica"
 
 
-class Verdict(_Code):
+class Verdict(_StringEnum):
     """The state of a topology in one word. If several apply, the first in this order is the verdict."""
 
     DISCOVERY_FAILED = "discovery_failed"

@@ -86,7 +86,7 @@ class TimedEvent(RunEvent):
     time: str
 
 
-class Change(RunEvent):
+class PastChange(RunEvent):
     """A change made by an earlier run. ``run`` identifies that run's process and host."""
 
     time: str
@@ -218,7 +218,7 @@ class InfoResult(CommonResult):
 
     changed: bool
     plan: List[PlannedAction]
-    changes: Sequence[Change]
+    changes: Sequence[PastChange]
     changing: Optional[str]
     ok_to_stop: Mapping[str, OkToStop]
 

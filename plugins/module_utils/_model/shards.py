@@ -39,7 +39,7 @@ def slot_count(slots: int) -> int:
     return f"{slots:b}".count("1")
 
 
-def highest_slots(slots: int, count: int) -> int:
+def take_highest_numbered_slots(slots: int, count: int) -> int:
     """Return the ``count`` slots with the highest numbers, or all slots if there are fewer."""
     numbers = slot_list(slots)
     if count >= len(numbers):
@@ -47,14 +47,14 @@ def highest_slots(slots: int, count: int) -> int:
     return slots >> numbers[-count] << numbers[-count] if count > 0 else 0
 
 
-def range_names(slots: int) -> list[str]:
+def format_slot_ranges(slots: int) -> list[str]:
     """Return the ranges as text, such as ``0-5460`` and ``7000``."""
     return [str(first) if first == last else f"{first}-{last}" for first, last in slot_ranges(slots)]
 
 
-def slots_text(slots: int) -> str:
+def describe_slots(slots: int) -> str:
     """Describe a set of slots for a message."""
-    names = range_names(slots)
+    names = format_slot_ranges(slots)
     more = f" and {len(names) - _MAX_RANGES} more ranges" if len(names) > _MAX_RANGES else ""
     return f"{'slot' if slot_count(slots) == 1 else 'slots'} {', '.join(names[:_MAX_RANGES])}{more}"
 
@@ -112,17 +112,17 @@ class ShardMap:
     unsettled: str = ""
 
     @cached_property
-    def owners(self) -> Mapping[str, int]:
+    def slot_counts_by_primary(self) -> Mapping[str, int]:
         """The number of slots of each primary that has any."""
         return {name: slot_count(member.slots) for name, member in self.members.items() if member.slots}
 
     @property
-    def is_forming(self) -> bool:
+    def is_being_created(self) -> bool:
         """Whether the cluster is still being created: it has slots without an owner, and no keys."""
         return bool(self.unassigned) and not any(member.has_keys for member in self.members.values())
 
-    def replicas_of(self, primary: str) -> list[str]:
+    def replicas_of_primary(self, primary: str) -> list[str]:
         return [name for name, member in self.members.items() if member.primary == primary]
 
-    def synced_replicas_of(self, primary: str) -> list[str]:
-        return [name for name in self.replicas_of(primary) if self.members[name].is_synced]
+    def synced_replicas_of_primary(self, primary: str) -> list[str]:
+        return [name for name in self.replicas_of_primary(primary) if self.members[name].is_synced]

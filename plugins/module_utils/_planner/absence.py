@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from typing import AbstractSet, Iterable, NamedTuple, Optional, Sequence
 
 from .._model.nodes import COMPLETE, Discovery, SourceAnswer
-from .._model.policy import Absence
+from .._model.policy import AbsenceEvidence
 from .evidence import CacheDetector
 
 _HOUR, _DAY = 3600.0, 86400.0
@@ -23,7 +23,7 @@ _MAX_LISTS = 4096
 _MAX_RETURNS = 100
 
 
-def counted_seconds(passed: float, period: float) -> float:
+def seconds_counted_as_absent(passed: float, period: float) -> float:
     """Return how much of the time between two polls counts towards a required absence of ``period`` seconds."""
     return min(max(0.0, passed), period / _MIN_INTERVALS)
 
@@ -111,7 +111,7 @@ class AbsenceCounter:
         if discovery.status != COMPLETE or not (discovery.nodes or self._may_be_empty):
             return
         polls = self.polls
-        if self._caches.may_be_older(discovery.answers, polls.answers):
+        if self._caches.may_predate_earlier_answers(discovery.answers, polls.answers):
             # A cached answer is not a poll, but it still resets the absence of the nodes that it lists.
             for name in discovery.names - polls.listed:
                 absent = polls.missing.get(name, MissingMember(0.0, now, False))
@@ -121,7 +121,7 @@ class AbsenceCounter:
             # Two lists with no node in common may belong to two clusters whose topologies have the same name.
             self.polls = polls = PollHistory(sampled_until=polls.sampled_until, proof=polls.proof)
         if polls.last is not None:
-            polls.counted += counted_seconds(now - polls.last, self._period)
+            polls.counted += seconds_counted_as_absent(now - polls.last, self._period)
         polls.last, polls.answers = now, discovery.answers
         for name in polls.listed - discovery.names:
             polls.missing[name] = MissingMember(polls.counted, now)
@@ -158,10 +158,10 @@ class AbsenceCounter:
             for name in members - polls.listed - polls.missing.keys():
                 polls.missing[name] = MissingMember(polls.counted, polls.last, False)
 
-    def absence(self, now: float) -> Absence:
+    def absence(self, now: float) -> AbsenceEvidence:
         """Return the absences that the polls so far prove."""
         polls = self.polls
-        return Absence(
+        return AbsenceEvidence(
             {name: polls.counted - absent.counted_from for name, absent in polls.missing.items()},
             polls.proof if self._period and self._has_recent_partial_answers(now) else "",
             {name: now - absent.since for name, absent in polls.missing.items()},
@@ -182,7 +182,7 @@ class AbsenceCounter:
             return
         polls = self.polls
         for one in returns:
-            other = next((other for other in polls.returns if self._absent_alternately(one, other)), None)
+            other = next((other for other in polls.returns if self._were_absent_alternately(one, other)), None)
             if other:
                 polls.sampled_until = now + _DAY
                 polls.proof = (
@@ -194,10 +194,10 @@ class AbsenceCounter:
                 return
             polls.returns.append(one)
 
-    def _absent_alternately(self, one: Reappearance, other: Reappearance) -> bool:
-        return self._was_listed_during(one, other.name) and self._was_listed_during(other, one.name)
+    def _were_absent_alternately(self, one: Reappearance, other: Reappearance) -> bool:
+        return self._was_listed_during_absence(one, other.name) and self._was_listed_during_absence(other, one.name)
 
-    def _was_listed_during(self, one: Reappearance, other: str) -> bool:
+    def _was_listed_during_absence(self, one: Reappearance, other: str) -> bool:
         """Return True if any poll listed the node ``other`` during the absence ``one``.
 
         Only node lists that began during the absence are checked, because the start of an absence always begins a new

@@ -48,27 +48,27 @@ class CacheDetector:
             counts = older.ttl > newer.ttl and newer.asked - older.asked < _DAY
             self.longest[one.question] = older if counts else newer
 
-    def may_be_older(self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]) -> bool:
+    def may_predate_earlier_answers(self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]) -> bool:
         """Return True if one of the ``later`` answers may have left the source before the ``before`` queries were sent.
 
         Such an answer proves nothing new. Both sets of answers must have been recorded with :meth:`record_answers`.
         """
         return any(
-            self._may_be_older(one, other) for one in later for other in before if one.question == other.question
+            self._may_predate_answer(one, other) for one in later for other in before if one.question == other.question
         )
 
-    def _may_be_older(self, one: SourceAnswer, other: SourceAnswer) -> bool:
+    def _may_predate_answer(self, one: SourceAnswer, other: SourceAnswer) -> bool:
         if one.asked - other.asked >= _MIN_QUERY_GAP and one.ttl == other.ttl and not self._may_be_stale(one):
             return False
         left_source = one.asked + one.ttl - max(self.longest[one.question].ttl, _ASSUMED_TTL)
         return left_source < other.asked + _MIN_QUERY_GAP
 
-    def confirms(self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]) -> bool:
+    def is_fresh_confirmation(self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]) -> bool:
         """Return True if the ``later`` answers certainly came from the source after the ``before`` answers.
 
         An answer that may be stale never counts, because its age is unknown.
         """
-        return not self.may_be_older(later, before) and not any(map(self._may_be_stale, later))
+        return not self.may_predate_earlier_answers(later, before) and not any(map(self._may_be_stale, later))
 
     def _may_be_stale(self, one: SourceAnswer) -> bool:
         """Return True if the answer may be a stale record from a cache that cannot reach the source."""
@@ -98,7 +98,7 @@ def delay_until_fresh(later: Discovery, before: Discovery) -> float:
     return max(_MIN_QUERY_GAP, *(one.ttl for one in later.answers)) + _MARGIN_SECONDS
 
 
-def union_if_sampled(discoveries: Sequence[Discovery]) -> Optional[Discovery]:
+def merge_if_partial_answers(discoveries: Sequence[Discovery]) -> Optional[Discovery]:
     """Detect sampling: two complete discoveries that each list a node which the other omits.
 
     :returns: the union of all the discoveries, marked as partial, or None if there is no such pair.

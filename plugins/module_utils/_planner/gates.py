@@ -19,7 +19,7 @@ _NOT_THE_KNOWN_CLUSTER = "this is not the cluster that earlier runs saw, and pol
 
 
 @dataclass(frozen=True)
-class Gates:
+class ChangeBlockers:
     """The conditions that block an otherwise valid change.
 
     ``paused``: why the topology is paused.

@@ -8,18 +8,17 @@ One member with such a table affects the whole mesh. The driver supplies the sys
 
 from __future__ import annotations
 
-from typing import Iterable, Iterator, Optional, Sequence
+from typing import Iterable, Iterator, Optional
 
 from .._model.member_table import TableSystem
+from .._model.names import abbreviate_names
 from .._model.observation import Observation
 from .._model.plan import CONNECT, REFUSE, Action
 from .._model.reasons import Reason
 from .._rules.base import Rules
 
-_MAX_NAMES = 3
 
-
-def why_no_disconnect(observation: Observation, rules: Rules) -> Optional[str]:
+def why_disconnect_is_unsafe(observation: Observation, rules: Rules) -> Optional[str]:
     """Return why no member may be disconnected, or None if disconnecting is allowed."""
     if not observation.tables or "disconnect" not in rules.by_link:
         return None
@@ -47,7 +46,7 @@ def refuse_harmful_connects(actions: Iterable[Action], observation: Observation,
             )
 
 
-def reasons_not_whole(observation: Observation, rules: Rules) -> Iterator[str]:
+def describe_member_table_faults(observation: Observation, rules: Rules) -> Iterator[str]:
     """Yield the reasons why a fully linked cluster with its own member table is not whole, such as partitions."""
     if observation.tables and "list_nodes" in rules.by_link:
         yield (
@@ -58,7 +57,7 @@ def reasons_not_whole(observation: Observation, rules: Rules) -> Iterator[str]:
         if table.partitions is None:
             yield f"{table.system.name} on {name} did not report in time whether it is partitioned"
         elif table.partitions:
-            peers = _abbreviate_names(sorted(table.partitions))
+            peers = abbreviate_names(table.partitions)
             yield f"{table.system.name} on {name} reports that it is partitioned from {peers}: {table.system.to_heal}"
 
 
@@ -70,9 +69,4 @@ def _describe_table_owners(observation: Observation) -> str:
     """Return a clause that names the strictest system and the members that hold its table."""
     system = _strictest_system(observation)
     names = [name for name, table in observation.tables.items() if table.system == system]
-    return f"{system.name} keeps its own member table on {_abbreviate_names(names)}"
-
-
-def _abbreviate_names(names: Sequence[str]) -> str:
-    shown = ", ".join(names[:_MAX_NAMES])
-    return shown if len(names) <= _MAX_NAMES else f"{shown} and {len(names) - _MAX_NAMES} more"
+    return f"{system.name} keeps its own member table on {abbreviate_names(names)}"

@@ -7,15 +7,15 @@ from __future__ import annotations
 
 from typing import Iterator, Sequence
 
-from .._model.graph import islands
+from .._model.graph import find_islands
 from .._model.nodes import COMPLETE, FAILED, NOT_READY, TERMINATING, Discovery
 from .._model.observation import Observation
 from .._model.plan import KEEP, PRUNE, Action, Plan
-from .._model.policy import Absence, Policy
+from .._model.policy import AbsenceEvidence, Policy
 from .._model.reasons import Reason
 from .._rules.base import Rules
-from .gates import Gates
-from .other_membership import reasons_not_whole, refuse_harmful_connects
+from .gates import ChangeBlockers
+from .other_membership import describe_member_table_faults, refuse_harmful_connects
 from .prune import prune_actions, undesired_members
 
 
@@ -26,8 +26,8 @@ def plan(
     rules: Rules,
     earlier: Sequence[Discovery] = (),
     recently_pruned: frozenset[str] = frozenset(),
-    absence: Absence = Absence(),  # noqa: B008 - it is frozen
-    gates: Gates = Gates(),  # noqa: B008 - it is frozen
+    absence: AbsenceEvidence = AbsenceEvidence(),  # noqa: B008 - it is frozen
+    gates: ChangeBlockers = ChangeBlockers(),  # noqa: B008 - it is frozen
 ) -> Plan:
     """Return the plan that would heal this cluster.
 
@@ -39,7 +39,7 @@ def plan(
     """
     if discovery.status == FAILED:
         raise ValueError("cannot plan from a failed discovery")
-    policy = policy.for_discovery(discovery)
+    policy = policy.with_resolved_scope(discovery)
     members = _relevant_nodes(discovery, observation, policy)
     prunes = tuple(
         prune_actions(discovery, observation, policy, rules, earlier, recently_pruned, absence, gates.maintenance)
@@ -52,10 +52,10 @@ def plan(
     blockers = (
         *filter(None, [gates.new_cluster]),
         *_prune_blockers(discovery, observation, policy),
-        *reasons_not_whole(observation, rules),
+        *describe_member_table_faults(observation, rules),
     )
-    actions = tuple(rules.with_operations(map(gates.check, (*prunes, *linked)), observation))
-    return Plan(actions, islands(observation.views, members), blockers, rules.stages)
+    actions = tuple(rules.assign_operations(map(gates.check, (*prunes, *linked)), observation))
+    return Plan(actions, find_islands(observation.views, members), blockers, rules.stages)
 
 
 def _connect_actions(
@@ -87,7 +87,7 @@ def _connect_actions(
             )
         else:
             wanted.add(node.name)
-    yield from rules.additions(discovery, observation, frozenset(wanted), staying)
+    yield from rules.plan_additions(discovery, observation, frozenset(wanted), staying)
 
 
 def _prune_blockers(discovery: Discovery, observation: Observation, policy: Policy) -> Iterator[str]:
@@ -113,4 +113,4 @@ def _relevant_nodes(discovery: Discovery, observation: Observation, policy: Poli
     undesired = undesired_members(discovery, observation)
     if not policy.scope:
         return discovery.names | undesired
-    return discovery.names.union(name for name in undesired if policy.in_scope(*observation.names_of(name)))
+    return discovery.names.union(name for name in undesired if policy.in_scope(*observation.member_aliases(name)))

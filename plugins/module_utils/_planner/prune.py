@@ -13,10 +13,10 @@ from .._model.names import spelling_insensitive_key
 from .._model.nodes import COMPLETE, Discovery
 from .._model.observation import Observation
 from .._model.plan import KEEP, PRUNE, REFUSE, Action
-from .._model.policy import PRUNE_WINDOW, Absence, Policy, format_minutes
+from .._model.policy import PRUNE_WINDOW, AbsenceEvidence, Policy, format_minutes
 from .._model.reasons import Reason
 from .._rules.base import Rules
-from .other_membership import why_no_disconnect
+from .other_membership import why_disconnect_is_unsafe
 
 _DELETE_DATABASE_ADVICE = ". Delete its database before you start it again, or it will rejoin the cluster by itself"
 _TEMPORARY_REFUSALS = (Reason.NO_ANSWER, Reason.NO_MEMORY, Reason.NOT_YET)
@@ -30,29 +30,31 @@ def prune_actions(
     rules: Rules,
     earlier: Sequence[Discovery],
     recently_pruned: frozenset[str],
-    absence: Absence,
+    absence: AbsenceEvidence,
     maintenance: Mapping[str, str],
 ) -> Iterator[Action]:
     """Yield the decision for each undesired member that is linked to a desired node, ordered by name."""
     candidates = []
-    other_names = _names_answered_as(discovery, observation)
+    other_names = _names_reported_by_desired_nodes(discovery, observation)
     unmatched = {spelling_insensitive_key(name): name for name in sorted(discovery.names - observation.members)}
     for name in sorted(undesired_members(discovery, observation)):
         verdict = (
-            _kept_as_exempt(name, observation, policy)
+            _keep_if_exempt(name, observation, policy)
             or (_refuse_prune(name, Reason.MAINTENANCE, maintenance[name]) if name in maintenance else None)
-            or _refused_by_source(observation.listed_as(name, absence.known), name, discovery, policy, absence)
-            or _refused_individually(name, discovery, observation, policy, rules, other_names, unmatched)
-            or _refused_until_absent(name, observation, policy, absence)
+            or _refuse_if_removal_unproven(
+                observation.name_in_source(name, absence.known), name, discovery, policy, absence
+            )
+            or _refuse_for_member_state(name, discovery, observation, policy, rules, other_names, unmatched)
+            or _refuse_until_absent_long_enough(name, observation, policy, absence)
         )
         if verdict and verdict.reason not in _TEMPORARY_REFUSALS:
             yield verdict
         else:
             candidates.append((name, verdict))
-    limit_refusal = _refused_by_limits(
+    limit_refusal = _refuse_if_over_prune_limits(
         [name for name, _why in candidates], discovery, observation, policy, recently_pruned
     )
-    too_few = _refused_as_minority([name for name, _why in candidates], discovery, observation.member_table)
+    too_few = _refuse_if_source_lists_minority([name for name, _why in candidates], discovery, observation.member_table)
     if limit_refusal and limit_refusal[0] != Reason.MIN_NODES:
         too_few = {}
     polls = [one for one in (*earlier, discovery) if one.status != COMPLETE or one.nodes or policy.allow_empty]
@@ -72,7 +74,7 @@ def prune_actions(
                 name, Reason.UNCONFIRMED, f"{needed} (policy.confirmations). A converge run performs them"
             )
         else:
-            yield from rules.removals(name, leaving, observation, why)
+            yield from rules.plan_removals(name, leaving, observation, why)
 
 
 def undesired_members(discovery: Discovery, observation: Observation) -> frozenset[str]:
@@ -89,14 +91,14 @@ def undesired_members(discovery: Discovery, observation: Observation) -> frozens
 
 def prune_candidates(discovery: Discovery, observation: Observation, policy: Policy) -> list[str]:
     """Return the undesired members that a plan would prune or refuse to prune."""
-    policy = policy.for_discovery(discovery)
+    policy = policy.with_resolved_scope(discovery)
     return [
-        name for name in undesired_members(discovery, observation) if not _kept_as_exempt(name, observation, policy)
+        name for name in undesired_members(discovery, observation) if not _keep_if_exempt(name, observation, policy)
     ]
 
 
-def _kept_as_exempt(name: str, observation: Observation, policy: Policy) -> Optional[Action]:
-    names = observation.names_of(name)
+def _keep_if_exempt(name: str, observation: Observation, policy: Policy) -> Optional[Action]:
+    names = observation.member_aliases(name)
     if policy.scope and not policy.in_scope(*names):
         return Action(
             KEEP, name, Reason.OUT_OF_SCOPE, detail=f"the member is outside policy.scope ({', '.join(policy.scope)})"
@@ -120,8 +122,8 @@ def _is_protected(pattern: str, name: str) -> bool:
     return any(fnmatchcase(part, loose) for word in words for part in (word, word.rpartition("@")[2]))
 
 
-def _refused_by_source(
-    listed_as: str, name: str, discovery: Discovery, policy: Policy, absence: Absence
+def _refuse_if_removal_unproven(
+    listed_as: str, name: str, discovery: Discovery, policy: Policy, absence: AbsenceEvidence
 ) -> Optional[Action]:
     """Return a refusal if pruning is off or the source does not prove that the member is gone."""
     if not policy.prune:
@@ -152,7 +154,7 @@ def _refused_by_source(
             f"{'; '.join(discovery.reasons)}",
         )
     if listed_as in absence.claimed:
-        return _refuse_prune(name, Reason.CLAIMED, _claim_message(absence.claimed[listed_as]))
+        return _refuse_prune(name, Reason.CLAIMED, _describe_other_topology_claim(absence.claimed[listed_as]))
     if listed_as in discovery.still_running:
         return _refuse_prune(
             name,
@@ -163,7 +165,7 @@ def _refused_by_source(
     return None
 
 
-def _claim_message(topology: str) -> str:
+def _describe_other_topology_claim(topology: str) -> str:
     if not topology:
         return (
             "the state directory could not be read, so another topology may still list the member. The next run "
@@ -175,7 +177,7 @@ def _claim_message(topology: str) -> str:
     )
 
 
-def _refused_individually(
+def _refuse_for_member_state(
     name: str,
     discovery: Discovery,
     observation: Observation,
@@ -184,7 +186,7 @@ def _refused_individually(
     other_names: frozenset[str],
     unmatched: Mapping[str, str],
 ) -> Optional[Action]:
-    why_not = why_no_disconnect(observation, rules)
+    why_not = why_disconnect_is_unsafe(observation, rules)
     if why_not:
         return _refuse_prune(name, Reason.OTHER_MEMBERSHIP, why_not)
     blocker = rules.removal_blocker(observation)
@@ -197,19 +199,19 @@ def _refused_individually(
             "a desired node answers under this name, so the member is probably that node. Check "
             "config.node_basename and config.mode",
         )
-    misspelt = _listed_spelling_of(observation.names_of(name), unmatched)
+    misspelt = _find_other_listed_spelling(observation.member_aliases(name), unmatched)
     if misspelt:
         return _refuse_prune(
             name,
             Reason.OTHER_NAME,
             f"the source lists {misspelt!r}, which may be a misspelling of this member. Correct that entry",
         )
-    unsteady = rules.member_obstacle(name, observation)
+    unsteady = rules.member_removal_obstacle(name, observation)
     if unsteady:
         return _refuse_prune(name, *unsteady)
     if name not in observation.alive:
         # For a member table, the rules have already checked that a majority of voters is running and agrees.
-        return None if rules.keeps_table else _refused_without_majority(name, discovery, observation)
+        return None if rules.keeps_table else _refuse_without_majority(name, discovery, observation)
     if not (rules.reversible if policy.prune_live is None else policy.prune_live):
         return _refuse_prune(
             name, Reason.PRUNE_LIVE, "the member is still running. Stop it, or set policy.prune_live: true"
@@ -226,7 +228,9 @@ def _refused_individually(
     return None
 
 
-def _refused_until_absent(name: str, observation: Observation, policy: Policy, absence: Absence) -> Optional[Action]:
+def _refuse_until_absent_long_enough(
+    name: str, observation: Observation, policy: Policy, absence: AbsenceEvidence
+) -> Optional[Action]:
     if observation.member_table and not absence.clock:
         # Without stored state, a later run would also not know about a removal whose outcome is unknown.
         return _refuse_prune(
@@ -239,7 +243,7 @@ def _refused_until_absent(name: str, observation: Observation, policy: Policy, a
             ),
         )
     needed = policy.absent_for_live if name in observation.alive else policy.absent_for
-    listed_as = observation.listed_as(name, absence.known)
+    listed_as = observation.name_in_source(name, absence.known)
     missing = absence.seconds(listed_as)
     if missing >= needed:
         return None
@@ -259,7 +263,7 @@ def _refused_until_absent(name: str, observation: Observation, policy: Policy, a
     )
 
 
-def _refused_without_majority(name: str, discovery: Discovery, observation: Observation) -> Optional[Action]:
+def _refuse_without_majority(name: str, discovery: Discovery, observation: Observation) -> Optional[Action]:
     """Return a refusal unless most desired nodes respond. An isolated minority reports all other members as dead."""
     answering = discovery.names.intersection(observation.views)
     if not discovery.nodes or 2 * len(answering) > len(discovery.nodes):
@@ -272,7 +276,7 @@ def _refused_without_majority(name: str, discovery: Discovery, observation: Obse
     )
 
 
-def _refused_by_limits(
+def _refuse_if_over_prune_limits(
     candidates: Sequence[str],
     discovery: Discovery,
     observation: Observation,
@@ -287,7 +291,7 @@ def _refused_by_limits(
             "the source lists no nodes at all. Check the source, or set policy.allow_empty: true if that is expected",
         )
     members = undesired_members(discovery, observation) | (discovery.names & observation.members)
-    in_scope = frozenset(name for name in members if policy.in_scope(*observation.names_of(name)))
+    in_scope = frozenset(name for name in members if policy.in_scope(*observation.member_aliases(name)))
     leaving = frozenset(candidates) | recently_pruned
     limit = policy.prune_limit(len(in_scope | recently_pruned))
     if len(leaving) > limit:
@@ -307,7 +311,7 @@ def _refused_by_limits(
     return None
 
 
-def _refused_as_minority(
+def _refuse_if_source_lists_minority(
     candidates: Sequence[str], discovery: Discovery, table: Optional[MemberTable]
 ) -> Mapping[str, str]:
     """Return the reason for each member that stays because the source lists at most half of the voters.
@@ -338,7 +342,7 @@ def _refused_as_minority(
     return refusals
 
 
-def _names_answered_as(discovery: Discovery, observation: Observation) -> frozenset[str]:
+def _names_reported_by_desired_nodes(discovery: Discovery, observation: Observation) -> frozenset[str]:
     """Return the names under which desired nodes answered instead of their listed names.
 
     An example is another spelling of the same IP address.
@@ -347,7 +351,7 @@ def _names_answered_as(discovery: Discovery, observation: Observation) -> frozen
     return frozenset(why.answers_as for why in failures if why and why.answers_as)
 
 
-def _listed_spelling_of(names: Sequence[str], unmatched: Mapping[str, str]) -> Optional[str]:
+def _find_other_listed_spelling(names: Sequence[str], unmatched: Mapping[str, str]) -> Optional[str]:
     """Return a listed name that is another spelling of one of a member's names.
 
     :param unmatched: the listed names that no member has, by their :func:`spelling_insensitive_key`.

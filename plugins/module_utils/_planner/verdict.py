@@ -39,8 +39,8 @@ def verdicts(
         Verdict.SPLIT: answered and _is_split(discovery, plan),
         Verdict.CHANGING: under_way or _is_changing(plan, observation),
         Verdict.NOT_WHOLE: not plan.converged
-        or _is_partly_unknown(discovery, observation)
-        or _lacks_voter(observation),
+        or _is_information_incomplete(discovery, observation)
+        or _has_voter_down(observation),
     }
     return tuple(word for word in Verdict if holds.get(word)) or (Verdict.WHOLE,)
 
@@ -58,7 +58,7 @@ def _lacks_quorum(observation: Observation) -> bool:
     return observation.member_table is not None and not observation.member_table.can_commit
 
 
-def _lacks_voter(observation: Observation) -> bool:
+def _has_voter_down(observation: Observation) -> bool:
     """Return True if a voter is down, even one that the plan keeps because it is protected or not ready."""
     table = observation.member_table
     return table is not None and len(table.running) < len(table.voters)
@@ -79,7 +79,7 @@ def _is_split(discovery: Discovery, plan: Plan) -> bool:
     return sum(1 for island in plan.islands if not ready.isdisjoint(island)) > 1
 
 
-def _is_partly_unknown(discovery: Discovery, observation: Observation) -> bool:
+def _is_information_incomplete(discovery: Discovery, observation: Observation) -> bool:
     """Return True if the discovery is partial or a ready node is unreachable."""
     return discovery.status == PARTIAL or any(
         node.state == READY and node.name in observation.unreachable for node in discovery.nodes

@@ -22,7 +22,7 @@ from .debug_log import log_duration, log_outcome
 Outcomes = Mapping[Action, Outcome]
 
 
-class Executor:
+class PlanExecutor:
     def __init__(self, driver: Driver, state: TopologyState) -> None:
         self._driver = driver
         self._state = state
@@ -34,7 +34,7 @@ class Executor:
         self._connects = [(at, node) for at, node in self._connects if at > since]
         return Counter(node for _at, node in self._connects)
 
-    def keep_connects_of(self, nodes: AbstractSet[str]) -> None:
+    def trim_connect_history(self, nodes: AbstractSet[str]) -> None:
         """Keep the recent connects of ``nodes`` only. The others have stayed connected, so their count restarts."""
         self._connects = [(at, node) for at, node in self._connects if node in nodes]
 
@@ -54,7 +54,7 @@ class Executor:
                     stage = self._still_allowed_actions(planned, await observe(), record)
             if not stage:
                 continue
-            if not self._store_intent(stage, record):
+            if not self._store_pending_change(stage, record):
                 break
             outcomes.update(await self._perform_stage(stage, desired, record))
             if pending_nodes(outcomes):
@@ -63,12 +63,12 @@ class Executor:
 
     def _still_allowed_actions(self, stage: Stage, observation: Observation, record: RunRecord) -> Stage:
         """Return the actions that the rules still allow after the earlier stages."""
-        held_back = self._driver.rules.guard(stage, observation)
+        held_back = self._driver.rules.find_actions_to_cancel(stage, observation)
         for action, obstacle in held_back.items():
             record.warn(f"{action.kind} of {action.node} was cancelled ({obstacle.reason}): {obstacle.detail}")
         return tuple(action for action in stage if action not in held_back)
 
-    def _store_intent(self, stage: Stage, record: RunRecord) -> bool:
+    def _store_pending_change(self, stage: Stage, record: RunRecord) -> bool:
         """Store what the stage is about to change. Return False if it must not run; the next plan has the reason."""
         state = self._state
         leaving = frozenset(action.node for action in stage if action.kind == PRUNE)
@@ -92,18 +92,18 @@ class Executor:
         now = asyncio.get_running_loop().time
         start = now()
 
-        def report(action: Action, outcome: Outcome) -> None:
+        def report_outcome(action: Action, outcome: Outcome) -> None:
             reported[action] = outcome
             if isinstance(outcome, Pending) and outcome.is_partial:
                 record.record_progress(outcome.progress)
             log_outcome(action, outcome, now() - start)
 
         try:
-            with record.timed(stage[0].kind), log_duration(f"{stage[0].kind} stage"):
-                await self._driver.perform(stage, desired, report)
+            with record.time_phase(stage[0].kind), log_duration(f"{stage[0].kind} stage"):
+                await self._driver.perform(stage, desired, report_outcome)
             for action in stage:
                 if action not in reported:
-                    report(action, Unknown("the driver did not report the outcome"))
+                    report_outcome(action, Unknown("the driver did not report the outcome"))
         finally:
             outcomes = {action: reported[action] for action in stage if action in reported}
             record.record_outcomes(outcomes)

@@ -13,11 +13,11 @@ from .._model.errors import OptionError, RoundAborted
 from .._model.options import Source, Topology
 from .._model.results import ModuleResult
 from .._results.events import Emit
-from .._results.history import History
+from .._results.history import LoopHistory
 from .._state.topology_state import TopologyState
 from .._strategies.registry import watch
 from .reconciler import Reconciler
-from .runs import check_rounds, run
+from .runs import check_max_rounds, run_reconciler
 from .timing import Backoff, LoopTiming, wait_until_due
 
 _GRACE_PERIOD = 120.0
@@ -41,18 +41,20 @@ def run_loop(
     :raises OptionError: ``max_rounds`` is less than 1.
     :raises RoundError: the last run was aborted, or the loop was interrupted.
     """
-    check_rounds(max_rounds)
-    history = History(topology.name, full, emit, state.run_log.verdict if state else None)
+    check_max_rounds(max_rounds)
+    history = LoopHistory(topology.name, full, emit, state.run_log.verdict if state else None)
 
-    def rounds(reconciler: Reconciler) -> Coroutine[Any, Any, None]:
-        return Loop(reconciler, history, topology.source, max_rounds, timing).run()
+    def run_rounds(reconciler: Reconciler) -> Coroutine[Any, Any, None]:
+        return ReconcileLoop(reconciler, history, topology.source, max_rounds, timing).run()
 
-    return run(topology, history.record, rounds, lambda: ModuleResult(history.result(), history.warnings), state)
+    return run_reconciler(
+        topology, history.record, run_rounds, lambda: ModuleResult(history.result(), history.warnings), state
+    )
 
 
-class Loop:
+class ReconcileLoop:
     def __init__(
-        self, reconciler: Reconciler, history: History, source: Source, max_rounds: int, timing: LoopTiming
+        self, reconciler: Reconciler, history: LoopHistory, source: Source, max_rounds: int, timing: LoopTiming
     ) -> None:
         self._reconciler = reconciler
         self._history = history
@@ -68,7 +70,7 @@ class Loop:
 
         :raises RoundAborted: the last run was aborted, or did not finish in time.
         """
-        self._history.announce("started", self._timing.text)
+        self._history.emit_loop_event("started", self._timing.text)
         heartbeat = asyncio.ensure_future(self._emit_heartbeats())
         why = "interrupted"
         try:
@@ -79,12 +81,12 @@ class Loop:
             raise
         finally:
             heartbeat.cancel()
-            self._history.announce("ended", f"{why}; {self._history.status}; {self._history.totals}")
+            self._history.emit_loop_event("ended", f"{why}; {self._history.status}; {self._history.totals}")
 
     async def _emit_heartbeats(self) -> None:
         while True:
             await asyncio.sleep(HEARTBEAT_SECONDS)
-            self._history.announce("alive", self._history.status)
+            self._history.emit_loop_event("alive", self._history.status)
 
     async def _run_with_deadline(self) -> None:
         try:
@@ -104,7 +106,7 @@ class Loop:
             await self._repeat_runs()
             return
         running = asyncio.ensure_future(self._repeat_runs())
-        watching = asyncio.ensure_future(watch(self._source, self._changed.set, self._history.note))
+        watching = asyncio.ensure_future(watch(self._source, self._changed.set, self._history.emit_watch_event))
         try:
             await asyncio.wait({running, watching}, return_when=asyncio.FIRST_COMPLETED)
             await (running if running.done() else watching)
@@ -127,7 +129,7 @@ class Loop:
 
     async def _run_once(self) -> None:
         problem = self._history.problem
-        self._reconciler.record = self._history.next_run()
+        self._reconciler.record = self._history.start_next_run()
         try:
             await self._reconciler.converge(False, self._max_rounds)
             problem = None
@@ -141,9 +143,9 @@ class Loop:
                 raise
             problem = str(error)
         finally:
-            self._history.run_ended(problem, self._reconciler.state_problems)
+            self._history.record_run_end(problem, self._reconciler.state_problems)
 
     def _next_run_delay(self) -> float:
         """Return the seconds until the next run. Failures are retried with backoff, since a node may be starting."""
-        succeeded = not self._history.problem and not self._history.record.could_connect
+        succeeded = not self._history.problem and not self._history.record.has_feasible_connect
         return self._retries.pause(succeeded, self._timing.pause(self._reconciler.ttl))

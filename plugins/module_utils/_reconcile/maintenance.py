@@ -15,10 +15,11 @@ import math
 from typing import Any, Awaitable, Callable, NamedTuple, Optional, Sequence, cast
 
 from .._drivers.base import Driver
-from .._drivers.common.atomic import atomic
-from .._drivers.registry import driver_for
+from .._drivers.common.atomic import run_uninterrupted
+from .._drivers.registry import create_driver
 from .._io.threads import to_thread
 from .._model.errors import ClusterError, OptionError, RoundAborted
+from .._model.names import abbreviate_names
 from .._model.nodes import FAILED, Discovery
 from .._model.observation import Observation
 from .._model.options import Topology
@@ -27,23 +28,22 @@ from .._model.plan import CONNECT, PRUNE, Action, Plan
 from .._model.readiness import Readiness
 from .._model.reasons import Reason
 from .._model.results import ModuleResult
-from .._planner.gates import Gates
+from .._planner.gates import ChangeBlockers
 from .._planner.plan import plan
-from .._results.causes import abbreviate_names
-from .._results.events import Emit, run_event, with_time
+from .._results.events import Emit, add_timestamp, build_event
 from .._results.node_explanation import matching_nodes
 from .._results.record import RunRecord
 from .._rules.base import Obstacle
 from .._rules.stopping import StopRules
 from .._state.clock import iso_time
-from .._state.maintenance import running_process
-from .._state.schema import Maintenance
+from .._state.maintenance import pid_if_still_running
+from .._state.schema import MaintenanceRecord
 from .._state.topology_state import TopologyState
 from .._strategies.registry import discover
 from .debug_log import log_discovery, log_observation
-from .executor import Executor, Outcomes
-from .runs import run_to_result
-from .signals import interruptible
+from .executor import Outcomes, PlanExecutor
+from .runs import run_in_new_event_loop
+from .signals import cancel_on_signal
 
 _POLL_SECONDS = 0.5
 _DISCOVERY_INTERVAL = 2.0
@@ -70,7 +70,7 @@ class MaintenanceRequest(NamedTuple):
     check_mode: bool = False
 
 
-class _ClusterReading(NamedTuple):
+class _ClusterPoll(NamedTuple):
     """One reading of the cluster. ``name``: the member's name in it. ``record``: the member's record, if it has one."""
 
     name: str
@@ -78,7 +78,7 @@ class _ClusterReading(NamedTuple):
     observation: Observation
     readiness: Readiness
     rules: StopRules
-    record: Optional[Maintenance]
+    record: Optional[MaintenanceRecord]
 
     @property
     def member_id(self) -> str:
@@ -88,26 +88,26 @@ class _ClusterReading(NamedTuple):
         return self.record.id if self.record else ""
 
 
-def maintain(topology: Topology, request: MaintenanceRequest, state: TopologyState, emit: Emit) -> ModuleResult:
+def run_maintenance(topology: Topology, request: MaintenanceRequest, state: TopologyState, emit: Emit) -> ModuleResult:
     """Begin or end the maintenance of a member, and return the result of the module ``maintenance``.
 
     :raises OptionError: ``node`` does not match exactly one member.
     :raises RoundError: the discovery failed, the wait timed out, or the run was interrupted.
     """
-    driver = driver_for(topology)
+    driver = create_driver(topology)
     run = MaintenanceRun(
         topology, request, driver, state, lambda: to_thread(lambda: discover(topology.source, 0)), emit
     )
 
-    async def main() -> None:
+    async def run_and_close_driver() -> None:
         task = asyncio.ensure_future(run.run())
         try:
-            with interruptible(task):
+            with cancel_on_signal(task):
                 await task
         finally:
             await driver.close()
 
-    return run_to_result(main, run.result)
+    return run_in_new_event_loop(run_and_close_driver, run.result)
 
 
 class MaintenanceRun:
@@ -132,10 +132,10 @@ class MaintenanceRun:
         self._state = state
         self._poll_source = poll_source
         self._emit = emit
-        self._executor = Executor(driver, state)
+        self._executor = PlanExecutor(driver, state)
         self._discovery: Optional[Discovery] = None
         self._discovered_at = -math.inf
-        self._last: Optional[_ClusterReading] = None
+        self._last: Optional[_ClusterPoll] = None
         self._start = self._waited = 0.0
         self._progress = (0.0, "")
         self._obstacles: Sequence[Obstacle] = ()
@@ -175,11 +175,11 @@ class MaintenanceRun:
         is_recorded, problem = False, ""
         while True:
             poll = await self._read_cluster()
-            obstacles = self._stop_obstacles(poll)
+            obstacles = self._find_obstacles_to_stopping(poll)
             if not (obstacles or is_recorded or request.check_mode):
                 poll, obstacles = await self._acquire_lock(poll)
             if not (obstacles or is_recorded):
-                self._store_record(poll)
+                self._store_maintenance_record(poll)
                 is_recorded = True
             self._state.lock.release()
             if not obstacles and poll.name in poll.readiness.active:
@@ -203,7 +203,7 @@ class MaintenanceRun:
         good_polls = 0
         while True:
             poll = await self._read_cluster()
-            obstacles = self._held_by_other_play(poll)
+            obstacles = self._check_other_play_maintenance(poll)
             if request.force or not obstacles:
                 why = await self._return_to_service(poll)
                 obstacles += [Obstacle(Reason.CHANGING, why)] if why else []
@@ -227,24 +227,24 @@ class MaintenanceRun:
                 self._state.maintenance.set(poll.name, poll.member_id, None)
             self._operations.append("clear")
 
-    async def _read_cluster(self) -> _ClusterReading:
-        self._state.lock.mark()
+    async def _read_cluster(self) -> _ClusterPoll:
+        self._state.lock.note_last_acquired_time()
         # The records are read first: one that is deleted during the observation must still count.
         self._state.maintenance.reread()
-        discovery = await self._discover()
-        policy = self._topology.policy.for_discovery(discovery)
+        discovery = await self._get_recent_discovery()
+        policy = self._topology.policy.with_resolved_scope(discovery)
         self._driver.start_run()  # so that a member that has timed out is queried again
         observation = await self._driver.observe(discovery.nodes, policy.in_scope)
         log_observation(observation)
         table, records = observation.member_table, self._state.maintenance
         readiness = await self._driver.read_readiness(observation)
         pending = self._state.table.pending_change(lambda member: self._driver.rules.is_settled(member, observation))
-        rules = StopRules(discovery.names, observation, readiness, policy, records.descriptions(table), pending)
+        rules = StopRules(discovery.names, observation, readiness, policy, records.describe_members(table), pending)
         name = self._member_name(discovery, observation, rules)
-        self._last = _ClusterReading(name, discovery, observation, readiness, rules, records.active(table).get(name))
+        self._last = _ClusterPoll(name, discovery, observation, readiness, rules, records.active(table).get(name))
         return self._last
 
-    async def _discover(self) -> Discovery:
+    async def _get_recent_discovery(self) -> Discovery:
         """Return a recent discovery. Once one has succeeded, a failure of the source does not end the wait."""
         cause = "the source lists no nodes"
         if _now() - self._discovered_at >= _DISCOVERY_INTERVAL:
@@ -282,8 +282,10 @@ class MaintenanceRun:
             raise OptionError("node", f"{name} is not a member. The members are {abbreviate_names(rules.members)}")
         return name
 
-    def _stop_obstacles(self, poll: _ClusterReading) -> list[Obstacle]:
-        return self._held_by_other_play(poll) + self._apply_force_option(list(poll.rules.may_stop(poll.name).obstacles))
+    def _find_obstacles_to_stopping(self, poll: _ClusterPoll) -> list[Obstacle]:
+        return self._check_other_play_maintenance(poll) + self._apply_force_option(
+            list(poll.rules.may_stop(poll.name).obstacles)
+        )
 
     def _apply_force_option(self, obstacles: list[Obstacle]) -> list[Obstacle]:
         """Turn the obstacles into warnings if ``force`` is set. The maintenance of another member still blocks."""
@@ -293,31 +295,31 @@ class MaintenanceRun:
         self._warnings += [f"force: the stop is not safe: {one.detail}" for one in waived]
         return [one for one in obstacles if one not in waived]
 
-    def _held_by_other_play(self, poll: _ClusterReading) -> list[Obstacle]:
+    def _check_other_play_maintenance(self, poll: _ClusterPoll) -> list[Obstacle]:
         """Return an obstacle if another running play on this host has the same member in maintenance.
 
         Otherwise the play that finishes first would stop the next member while the other play still stops this one.
         """
         holder = poll.record.holder if poll.record else ""
-        pid = running_process(holder) if holder != self._request.holder else None
+        pid = pid_if_still_running(holder) if holder != self._request.holder else None
         detail = f"another play (process {pid}) has {poll.name} in maintenance"
         return [Obstacle(Reason.MAINTENANCE, detail)] if pid else []
 
-    async def _acquire_lock(self, poll: _ClusterReading) -> tuple[_ClusterReading, list[Obstacle]]:
+    async def _acquire_lock(self, poll: _ClusterPoll) -> tuple[_ClusterPoll, list[Obstacle]]:
         """Acquire the cluster lock, and decide again if another run may have changed the cluster since the poll."""
         holder = await self._state.lock.acquire(_POLL_SECONDS)
         if holder:
             return poll, [Obstacle(Reason.CHANGING, f"{holder} is changing this cluster")]
         if self._state.lock.was_contended:
             poll = await self._read_cluster()
-        return poll, self._stop_obstacles(poll)
+        return poll, self._find_obstacles_to_stopping(poll)
 
-    def _store_record(self, poll: _ClusterReading) -> None:
+    def _store_maintenance_record(self, poll: _ClusterPoll) -> None:
         """Store the record, or renew the one that exists."""
         request = self._request
         if not request.check_mode:
             until = self._state.store.clock().wall + request.expires_after
-            record = Maintenance(until, poll.member_id, request.node, request.holder)
+            record = MaintenanceRecord(until, poll.member_id, request.node, request.holder)
             self._state.maintenance.set(poll.name, poll.member_id, record)
         if not poll.record and self._state.folder:
             self._operations.append("record")
@@ -330,12 +332,12 @@ class MaintenanceRun:
             return ""
         log.debug("%s %s", operation, name)
         try:
-            await atomic(lambda: change(name))
+            await run_uninterrupted(lambda: change(name))
         except (ClusterError, OSError, ValueError) as error:
             return str(error)
         return ""
 
-    async def _roll_back(self, poll: _ClusterReading) -> str:
+    async def _roll_back(self, poll: _ClusterPoll) -> str:
         """Undo what this call has changed, unless an earlier call began the maintenance. Describe what remains."""
         if poll.record and "record" not in self._operations and self._state.folder:
             return "It stays in maintenance"
@@ -348,19 +350,19 @@ class MaintenanceRun:
         self._operations.clear()
         return "Nothing was changed"
 
-    async def _return_to_service(self, poll: _ClusterReading) -> str:
+    async def _return_to_service(self, poll: _ClusterPoll) -> str:
         """Undo the hand-over, or connect the node of a mesh. Return what the member still lacks."""
-        why = poll.rules.why_not_back(poll.name)
+        why = poll.rules.why_member_has_not_recovered(poll.name)
         if poll.name in poll.readiness.drained:
             problem = await self._apply_change("undo_hand_over", self._driver.undo_hand_over, poll.name)
             return "" if self._request.check_mode else f"{why}{problem and f': {problem}'}"
         if self._driver.rules.keeps_table or poll.name not in poll.observation.views:
             return why
-        return await self._connect(poll, why)
+        return await self._reconnect_mesh_node(poll, why)
 
-    async def _connect(self, poll: _ClusterReading, why: str) -> str:
+    async def _reconnect_mesh_node(self, poll: _ClusterPoll, why: str) -> str:
         """Make the planner's connects that link this node to running nodes. Return what it still lacks."""
-        nodes, in_scope = poll.discovery.nodes, self._topology.policy.for_discovery(poll.discovery).in_scope
+        nodes, in_scope = poll.discovery.nodes, self._topology.policy.with_resolved_scope(poll.discovery).in_scope
 
         def is_settled(observation: Observation) -> bool:
             return not any(action.rejoin for action in self._plan_link_actions(poll, observation))
@@ -384,9 +386,9 @@ class MaintenanceRun:
         failures = [outcome.reason for outcome in outcomes.values() if not isinstance(outcome, Done)]
         return ": ".join([why or "it lacks links to other nodes", *failures[:1]])
 
-    def _plan_link_actions(self, poll: _ClusterReading, observation: Observation) -> list[Action]:
+    def _plan_link_actions(self, poll: _ClusterPoll, observation: Observation) -> list[Action]:
         """Return the planner's decisions on the links between this node and the nodes that respond."""
-        gates = Gates(paused=self._state.pause.reason(), recent_connects=self._executor.recent_connects())
+        gates = ChangeBlockers(paused=self._state.pause.reason(), recent_connects=self._executor.recent_connects())
         planned = plan(poll.discovery, observation, self._topology.policy, self._driver.rules, gates=gates)
         return [
             action
@@ -407,7 +409,7 @@ class MaintenanceRun:
         if waited - shown_at >= (first if not shown else new if text != shown else repeated):
             self._progress = (waited, text)
             reason = f"{subject} ({waited:.0f} s of {self._request.wait_timeout:g} s): {text}"
-            self._emit(with_time(run_event("waiting", None, reason)))
+            self._emit(add_timestamp(build_event("waiting", None, reason)))
         await asyncio.sleep(_POLL_SECONDS)
         return True
 

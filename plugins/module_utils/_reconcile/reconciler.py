@@ -19,8 +19,8 @@ from .._model.options import Topology
 from .._model.outcomes import Unknown
 from .._model.plan import Plan
 from .._model.reasons import Reason
-from .._planner.evidence import MAX_FRESH_ANSWER_WAIT, delay_until_fresh, union_if_sampled
-from .._planner.gates import Gates
+from .._planner.evidence import MAX_FRESH_ANSWER_WAIT, delay_until_fresh, merge_if_partial_answers
+from .._planner.gates import ChangeBlockers
 from .._planner.plan import plan
 from .._planner.prune import prune_candidates
 from .._results.record import RunRecord
@@ -28,20 +28,20 @@ from .._rules.stopping import StopRules
 from .._state.clock import iso_time
 from .._state.directory import StateError
 from .._state.topology_state import TopologyState
-from .._strategies.registry import options_of
+from .._strategies.registry import get_declared_options
 from .debug_log import log_discovery, log_duration, log_observation, log_plan
-from .executor import Executor, Outcomes, failed_nodes, pending_nodes, pruned_nodes
+from .executor import Outcomes, PlanExecutor, failed_nodes, pending_nodes, pruned_nodes
 
 log = logging.getLogger(__name__)
 
 
-class Mode(Enum):
+class RunMode(Enum):
     INSPECT = "inspect"  # plan from one discovery
     CHECK = "check"  # also confirm, to predict a real run
     APPLY = "apply"
 
 
-class Snapshot(NamedTuple):
+class PlanWithInputs(NamedTuple):
     """A plan and its inputs. ``earlier`` holds the discoveries that confirm ``discovery``."""
 
     discovery: Discovery
@@ -75,20 +75,20 @@ class Reconciler:
         self.state_problems: Sequence[str] = ()
         self._policy = topology.policy
         self._confirmation_interval = self._policy.confirmation_interval if self._policy.confirmations > 1 else 0.0
-        if options_of(topology.source.strategy).has_cross_check(topology.source.config):
+        if get_declared_options(topology.source.strategy).has_cross_check(topology.source.config):
             # Only a confirming discovery queries the cross-check.
             self._policy = replace(self._policy, confirmations=max(self._policy.confirmations, 2))
         self._warnings = topology.warnings
         self._poll_source = poll
         self._state = state or TopologyState(topology)
-        self._executor = Executor(driver, self._state)
+        self._executor = PlanExecutor(driver, self._state)
         self._nodes: Sequence[Node] = ()  # from the last non-empty discovery; observed if the next is empty
 
     async def inspect(self) -> None:
         self.driver.start_run()
         try:
-            await self._reconcile(Mode.INSPECT)
-            await self._decide_stops()
+            await self._reconcile(RunMode.INSPECT)
+            await self._record_ok_to_stop()
         finally:
             self.record.past_changes = self._state.run_log.changes()
             with suppress(StateError):
@@ -102,19 +102,21 @@ class Reconciler:
                 log.debug("round %d of at most %d", number, max_rounds)
                 self.record.start_round(number)
                 try:
-                    if not await self._reconcile(Mode.CHECK if check_mode else Mode.APPLY):
+                    if not await self._reconcile(RunMode.CHECK if check_mode else RunMode.APPLY):
                         break
                 finally:
                     self._state.lock.release()
         finally:
             if not check_mode:
-                self._state.run_log.record_run(self.record.verdict, self.record.members, self.record.events.all())
+                self._state.run_log.record_run(
+                    self.record.verdict, self.record.members, self.record.events.build_events()
+                )
             self._report_state()
-        self._executor.keep_connects_of(self.record.outstanding)
+        self._executor.trim_connect_history(self.record.nodes_with_pending_actions)
         if self._policy.on_unreachable == "fail" and self.record.has_unreachable(READY):
             raise RoundAborted("policy.on_unreachable is 'fail': " + self.record.unreachable_text())
 
-    async def _reconcile(self, mode: Mode) -> bool:
+    async def _reconcile(self, mode: RunMode) -> bool:
         """Run one round: discover, observe, plan, confirm, lock, apply, verify.
 
         Return True if another round may make progress. The caller releases the lock.
@@ -127,16 +129,16 @@ class Reconciler:
             draft = self._plan(discovery, (), observation)
             if not _is_settled(draft.plan):
                 draft = self._plan(discovery, (), await self._wait_until_settled(discovery, ()))
-            self._record_first_draft(draft)
-            had_work = _has_work(draft.plan)
+            self._record_initial_plan(draft)
+            had_work = _plan_has_work(draft.plan)
 
             # One discovery does not prove that a member is gone.
-            if mode is not Mode.INSPECT and _is_unconfirmed(draft.plan):
+            if mode is not RunMode.INSPECT and _needs_confirmation(draft.plan):
                 discovery, earlier = await self._confirm_discovery(discovery)
                 draft = self._plan(discovery, earlier, await self._wait_until_settled(discovery, earlier))
 
             # A round with nothing to change waits for no other run.
-            may_change = mode is Mode.APPLY and bool(draft.plan.stages or self._state.table.has_intent)
+            may_change = mode is RunMode.APPLY and bool(draft.plan.stages or self._state.table.has_intent)
             if may_change and not await self._acquire_lock():
                 return False
             if not (may_change and self._state.lock.was_contended):
@@ -145,15 +147,17 @@ class Reconciler:
 
         # The final plan has the inputs that other runs change, so it is made under the lock.
         if may_change:
-            self._state.table.resolve_intent(self._is_settled_in(draft.observation), draft.observation.member_table)
-        self._read_claims(draft, exact=may_change or (mode is Mode.CHECK and bool(draft.plan.prunes)))
-        self._state.cluster.record(draft.observation.member_table, may_replace=mode is Mode.APPLY)
+            self._state.table.resolve_intent(
+                self._build_is_settled_check(draft.observation), draft.observation.member_table
+            )
+        self._read_other_topology_claims(draft, exact=may_change or (mode is RunMode.CHECK and bool(draft.plan.prunes)))
+        self._state.cluster.record(draft.observation.member_table, may_replace=mode is RunMode.APPLY)
         final = self._make_final_plan(draft.discovery, draft.earlier, draft.observation)
-        if mode is Mode.CHECK:
-            self.record.predict(final.plan, self.driver.preparation)
+        if mode is RunMode.CHECK:
+            self.record.record_check_mode_prediction(final.plan, self.driver.preparation)
         if not (may_change and final.plan.stages):
             # A resolved intent or a released claim can reveal work that the draft did not have.
-            return mode is Mode.APPLY and _has_work(final.plan) and not had_work
+            return mode is RunMode.APPLY and _plan_has_work(final.plan) and not had_work
 
         outcomes = await self._executor.apply(
             final.plan, discovery.nodes, self.record, lambda: self._read_views(discovery)
@@ -162,13 +166,13 @@ class Reconciler:
         return _may_make_progress(remaining, outcomes)
 
     async def _discover(self) -> Discovery:
-        self._state.store.retry_file()
-        self._state.lock.mark()
-        with self.record.timed("discover"):
+        self._state.store.allow_file_retry()
+        self._state.lock.note_last_acquired_time()
+        with self.record.time_phase("discover"):
             discovery = await self._query_source(0, 0.0)
         if discovery.status == FAILED:
             self.record.discovery = discovery
-            raise RoundAborted(f"discovery failed, {self.record.changed_clause}: {'; '.join(discovery.reasons)}")
+            raise RoundAborted(f"discovery failed, {self.record.changes_made_text}: {'; '.join(discovery.reasons)}")
         self.ttl = discovery.ttl
         self._nodes = discovery.nodes or self._nodes
         return discovery
@@ -186,18 +190,18 @@ class Reconciler:
         return observation
 
     async def _read_views(self, discovery: Discovery) -> Observation:
-        in_scope = self._policy.for_discovery(discovery).in_scope
-        self.driver.listed_as = self._state.table.known
-        with self.record.timed("observe"), log_duration("observe"):
+        in_scope = self._policy.with_resolved_scope(discovery).in_scope
+        self.driver.listed_as = self._state.table.source_names_by_member_id
+        with self.record.time_phase("observe"), log_duration("observe"):
             observation = await self.driver.observe(discovery.nodes or self._nodes, in_scope)
         log_observation(observation)
         if observation.member_table:
-            self._state.table.record_identities(observation.member_table, discovery.names)
+            self._state.table.record_member_names(observation.member_table, discovery.names)
         return observation.with_added_members(self._state.table.added_members)
 
     def _plan(
         self, discovery: Discovery, earlier: Sequence[Discovery], observation: Observation, is_final: bool = False
-    ) -> Snapshot:
+    ) -> PlanWithInputs:
         """Call the planner with the stored state, and return the plan together with its inputs.
 
         Only a final plan refuses nodes that were connected too often. A draft keeps those connects, because the run
@@ -205,20 +209,20 @@ class Reconciler:
         """
         state = self._state
         observation = observation.with_added_members(state.table.added_members)
-        maintenance = state.maintenance.descriptions(observation.member_table)
-        gates = Gates(
+        maintenance = state.maintenance.describe_members(observation.member_table)
+        gates = ChangeBlockers(
             paused=state.pause.reason(),
-            pending_change=state.table.pending_change(self._is_settled_in(observation)),
+            pending_change=state.table.pending_change(self._build_is_settled_check(observation)),
             recent_connects=self._executor.recent_connects() if is_final else {},
-            new_cluster=state.cluster.mismatch(observation.member_table),
+            new_cluster=state.cluster.describe_mismatch(observation.member_table),
             maintenance=maintenance,
             table_maintenance=min(maintenance.values(), default=None) if self.driver.rules.keeps_table else None,
         )
-        pruned, absence = state.prune_budget.spent(), state.absence.evidence(state.claims.found)
+        pruned, absence = state.prune_budget.recently_pruned_nodes(), state.absence.absence_evidence(state.claims.found)
         planned = plan(discovery, observation, self._policy, self.driver.rules, earlier, pruned, absence, gates)
-        return Snapshot(discovery, earlier, observation, planned)
+        return PlanWithInputs(discovery, earlier, observation, planned)
 
-    def _is_settled_in(self, observation: Observation) -> Callable[[str], bool]:
+    def _build_is_settled_check(self, observation: Observation) -> Callable[[str], bool]:
         return lambda member: self.driver.rules.is_settled(member, observation)
 
     async def _wait_until_settled(
@@ -230,19 +234,19 @@ class Reconciler:
             draft = self._plan(discovery, earlier, observation).plan
             return _is_settled(draft) and until(draft)
 
-        in_scope = self._policy.for_discovery(discovery).in_scope
-        with self.record.timed("settle"), log_duration("settle"):
+        in_scope = self._policy.with_resolved_scope(discovery).in_scope
+        with self.record.time_phase("settle"), log_duration("settle"):
             observation = await self.driver.settle(discovery.nodes or self._nodes, in_scope, is_done)
         log_observation(observation)
         return observation
 
-    def _record_first_draft(self, draft: Snapshot) -> None:
+    def _record_initial_plan(self, draft: PlanWithInputs) -> None:
         discovery, _earlier, observation, planned = draft
-        self.record.record_returned_members(self._state.run_log.departures(observation.alive - discovery.names))
+        self.record.record_returned_members(self._state.run_log.departure_times(observation.alive - discovery.names))
         self.record.record_plan(discovery, observation, planned, self.driver.rules)
         if discovery.nodes and not observation.views:
             raise RoundAborted(
-                f"none of the {len(discovery.nodes)} desired nodes answered, {self.record.changed_clause}: "
+                f"none of the {len(discovery.nodes)} desired nodes answered, {self.record.changes_made_text}: "
                 + self.record.unreachable_text()
             )
 
@@ -256,7 +260,7 @@ class Reconciler:
         """
         discoveries, counted = [first], [first]
         delay, waited, caches = self._confirmation_interval, 0.0, self._state.absence.caches
-        with self.record.timed("confirm"):
+        with self.record.time_phase("confirm"):
             while len(counted) < self._policy.confirmations:
                 latest = await self._query_source(len(discoveries), delay)
                 if latest.status != COMPLETE:
@@ -266,7 +270,7 @@ class Reconciler:
                     )
                     return first, ()
                 discoveries.append(latest)
-                if caches.confirms(latest.answers, counted[-1].answers):
+                if caches.is_fresh_confirmation(latest.answers, counted[-1].answers):
                     counted.append(latest)
                     delay, waited = self._confirmation_interval, 0.0
                     continue
@@ -279,14 +283,14 @@ class Reconciler:
                     why = caches.explain_caching(latest.answers)
                     self.record.warn(f"nothing is pruned, because the discovery is not confirmed: {why}")
                     return first, ()
-        union = union_if_sampled(discoveries)
+        union = merge_if_partial_answers(discoveries)
         return (union, ()) if union else (discoveries[-1], tuple(discoveries[:-1]))
 
     async def _acquire_lock(self) -> bool:
         """Acquire the cluster lock. Return False if another run holds it for longer than ``lock_timeout``."""
         holder = None
         try:
-            with self.record.timed("turn"), log_duration("lock"):
+            with self.record.time_phase("turn"), log_duration("lock"):
                 holder = await self._state.lock.acquire(self._state.lock_timeout)
         except StateError as error:
             self._state.warn(f"{error}. Without the lock, two runs may change this cluster at the same time")
@@ -295,21 +299,23 @@ class Reconciler:
             self.record.lock_holder = holder
         return not holder
 
-    def _read_claims(self, draft: Snapshot, exact: bool) -> None:
+    def _read_other_topology_claims(self, draft: PlanWithInputs, exact: bool) -> None:
         candidates = prune_candidates(draft.discovery, draft.observation, self._policy)
-        names = {draft.observation.listed_as(name, self._state.table.known) for name in candidates}
+        names = {
+            draft.observation.name_in_source(name, self._state.table.source_names_by_member_id) for name in candidates
+        }
         self._state.claims.refresh(names, draft.observation.members, exact)
 
     def _make_final_plan(
         self, discovery: Discovery, earlier: Sequence[Discovery], observation: Observation
-    ) -> Snapshot:
+    ) -> PlanWithInputs:
         """Make a final plan, and record and log it."""
         final = self._plan(discovery, earlier, observation, is_final=True)
         self.record.record_plan(discovery, final.observation, final.plan, self.driver.rules)
         log_plan(final.plan)
         return final
 
-    async def _verify_changes(self, applied: Snapshot, outcomes: Outcomes) -> Plan:
+    async def _verify_changes(self, applied: PlanWithInputs, outcomes: Outcomes) -> Plan:
         """Wait until the members show the changes, except failed and pending ones. Return what remains to be done."""
         discovery, earlier = applied.discovery, applied.earlier
         self._state.cluster.record_removal(pruned_nodes(outcomes))
@@ -320,26 +326,28 @@ class Reconciler:
         )
         self._state.absence.record_members(observation)  # a node that joins under a removed member's name is new
         if observation.member_table:
-            is_over = bool(outcomes) and not _has_unknown(outcomes)
-            self._state.table.record_added(observation.member_table, lambda entry: entry.name in pending, is_over)
+            is_over = bool(outcomes) and not _has_unknown_outcome(outcomes)
+            self._state.table.record_added_members(
+                observation.member_table, lambda entry: entry.name in pending, is_over
+            )
             self._state.cluster.record(observation.member_table, may_replace=True)
         return self._make_final_plan(discovery, earlier, observation).plan
 
-    async def _decide_stops(self) -> None:
+    async def _record_ok_to_stop(self) -> None:
         """Record for each member of the last observation whether it may stop."""
         discovery, observation, records = self.record.discovery, self.record.observation, self._state.maintenance
         if not discovery:
             return
         readiness = await self.driver.read_readiness(observation)
-        policy, table = self._policy.for_discovery(discovery), observation.member_table
-        pending = self._state.table.pending_change(self._is_settled_in(observation))
-        rules = StopRules(discovery.names, observation, readiness, policy, records.descriptions(table), pending)
+        policy, table = self._policy.with_resolved_scope(discovery), observation.member_table
+        pending = self._state.table.pending_change(self._build_is_settled_check(observation))
+        rules = StopRules(discovery.names, observation, readiness, policy, records.describe_members(table), pending)
         expiries = {name: iso_time(record.until) for name, record in records.active(table).items()}
-        self.record.record_stops({name: rules.may_stop(name) for name in sorted(rules.members)}, expiries)
+        self.record.record_ok_to_stop({name: rules.may_stop(name) for name in sorted(rules.members)}, expiries)
 
     def _report_state(self) -> None:
         self.record.state_summary = self._state.summary(self.record.members)
-        self.state_problems = self._state.take_problems()
+        self.state_problems = self._state.pop_warnings()
         for warning in (*self._warnings, *self.state_problems):
             self.record.warn(warning)
         if log.isEnabledFor(logging.DEBUG):
@@ -354,15 +362,15 @@ def _is_settled(draft: Plan) -> bool:
     return not any(action.rejoin or action.reason in (Reason.UNSTEADY, Reason.PARTITIONED) for action in draft.actions)
 
 
-def _is_unconfirmed(planned: Plan) -> bool:
+def _needs_confirmation(planned: Plan) -> bool:
     return any(action.reason == Reason.UNCONFIRMED for action in planned.refusals)
 
 
-def _has_work(planned: Plan) -> bool:
-    return bool(planned.connects or planned.prunes) or _is_unconfirmed(planned)
+def _plan_has_work(planned: Plan) -> bool:
+    return bool(planned.connects or planned.prunes) or _needs_confirmation(planned)
 
 
-def _has_unknown(outcomes: Outcomes) -> bool:
+def _has_unknown_outcome(outcomes: Outcomes) -> bool:
     return any(isinstance(outcome, Unknown) for outcome in outcomes.values())
 
 
@@ -371,8 +379,8 @@ def _may_make_progress(remaining: Plan, outcomes: Outcomes) -> bool:
 
     A pending action is planned again, a failed action is not, and after an unknown outcome nothing more is changed.
     """
-    if _has_unknown(outcomes):
+    if _has_unknown_outcome(outcomes):
         return False
     dead_ends = failed_nodes(outcomes)
     changes = (*remaining.prunes, *remaining.connects)
-    return any(action.node not in dead_ends for action in changes) or _is_unconfirmed(remaining)
+    return any(action.node not in dead_ends for action in changes) or _needs_confirmation(remaining)

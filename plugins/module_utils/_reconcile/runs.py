@@ -9,7 +9,7 @@ import asyncio
 from typing import Any, Callable, Collection, Coroutine, Mapping, Optional
 
 from .._config.topology import BUSY, parse_fail_on
-from .._drivers.registry import driver_for
+from .._drivers.registry import create_driver
 from .._io.net import parse_ip_literal, resolve_host
 from .._io.threads import to_thread
 from .._model.errors import OptionError, RoundAborted, RoundError, UnreachableError
@@ -22,13 +22,13 @@ from .._results.record import EarlierRun, RunRecord
 from .._state.topology_state import TopologyState
 from .._strategies.registry import discover
 from .reconciler import Reconciler
-from .signals import interruptible
+from .signals import cancel_on_signal
 
 _RESOLVER_TIMEOUT = 2.0
 """The timeout in seconds. It is short because the driver has just resolved the same name."""
 
 
-def inspect(
+def inspect_cluster(
     topology: Topology, full: bool = False, state: Optional[TopologyState] = None, node: Optional[str] = None
 ) -> ModuleResult:
     """Discover, observe and plan, without changes or confirmations. Return the result of ``membership_info``.
@@ -49,7 +49,7 @@ def inspect(
                 snapshot = RunSnapshot(topology.source.strategy, phases, record.discovery, record.observation, plan)
                 explanation["story"] = explain_node(node, snapshot, await _resolve_node_addresses(node, snapshot))
 
-    return run(
+    return run_reconciler(
         topology,
         record,
         inspect_and_explain,
@@ -90,11 +90,11 @@ def converge(
     :raises RoundError: discovery failed, no desired node answered, the run was interrupted, or a node is unreachable
         and ``on_unreachable`` is ``fail``.
     """
-    check_rounds(max_rounds)
+    check_max_rounds(max_rounds)
     record = RunRecord(
         topology.name, full, check_mode, EarlierRun(verdict=state.run_log.verdict if state else None), emit
     )
-    return run(
+    return run_reconciler(
         topology,
         record,
         lambda reconciler: reconciler.converge(check_mode, max_rounds),
@@ -123,13 +123,13 @@ def run_with_fail_on(words: Collection[str], run: Callable[[], ModuleResult]) ->
     return returned
 
 
-def check_rounds(max_rounds: int) -> None:
+def check_max_rounds(max_rounds: int) -> None:
     """Raise OptionError if ``max_rounds`` is less than 1, because nothing would ever be done."""
     if max_rounds < 1:
         raise OptionError("max_rounds", f"{max_rounds!r} is less than 1")
 
 
-def run(
+def run_reconciler(
     topology: Topology,
     record: RunRecord,
     rounds: Callable[[Reconciler], Coroutine[Any, Any, None]],
@@ -140,26 +140,28 @@ def run(
 
     :param rounds: runs one or many rounds with the reconciler.
     :param result: builds the result, even if the run is aborted.
-    :raises RoundError: see :func:`run_to_result`; SIGTERM, SIGINT and SIGHUP interrupt the run.
+    :raises RoundError: see :func:`run_in_new_event_loop`; SIGTERM, SIGINT and SIGHUP interrupt the run.
     """
 
-    async def poll(attempt: int, delay: float) -> Discovery:
+    async def poll_source(attempt: int, delay: float) -> Discovery:
         await asyncio.sleep(delay)
         return await to_thread(lambda: discover(topology.source, attempt))
 
-    async def main() -> None:
+    async def run_and_close_driver() -> None:
         task = asyncio.ensure_future(rounds(reconciler))
         try:
-            with interruptible(task):
+            with cancel_on_signal(task):
                 await task
         finally:
             await reconciler.driver.close()
 
-    reconciler = Reconciler(topology, driver_for(topology), record, poll, state)
-    return run_to_result(main, result)
+    reconciler = Reconciler(topology, create_driver(topology), record, poll_source, state)
+    return run_in_new_event_loop(run_and_close_driver, result)
 
 
-def run_to_result(main: Callable[[], Coroutine[Any, Any, None]], result: Callable[[], ModuleResult]) -> ModuleResult:
+def run_in_new_event_loop(
+    main: Callable[[], Coroutine[Any, Any, None]], result: Callable[[], ModuleResult]
+) -> ModuleResult:
     """Run ``main`` in a new event loop, and turn its outcome into a result or an error.
 
     :raises RoundError: a round was aborted or interrupted. The error has the result up to then.

@@ -32,7 +32,7 @@ _thread_runs = _ThreadRuns()
 
 
 @contextmanager
-def interruptible(task: asyncio.Task[Any]) -> Iterator[None]:
+def cancel_on_signal(task: asyncio.Task[Any]) -> Iterator[None]:
     """Cancel the task when a signal arrives.
 
     Only the main thread receives signals, so in other threads this works only inside :func:`cancel_threads_on_signal`.

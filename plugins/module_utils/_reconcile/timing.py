@@ -12,10 +12,10 @@ from dataclasses import dataclass
 from typing import Any, Mapping, Optional
 
 from .._config.topology import parse_watch_option
-from .._config.values import duration_of
+from .._config.values import parse_duration
 from .._model.errors import OptionError
 from .._model.options import Source
-from .._strategies.registry import options_of
+from .._strategies.registry import get_declared_options
 
 TTL = "ttl"
 INTERVAL = 30.0
@@ -96,9 +96,9 @@ def parse_loop_timing(source: Source, params: Mapping[str, Any]) -> LoopTiming:
 
     :raises OptionError: a value is out of range, or the strategy does not support it.
     """
-    duration = duration_of("duration", params["duration"], most=_YEAR)
+    duration = parse_duration("duration", params["duration"], most=_YEAR)
     interval = _parse_interval(source, params["interval"])
-    wanted, is_watchable = parse_watch_option(params["watch"]), options_of(source.strategy).watchable
+    wanted, is_watchable = parse_watch_option(params["watch"]), get_declared_options(source.strategy).watchable
     if wanted and not is_watchable:
         warning = f"watch: strategy {source.strategy!r} cannot be watched and is polled instead. Set watch: auto"
         return LoopTiming(duration, interval, warnings=(warning,))
@@ -107,11 +107,11 @@ def parse_loop_timing(source: Source, params: Mapping[str, Any]) -> LoopTiming:
 
 def _parse_interval(source: Source, text: str) -> Optional[float]:
     if str(text).strip().lower() == TTL:
-        if not options_of(source.strategy).has_ttl:
+        if not get_declared_options(source.strategy).has_ttl:
             raise OptionError(
                 "interval",
                 f"'{TTL}' needs DNS records, which strategy {source.strategy!r} does not use. Set a duration such as "
                 "30s",
             )
         return None
-    return duration_of("interval", text, _MIN_INTERVAL, _DAY)
+    return parse_duration("interval", text, _MIN_INTERVAL, _DAY)

@@ -6,9 +6,10 @@
 from __future__ import annotations
 
 import re
-from typing import Iterable, Mapping
+from typing import Mapping
 
-MAX_NAMES = 5
+from .._model.names import natural_sorted
+
 _PLACEHOLDER = "…"
 """Replaces each node's own name and address in a cause that several nodes share."""
 
@@ -25,24 +26,6 @@ def group_by_cause(problems: Mapping[str, str]) -> list[tuple[tuple[str, ...], s
     for name in natural_sorted(problems):
         by_cause.setdefault(_without_node_name(problems[name], name), []).append(name)
     return [(tuple(names), problems[names[0]] if len(names) == 1 else cause) for cause, names in by_cause.items()]
-
-
-def abbreviate_names(names: Iterable[str]) -> str:
-    """Join the first MAX_NAMES names for a message, and count the rest."""
-    ordered = natural_sorted(names)
-    shown = ", ".join(ordered[:MAX_NAMES])
-    return shown if len(ordered) <= MAX_NAMES else f"{shown} and {len(ordered) - MAX_NAMES} more"
-
-
-def natural_sorted(names: Iterable[str]) -> tuple[str, ...]:
-    """Sort names in natural order, so that node9 comes before node10."""
-    return tuple(
-        sorted(names, key=lambda name: ([_natural_sort_key(part) for part in re.split(r"([0-9]+)", name)], name))
-    )
-
-
-def _natural_sort_key(part: str) -> tuple[int, int, str]:
-    return (1, int(part), "") if part.isdecimal() and len(part) < 1000 else (0, 0, part)
 
 
 def _without_node_name(problem: str, name: str) -> str:

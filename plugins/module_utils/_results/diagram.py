@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from typing import Iterator, Mapping, Optional, Sequence
 
-from .._model.graph import islands
+from .._model.graph import find_islands
 from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberTable, TableReport
+from .._model.names import natural_sorted
 from .._model.observation import Observation, View
 from .._model.plan import Plan
-from .causes import natural_sorted
-from .operations import verb_of
+from .operations import verb_for_action
 
 MAX_MATRIX_SIZE = 40
 """The maximum number of members in a link matrix. A larger mesh is summarised by island."""
@@ -21,14 +21,14 @@ _BOTH, _ONE_END, _NONE, _UNKNOWN, _SELF = "●", "◐", "·", "?", " "
 STATE_WORDS = {RUNS: "running", SILENT: "unresponsive", DEAD: "down", UNSTARTED: "not started"}
 
 
-def mesh_diagram(topology: str, desired: frozenset[str], observation: Observation) -> list[str]:
+def draw_mesh_diagram(topology: str, desired: frozenset[str], observation: Observation) -> list[str]:
     """Draw a mesh: a heading, then one line per node with its links and problems, grouped by island.
 
     :returns: lines without newlines. ``●``: every end that responded lists the link. ``◐``: only one of the two ends
     lists the link. ``·``: neither end lists the link. ``?``: neither end responded.
     """
     names = desired | observation.members
-    groups = [list(island) for island in islands(observation.views, names)]
+    groups = [list(island) for island in find_islands(observation.views, names)]
     unseen = sorted(names - {name for group in groups for name in group})
     heading = (
         f"{topology}: {len(desired)} desired, {len(observation.members)} members, "
@@ -39,7 +39,7 @@ def mesh_diagram(topology: str, desired: frozenset[str], observation: Observatio
     return [heading, *_matrix_lines([*groups, *([unseen] if unseen else [])], desired, observation)]
 
 
-def table_diagram(topology: str, desired: frozenset[str], observation: Observation, predicted: Plan) -> list[str]:
+def draw_table_diagram(topology: str, desired: frozenset[str], observation: Observation, predicted: Plan) -> list[str]:
     """Draw a member table: a heading, then one line per node with its role and state.
 
     Figures that change with every write are omitted.
@@ -52,7 +52,7 @@ def table_diagram(topology: str, desired: frozenset[str], observation: Observati
     for name in natural_sorted({*desired, *(table.by_name if table else ())}):
         remarks = list(_member_remarks(name, desired, observation))
         if name in planned:
-            remarks.append(f"would {verb_of(planned[name].kind, planned[name].operation).infinitive} {name}")
+            remarks.append(f"would {verb_for_action(planned[name].kind, planned[name].operation).infinitive} {name}")
         rows.append((_display_name(name, table), ", ".join(remarks)))
     width = max((len(name) for name, _remarks in rows), default=0)
     members = f"{len(table.entries)} members, quorum {table.quorum}" if table else "no member list"
@@ -69,7 +69,7 @@ def _display_name(name: str, table: Optional[MemberTable]) -> str:
 def _member_remarks(name: str, desired: frozenset[str], observation: Observation) -> Iterator[str]:
     table = observation.member_table
     if table and name in table.by_name:
-        yield table.role_of(table.by_name[name]).value
+        yield table.member_role(table.by_name[name]).value
         yield STATE_WORDS[table.by_name[name].state]
     else:
         yield from ["not a member"] if table else []

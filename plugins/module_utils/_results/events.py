@@ -21,13 +21,13 @@ Islands = Sequence[Sequence[str]]
 Emit = Callable[[TimedEvent], None]
 
 
-def run_event(event: str, node: Optional[str], reason: str, action: Optional[Action] = None) -> RunEvent:
+def build_event(event: str, node: Optional[str], reason: str, action: Optional[Action] = None) -> RunEvent:
     """Build an event. ``action`` is the step that caused it, if there was one."""
     observer, operation = (action.observer, action.operation_name) if action else (None, None)
     return {"event": event, "node": node, "reason": reason, "observer": observer, "operation": operation}
 
 
-def with_time(event: RunEvent) -> TimedEvent:
+def add_timestamp(event: RunEvent) -> TimedEvent:
     return cast(TimedEvent, {"time": utc_now(), **event})
 
 
@@ -36,8 +36,8 @@ def utc_now() -> str:
     return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
 
 
-class Events:
-    """Collects a run's observations and outcomes, from which :meth:`all` computes the events at any time.
+class EventCollector:
+    """Collects a run's observations and outcomes, from which :meth:`build_events` computes the events at any time.
 
     ``returned``: a message for each undesired node that left earlier and came back. Pruning such a node gives the event
     ``came_back`` instead of a second ``left``.
@@ -67,7 +67,7 @@ class Events:
             self._first = plan.islands
         self._desired, self._plan = desired, plan
         self._has_table = observation.member_table is not None
-        self._left = frozenset(node for node in self._pruned if self._has_left(node, observation))
+        self._left = frozenset(node for node in self._pruned if self._has_node_left(node, observation))
 
     def record_outcomes(self, outcomes: Mapping[Action, Outcome]) -> None:
         """Record the outcomes of a stage. An unknown outcome, or one that changed nothing yet, causes no event."""
@@ -101,7 +101,7 @@ class Events:
         """The most recently observed islands, or those from before the run if nothing was observed."""
         return self._before if self._first is None else self._plan.islands
 
-    def _has_left(self, node: str, observation: Observation) -> bool:
+    def _has_node_left(self, node: str, observation: Observation) -> bool:
         """Return True if the node and the remaining members no longer list each other.
 
         Every member on which the prune did not succeed must have responded.
@@ -114,7 +114,7 @@ class Events:
             and (own is None or own.peers.isdisjoint(staying | self._desired))
         )
 
-    def all(self) -> list[RunEvent]:
+    def build_events(self) -> list[RunEvent]:
         """Return the events, grouped by type and sorted by node."""
         return [
             *self._join_events(),
@@ -129,29 +129,29 @@ class Events:
         new = frozenset().union(*(joined_nodes(islands, self._plan.islands) for islands in baselines))
         reason = "the node is now a full member" if self._has_table else "the node is now in the largest island"
         for node in sorted(new & self._desired):
-            yield run_event("joined", node, reason, self._connected.get(node))
+            yield build_event("joined", node, reason, self._connected.get(node))
 
     def _addition_events(self) -> Iterator[RunEvent]:
         joins = {event["node"] for event in self._join_events()}
         for node, (action, progress) in sorted(self._added.items()):
             if node not in joins and node not in self._pruned:
-                yield run_event("added", node, progress, action)
+                yield build_event("added", node, progress, action)
 
     def _leave_events(self) -> Iterator[RunEvent]:
         for node in sorted(self._left):
             event = "came_back" if node in self.returned else "left"
             detail = self.returned.get(node, self._pruned[node].detail)
-            yield run_event(event, node, detail, self._pruned[node])
+            yield build_event(event, node, detail, self._pruned[node])
 
     def _failure_events(self) -> Iterator[RunEvent]:
         for node, (action, problem) in sorted(self._failed.items()):
             if any(_is_same_link(action, other) for other in self._plan.actions):
-                yield run_event("connect_failed", node, problem, action)
+                yield build_event("connect_failed", node, problem, action)
 
     def _refusal_events(self) -> Iterator[RunEvent]:
         for action in sorted(self._plan.refusals, key=lambda action: action.node):
             if action.refused == PRUNE:
-                yield run_event("prune_refused", action.node, action.reason.value, action._replace(observer=None))
+                yield build_event("prune_refused", action.node, action.reason.value, action._replace(observer=None))
 
 
 def joined_nodes(before: Islands, after: Islands) -> frozenset[str]:

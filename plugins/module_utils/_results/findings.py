@@ -7,10 +7,11 @@ from __future__ import annotations
 
 from typing import Any, Iterable, Iterator, Mapping, Optional
 
+from .._model.names import abbreviate_names
 from .._model.plan import CONNECT, Plan
 from .._model.reasons import Reason
 from .._model.results import RefusalCause
-from .causes import abbreviate_names, group_by_cause
+from .causes import group_by_cause
 
 REPORTED_VARIABLE = "SELFHEAL_CLUSTER_REPORTED"
 """A playbook sets this environment variable to signal to modules that it will print a report."""
@@ -38,7 +39,7 @@ def node_warnings(refusals: Iterable[RefusalCause], unreachable: Mapping[str, st
         yield f"{abbreviate_names(names)} did not respond: {reason}"
 
 
-def without_findings(warnings: Iterable[str], result: Mapping[str, Any]) -> list[str]:
+def drop_warnings_already_in_result(warnings: Iterable[str], result: Mapping[str, Any]) -> list[str]:
     """Return only the warnings that do not repeat the result. Each warning starts with ``topology 'name': ``."""
     refusals = result.get("refusal_causes", ())
     starts = [one["detail"] for one in refusals if one["reason"] == Reason.AWAITING_START and one["detail"]]

@@ -14,7 +14,7 @@ from .._model.observation import Observation
 from .._model.plan import CONNECT, PRUNE
 from .._model.reasons import Reason
 from .._model.results import Link, MembershipResult, RunEvent, Step, TimedEvent
-from .events import Emit, run_event, with_time
+from .events import Emit, add_timestamp, build_event
 from .record import FLAPPING_REASONS, MAX_ENTRIES, EarlierRun, RunRecord
 
 _REPEAT_INTERVAL = 3600.0
@@ -23,12 +23,12 @@ _REPEAT_INTERVAL = 3600.0
 _Key = Tuple[str, Optional[str], str]
 
 
-class History:
+class LoopHistory:
     """Accumulates the runs of a loop, and emits each event when it happens.
 
     A loop has the events of a run, ``lost`` and ``back`` (see :class:`ResponseTracker`), and these without a node:
     ``round_failed`` for an aborted run, ``recovered`` for the next run that is not aborted, ``watch`` for a message of
-    the watch, ``memory`` when a problem with the state directory begins or ends, and those of :meth:`announce`.
+    the watch, ``memory`` when a problem with the state directory begins or ends, and those of :meth:`emit_loop_event`.
 
     :param verdict: the verdict of the run before the loop, if known.
     """
@@ -54,12 +54,12 @@ class History:
         self._last: Optional[MembershipResult] = None
         self._last_warnings: Sequence[str] = ()
 
-    def next_run(self) -> RunRecord:
+    def start_next_run(self) -> RunRecord:
         """Begin a new record, which is compared with the end of the last run."""
-        self.record = RunRecord(self._topology, self._full, earlier=self.record.for_next_run)
+        self.record = RunRecord(self._topology, self._full, earlier=self.record.baseline_for_next_run)
         return self.record
 
-    def run_ended(self, problem: Optional[str], state_problems: Sequence[str] = ()) -> None:
+    def record_run_end(self, problem: Optional[str], state_problems: Sequence[str] = ()) -> None:
         """Add the current run. ``problem`` is why it was aborted, if it was."""
         done = self.record.membership_result()
         # A run that was interrupted before its first discovery must not replace the previous result.
@@ -81,13 +81,13 @@ class History:
         self._emit_state_problems(state_problems)
         self._emit_problem(problem)
 
-    def note(self, text: str) -> None:
+    def emit_watch_event(self, text: str) -> None:
         """Emit a message from the source's watch as a ``watch`` event."""
-        self._add_event(run_event("watch", None, text))
+        self._add_event(build_event("watch", None, text))
 
-    def announce(self, event: str, text: str) -> None:
+    def emit_loop_event(self, event: str, text: str) -> None:
         """Emit an event about the loop itself. The result omits it, because it would displace other events."""
-        self._emit(with_time(run_event(event, None, text)))
+        self._emit(add_timestamp(build_event(event, None, text)))
 
     @property
     def status(self) -> str:
@@ -152,20 +152,20 @@ class History:
     def _emit_state_problems(self, problems: Sequence[str]) -> None:
         for problem in problems:
             if problem not in self._state_problems:
-                self._add_event(run_event("memory", None, problem))
+                self._add_event(build_event("memory", None, problem))
         if self._state_problems and not problems:
-            self._add_event(run_event("memory", None, "the state directory is usable again"))
+            self._add_event(build_event("memory", None, "the state directory is usable again"))
         self._state_problems = problems
 
     def _emit_problem(self, problem: Optional[str]) -> None:
         if problem and problem != self.problem:
-            self._add_event(run_event("round_failed", None, problem))
+            self._add_event(build_event("round_failed", None, problem))
         elif self.problem and not problem:
-            self._add_event(run_event("recovered", None, "rounds are succeeding again"))
+            self._add_event(build_event("recovered", None, "rounds are succeeding again"))
         self.problem = problem
 
     def _add_event(self, event: RunEvent) -> None:
-        self._events.append(with_time(event))
+        self._events.append(add_timestamp(event))
         self._emit(self._events[-1])
 
 
@@ -194,6 +194,6 @@ class ResponseTracker:
             self._answered &= discovery.names
             self._lost &= discovery.names
         for node in sorted(lost):
-            yield run_event("lost", node, f"the node stopped responding: {observation.unreachable[node].reason}")
+            yield build_event("lost", node, f"the node stopped responding: {observation.unreachable[node].reason}")
         for node in sorted(back):
-            yield run_event("back", node, "the node is responding again")
+            yield build_event("back", node, "the node is responding again")

@@ -11,18 +11,17 @@ from __future__ import annotations
 
 from typing import Any, Callable, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Tuple
 
-from .._drivers.base import Phase
+from .._drivers.base import ConnectionPhase
 from .._model.addresses import normalize_host
 from .._model.endpoints import Endpoint
 from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED
-from .._model.names import has_port
+from .._model.names import abbreviate_names, has_port, natural_sorted
 from .._model.nodes import ADDRESSES, COMPLETE, Discovery, Node
 from .._model.observation import Observation, Unreachable
 from .._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Plan
 from .._model.reasons import Reason
 from .._model.results import ExplanationLine, NodeExplanation
 from .._model.suggestions import closest_name
-from .causes import abbreviate_names, natural_sorted
 
 DOCUMENTATION = "docs/docsite/rst"
 """The directory of the guides, relative to the installed collection."""
@@ -46,7 +45,7 @@ class RunSnapshot(NamedTuple):
     """Everything that one run observed about a topology, with the phases of its driver."""
 
     strategy: str
-    phases: Sequence[Phase]
+    phases: Sequence[ConnectionPhase]
     discovery: Discovery
     observation: Observation
     plan: Plan
@@ -63,9 +62,9 @@ def matching_nodes(query: str, discovery: Discovery, observation: Observation) -
     by_name = {node.name: node for node in discovery.nodes}
     matchers: tuple[Callable[[str], Iterable[Any]], ...] = (
         lambda name: (name,),
-        lambda name: (name.partition("@")[2], *observation.names_of(name), *_node_addresses(by_name.get(name))),
+        lambda name: (name.partition("@")[2], *observation.member_aliases(name), *_node_addresses(by_name.get(name))),
         lambda name: (name.partition("@")[0], *_text_attributes(by_name.get(name))),
-        lambda name: (_answers_as(observation.unreachable.get(name)),),
+        lambda name: (_name_reported_by_node(observation.unreachable.get(name)),),
     )
     if query in names:
         return (query,)
@@ -131,7 +130,7 @@ def _explanation_lines(name: str, snapshot: RunSnapshot, resolved: Optional[str]
 def _discovery_line(name: str, node: Optional[Node], snapshot: RunSnapshot) -> ExplanationLine:
     discovery = snapshot.discovery
     if node:
-        record = [f"{key} {value}" for key, value in node.attributes.items() if _is_worth_showing(key, value)]
+        record = [f"{key} {value}" for key, value in node.attributes.items() if _is_useful_attribute(key, value)]
         queries = sorted({f"{answer.question} of {answer.server}" for answer in discovery.answers})
         where = ", ".join([*record[:_MAX_ATTRIBUTES], *(queries[:2])])
         return _explanation_line(
@@ -146,7 +145,7 @@ def _discovery_line(name: str, node: Optional[Node], snapshot: RunSnapshot) -> E
     return _explanation_line("discovery", text, False)
 
 
-def _phase_lines(name: str, phases: Sequence[Phase], observed: Observation) -> Iterator[ExplanationLine]:
+def _phase_lines(name: str, phases: Sequence[ConnectionPhase], observed: Observation) -> Iterator[ExplanationLine]:
     """Yield a line for each driver phase, up to and including the phase that failed."""
     why = observed.unreachable.get(name)
     if name not in observed.views and not why:
@@ -162,7 +161,7 @@ def _phase_lines(name: str, phases: Sequence[Phase], observed: Observation) -> I
         yield _explanation_line(phase.name, "ok", True)
 
 
-def _failed_phase(why: Optional[Unreachable], phases: Sequence[Phase]) -> Optional[Phase]:
+def _failed_phase(why: Optional[Unreachable], phases: Sequence[ConnectionPhase]) -> Optional[ConnectionPhase]:
     """Return the phase that failed, or None if none did, for example because the node was not queried."""
     if not why:
         return None
@@ -200,7 +199,7 @@ def _describe_plan(name: str, actions: Sequence[Action]) -> str:
 
 
 def _choose_advice(
-    listed: bool, why: Optional[Unreachable], actions: Sequence[Action], phases: Sequence[Phase]
+    listed: bool, why: Optional[Unreachable], actions: Sequence[Action], phases: Sequence[ConnectionPhase]
 ) -> Advice:
     failed = _failed_phase(why, phases)
     # If the connect is refused for another reason, that is the real cause, as with a member that must be started.
@@ -240,11 +239,11 @@ def _text_attributes(node: Optional[Node]) -> Iterator[str]:
     return (value for value in node.attributes.values() if isinstance(value, str)) if node else iter(())
 
 
-def _answers_as(why: Optional[Unreachable]) -> Optional[str]:
+def _name_reported_by_node(why: Optional[Unreachable]) -> Optional[str]:
     return why.answers_as if why else None
 
 
-def _is_worth_showing(key: str, value: Any) -> bool:
+def _is_useful_attribute(key: str, value: Any) -> bool:
     """Return True if an attribute helps a user find the node in the source. Flags, UIDs and long values do not."""
     if isinstance(value, bool) or not isinstance(value, (str, int)) or key.endswith("_uid"):
         return False

@@ -38,12 +38,12 @@ _VERBS: dict[str, Verb] = {
 }
 
 
-def event_word(event: str, operation: Optional[str]) -> str:
+def event_display_name(event: str, operation: Optional[str]) -> str:
     """Return the name of an event, or the operation that it reports as done."""
-    return verb_of(event, operation).past if operation and event in ("added", "joined", "left") else event
+    return verb_for_action(event, operation).past if operation and event in ("added", "joined", "left") else event
 
 
-def verb_of(action: str, operation: Optional[str] = None) -> Verb:
+def verb_for_action(action: str, operation: Optional[str] = None) -> Verb:
     """Return the verb of the operation, or of the action if there is no operation."""
     word = operation or action
     return _VERBS.get(word) or Verb(word.replace("_", " "), f"ran {word} on")

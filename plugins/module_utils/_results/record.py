@@ -12,14 +12,14 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Iterator, Mapping, NamedTuple, Optional, Sequence, Union
 
-from .._model.member_table import Details, Entry, MemberTable
+from .._model.member_table import MemberDetails, MemberEntry, MemberTable
+from .._model.names import abbreviate_names
 from .._model.nodes import COMPLETE, FAILED, Discovery
 from .._model.observation import Observation
 from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from .._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
 from .._model.reasons import Reason, Verdict
 from .._model.results import (
-    Change,
     CommonResult,
     Diff,
     InfoResult,
@@ -27,6 +27,7 @@ from .._model.results import (
     MemberResult,
     MembershipResult,
     OkToStop,
+    PastChange,
     PlannedAction,
     RunEvent,
     ShardResult,
@@ -39,11 +40,11 @@ from .._model.shards import ShardMap, slot_ranges
 from .._planner.verdict import verdicts
 from .._rules.base import Rules
 from .._rules.stopping import StopDecision
-from .causes import abbreviate_names, group_by_cause
-from .diagram import mesh_diagram, table_diagram
-from .events import Emit, Events, utc_now
+from .causes import group_by_cause
+from .diagram import draw_mesh_diagram, draw_table_diagram
+from .events import Emit, EventCollector, utc_now
 from .findings import IS_UNDER_WAY, PARTIAL_DISCOVERY, node_warnings, refusal_causes
-from .operations import verb_of
+from .operations import verb_for_action
 from .waiting import report_waiting
 
 MAX_ENTRIES = 1000
@@ -100,7 +101,7 @@ class RunRecord:
         self._predicted: Optional[Plan] = None
         self._under_way = False
         self.state_summary: StateSummary = {"folder": None, "missing": {}, "paused": None, "changed": None}
-        self.past_changes: Sequence[Change] = ()
+        self.past_changes: Sequence[PastChange] = ()
         self.lock_holder: Optional[str] = None
         self._ok_to_stop: dict[str, OkToStop] = {}
         self._connected: list[Action] = []
@@ -108,14 +109,14 @@ class RunRecord:
         self._progress = ""
         self._has_partial_change = False
         self._steps: deque[Step] = deque(maxlen=MAX_ENTRIES)
-        self.events = Events(earlier.islands)
+        self.events = EventCollector(earlier.islands)
         self._verdict_before = earlier.verdict
         self._warnings: list[str] = []
         self._timings: dict[str, float] = {}
         self._start = time.monotonic()
 
     @contextmanager
-    def timed(self, phase: str) -> Iterator[None]:
+    def time_phase(self, phase: str) -> Iterator[None]:
         start = time.monotonic()
         try:
             with report_waiting(phase, self._emit, lambda: self._progress):
@@ -132,7 +133,7 @@ class RunRecord:
         if self._verdict_before is None:
             self._verdict_before = self.verdict
 
-    def record_stops(self, decisions: Mapping[str, StopDecision], expiries: Mapping[str, str]) -> None:
+    def record_ok_to_stop(self, decisions: Mapping[str, StopDecision], expiries: Mapping[str, str]) -> None:
         """Record whether each member may stop. ``expiries``: when the record of each member in maintenance expires."""
         self._ok_to_stop = {
             name: {
@@ -161,7 +162,7 @@ class RunRecord:
         for name, why in self.events.returned.items():
             self.warn(f"{name}: {why}")
 
-    def predict(self, plan: Plan, preparation: str = "") -> None:
+    def record_check_mode_prediction(self, plan: Plan, preparation: str = "") -> None:
         """Record what a real run would do. ``preparation`` is what the driver does before its first change."""
         self._predicted = without_impossible_connects(plan, self.observation)
         if preparation and plan.stages:
@@ -180,7 +181,7 @@ class RunRecord:
         self.events.record_outcomes(outcomes)
         stage = self._steps[-1]["stage"] + 1 if self._steps else 1
         for action, outcome in outcomes.items():
-            self._steps.append(_step_result(stage, action, outcome))
+            self._steps.append(_step_to_dict(stage, action, outcome))
             if isinstance(outcome, Done) or (isinstance(outcome, Pending) and outcome.is_change):
                 self._record_change(action)
             if not isinstance(outcome, Done):
@@ -196,18 +197,18 @@ class RunRecord:
             self.warn(f"{action.node} was pruned: {action.detail}")
 
     @property
-    def for_next_run(self) -> EarlierRun:
+    def baseline_for_next_run(self) -> EarlierRun:
         """The baseline for the next run. What this run did not observe is carried over."""
-        return EarlierRun(self.events.islands, self._settled_verdict or self._verdict_before)
+        return EarlierRun(self.events.islands, self._stable_verdict or self._verdict_before)
 
     @property
-    def outstanding(self) -> frozenset[str]:
+    def nodes_with_pending_actions(self) -> frozenset[str]:
         """The nodes for which the last plan has a connect, a prune or a refusal."""
         actions = self._plan.actions if self._plan else ()
         return frozenset(action.node for action in actions if action.kind != KEEP)
 
     @property
-    def could_connect(self) -> bool:
+    def has_feasible_connect(self) -> bool:
         """Whether a connect is outstanding that may still work."""
         return bool(self._plan and self._plan.connects)
 
@@ -216,7 +217,7 @@ class RunRecord:
         return bool(self._connected or self._pruned or self._has_partial_change)
 
     @property
-    def changed_clause(self) -> str:
+    def changes_made_text(self) -> str:
         """The end of the error message of an aborted run, which states whether the run had changed anything."""
         return "so nothing more was changed" if self.changed else "so nothing was changed"
 
@@ -252,7 +253,7 @@ class RunRecord:
         ]
         return {
             "changed": False,
-            **self._common_result(plan),
+            **self._build_common_result(plan),
             "plan": actions,
             "changes": self.past_changes,
             "changing": self.lock_holder,
@@ -265,14 +266,14 @@ class RunRecord:
         actions = self._predicted or Plan((*self._connected, *self._pruned))
         return {
             "changed": bool(actions.connects or actions.prunes or self._has_partial_change),
-            **self._common_result(plan),
-            "connected": [_link_result(action) for action in actions.connects],
-            "pruned": [_link_result(action) for action in actions.prunes],
+            **self._build_common_result(plan),
+            "connected": [_link_to_dict(action) for action in actions.connects],
+            "pruned": [_link_to_dict(action) for action in actions.prunes],
             "steps": _planned_steps(self._predicted) if self._predicted else list(self._steps),
-            "events": [] if self._check_mode else [*self.events.all(), *self._changes_of_verdict()],
+            "events": [] if self._check_mode else [*self.events.build_events(), *self._verdict_change_events()],
             "busy": self._lock_held_message,
             "rounds": self.rounds,
-            "diff": self._diff_result(),
+            "diff": self._build_diff(),
         }
 
     @property
@@ -304,7 +305,7 @@ class RunRecord:
         return next(iter(self.verdicts), None)
 
     @property
-    def _settled_verdict(self) -> Optional[str]:
+    def _stable_verdict(self) -> Optional[str]:
         """The verdict, or None if it is ``not_whole`` only for reasons that come and go with the source's answers.
 
         Reporting such a verdict would cause a ``verdict_changed`` event on every change of the answer.
@@ -313,8 +314,8 @@ class RunRecord:
         flaps = outstanding and all(action.reason in FLAPPING_REASONS for action in outstanding)
         return None if flaps and self.verdict == Verdict.NOT_WHOLE else self.verdict
 
-    def _changes_of_verdict(self) -> Iterator[RunEvent]:
-        before, after = self._verdict_before, self._settled_verdict
+    def _verdict_change_events(self) -> Iterator[RunEvent]:
+        before, after = self._verdict_before, self._stable_verdict
         if before and after and before != after:
             changed: VerdictEvent = {
                 "event": "verdict_changed",
@@ -334,7 +335,7 @@ class RunRecord:
             return None
         return f"busy: {self.lock_holder} is changing this cluster, so nothing was changed. The next run will try again"
 
-    def _common_result(self, plan: Plan) -> CommonResult:
+    def _build_common_result(self, plan: Plan) -> CommonResult:
         discovery = self.discovery or _NOT_QUERIED
         return {
             "time": utc_now(),
@@ -345,7 +346,7 @@ class RunRecord:
             "reasons": [*discovery.reasons, *plan.blockers, *filter(None, [self._lock_held_message])],
             "desired": sorted(discovery.names),
             "members": list(self.members),
-            "views": self._views_result(),
+            "views": self._peers_by_observer(),
             "islands": [list(island) for island in plan.islands],
             "refused": [
                 {
@@ -363,16 +364,16 @@ class RunRecord:
                 "total": round(time.monotonic() - self._start, 3),
             },
             "picture": self._draw_diagram(self.observation),
-            "keeps_table": self._keeps_table,
-            "table": _table_result(self.observation.member_table),
+            "keeps_table": self._has_member_table,
+            "table": _member_table_to_dict(self.observation.member_table),
             "memory": self.state_summary,
         }
 
     @property
-    def _keeps_table(self) -> bool:
+    def _has_member_table(self) -> bool:
         return bool(self._rules and self._rules.keeps_table)
 
-    def _views_result(self) -> dict[str, list[str]]:
+    def _peers_by_observer(self) -> dict[str, list[str]]:
         views = self.observation.views
         chosen = sorted(views)
         if len(views) > MAX_FULL_VIEWS and not self._full:
@@ -382,13 +383,13 @@ class RunRecord:
 
     def _draw_diagram(self, observation: Observation, predicted: Optional[Plan] = None) -> list[str]:
         desired = self.discovery.names if self.discovery else frozenset()
-        if self._keeps_table:
-            return table_diagram(self._topology, desired, observation, predicted or Plan())
-        return mesh_diagram(self._topology, desired, observation)
+        if self._has_member_table:
+            return draw_table_diagram(self._topology, desired, observation, predicted or Plan())
+        return draw_mesh_diagram(self._topology, desired, observation)
 
-    def _diff_result(self) -> Diff:
+    def _build_diff(self) -> Diff:
         after = self.observation
-        if self._predicted and self._rules and not self._keeps_table:
+        if self._predicted and self._rules and not self._has_member_table:
             after = self._rules.predict_observation(self._predicted, after)
         return {
             "before_header": self._topology,
@@ -410,12 +411,12 @@ def without_impossible_connects(plan: Plan, observation: Observation) -> Plan:
 
 
 def _planned_steps(plan: Plan) -> list[Step]:
-    return [_step_result(number, action) for number, stage in enumerate(plan.stages, start=1) for action in stage][
+    return [_step_to_dict(number, action) for number, stage in enumerate(plan.stages, start=1) for action in stage][
         :MAX_ENTRIES
     ]
 
 
-def _step_result(stage: int, action: Action, outcome: Optional[Outcome] = None) -> Step:
+def _step_to_dict(stage: int, action: Action, outcome: Optional[Outcome] = None) -> Step:
     return {
         "stage": stage,
         "verb": action.kind,
@@ -430,7 +431,7 @@ def _step_result(stage: int, action: Action, outcome: Optional[Outcome] = None) 
 
 def _unfinished_action_warning(action: Action, outcome: Union[Failed, Pending, Unknown]) -> str:
     """Return the warning for an action that is not done."""
-    verb = verb_of(action.kind, action.operation).infinitive
+    verb = verb_for_action(action.kind, action.operation).infinitive
     if isinstance(outcome, Failed):
         if action.kind == PRUNE:
             return f"{action.node} was not pruned: {outcome.reason}"
@@ -441,7 +442,7 @@ def _unfinished_action_warning(action: Action, outcome: Union[Failed, Pending, U
     return f"the outcome of {what} is unknown, so nothing more is changed in this run: {outcome.reason}"
 
 
-def _table_result(table: Optional[MemberTable]) -> Optional[TableResult]:
+def _member_table_to_dict(table: Optional[MemberTable]) -> Optional[TableResult]:
     if not table:
         return None
     return {
@@ -449,34 +450,34 @@ def _table_result(table: Optional[MemberTable]) -> Optional[TableResult]:
         "leader": table.leader,
         "quorum": table.quorum,
         "tolerance": table.tolerance,
-        "shards": _shard_results(table.shards) if table.shards else None,
-        "members": [_member_result(entry, table) for entry in table.entries],
+        "shards": _shards_to_dicts(table.shards) if table.shards else None,
+        "members": [_member_to_dict(entry, table) for entry in table.entries],
     }
 
 
-def _shard_results(shards: ShardMap) -> list[ShardResult]:
+def _shards_to_dicts(shards: ShardMap) -> list[ShardResult]:
     """Return the shards that have slots, in the order of their lowest slots."""
     found: list[ShardResult] = [
         {
             "primary": name,
-            "replicas": sorted(shards.replicas_of(name)),
-            "synced_replicas": sorted(shards.synced_replicas_of(name)),
+            "replicas": sorted(shards.replicas_of_primary(name)),
+            "synced_replicas": sorted(shards.synced_replicas_of_primary(name)),
             "slots": [list(bounds) for bounds in slot_ranges(shards.members[name].slots)],
         }
-        for name in shards.owners
+        for name in shards.slot_counts_by_primary
     ]
     return sorted(found, key=lambda shard: shard["slots"])
 
 
-def _member_result(entry: Entry, table: MemberTable) -> MemberResult:
-    details = table.details.get(entry.name, Details())
+def _member_to_dict(entry: MemberEntry, table: MemberTable) -> MemberResult:
+    details = table.details.get(entry.name, MemberDetails())
     return {
         "name": entry.name,
         "id": entry.id,
         "state": entry.state,
         "voter": entry.voter,
         "start": dict(entry.start),
-        "role": table.role_of(entry).value,
+        "role": table.member_role(entry).value,
         "display_name": details.display_name or entry.name,
         "endpoint": details.endpoint,
         "version": details.version,
@@ -488,7 +489,7 @@ def _member_result(entry: Entry, table: MemberTable) -> MemberResult:
     }
 
 
-def _link_result(action: Action) -> Link:
+def _link_to_dict(action: Action) -> Link:
     return {"observer": action.observer, "node": action.node}
 
 

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from typing import Callable, Iterator, Optional
 
 from .._model.plan import CONNECT, PRUNE
-from .events import Emit, run_event, with_time
+from .events import Emit, add_timestamp, build_event
 
 FIRST_REPORT_DELAY = 5.0
 """Seconds that a phase may take before the first ``waiting`` event."""
@@ -42,7 +42,7 @@ def report_waiting(phase: str, emit: Optional[Emit], progress: Callable[[], str]
     def emit_waiting_event() -> None:
         nonlocal timer
         reason = f"{': '.join(filter(None, (_WAIT_REASONS[phase], progress())))} ({loop.time() - began:.0f} s)"
-        emit(with_time(run_event("waiting", None, reason)))
+        emit(add_timestamp(build_event("waiting", None, reason)))
         timer = loop.call_later(_REPEAT_INTERVAL, emit_waiting_event)
 
     timer = loop.call_later(FIRST_REPORT_DELAY, emit_waiting_event)

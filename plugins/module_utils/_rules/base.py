@@ -22,14 +22,14 @@ from dataclasses import dataclass, replace
 from fnmatch import fnmatchcase
 from typing import AbstractSet, ClassVar, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
 
-from .._model.graph import islands
+from .._model.graph import find_islands
+from .._model.names import abbreviate_names
 from .._model.nodes import Discovery
 from .._model.observation import Observation, View
 from .._model.options import CALLS
 from .._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan, Stage
 from .._model.reasons import Reason
 
-_MAX_NAMES = 3
 LINK_ONLY_CALLS = frozenset(CALLS)
 """The calls that a driver can perform using links alone."""
 
@@ -46,7 +46,7 @@ def is_loss_accepted(data_name: str, accept_loss: Iterable[str]) -> bool:
     return any(fnmatchcase(data_name, pattern) for pattern in accept_loss)
 
 
-def busy_message(view: View) -> str:
+def unresponsive_member_message(view: View) -> str:
     """Return the refusal message for a member whose membership process does not respond."""
     return f"{view.busy} on {view.observer} is busy or hung. No member is disconnected until it responds"
 
@@ -59,10 +59,9 @@ def last_replica_obstacle(only: Iterable[str], accept_loss: Iterable[str]) -> Op
     lost = [what for what in only if not is_loss_accepted(what, accept_loss)]
     if not lost:
         return None
-    more = f" and {len(lost) - _MAX_NAMES} more" if len(lost) > _MAX_NAMES else ""
     return Obstacle(
         Reason.LAST_COPY,
-        f"the other members hold no replica, or too few, of {', '.join(lost[:_MAX_NAMES])}{more}. Bring the member "
+        f"the other members hold no replica, or too few, of {abbreviate_names(lost)}. Bring the member "
         "back, or list the data that may be lost in policy.accept_loss",
     )
 
@@ -80,7 +79,7 @@ class Rules:
     """
 
     guarded: ClassVar[bool] = False
-    """Whether the cluster is observed again, for :meth:`guard`, before each stage except the first.
+    """Whether the cluster is observed again, for :meth:`find_actions_to_cancel`, before each stage except the first.
 
     Links do not need this: the driver verifies each prune, and connecting two linked nodes changes nothing.
     """
@@ -98,7 +97,7 @@ class Rules:
         """Return True if an unanswered change that was sent to ``called_member`` can no longer happen."""
         return True
 
-    def additions(
+    def plan_additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:
         """Yield the actions that connect missing nodes, and a refusal for each node that cannot be connected.
@@ -112,23 +111,25 @@ class Rules:
         """Return the obstacle that currently blocks all removals, if any."""
         return None
 
-    def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
+    def member_removal_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
         """Return an obstacle if another member is still in the middle of adding or dropping this node."""
         reported_by = observation.unsettled.get(name)
         if not reported_by:
             return None
         view = observation.views[reported_by]
         unfinished = f"{reported_by} has not finished adding or dropping the node. This clears when it has"
-        return Obstacle(Reason.UNSTEADY, busy_message(view) if view.busy else unfinished)
+        return Obstacle(Reason.UNSTEADY, unresponsive_member_message(view) if view.busy else unfinished)
 
-    def _refused_as_unsteady(self, wanted: frozenset[str], observation: Observation) -> Iterator[Action]:
+    def _refuse_connects_in_transition(self, wanted: frozenset[str], observation: Observation) -> Iterator[Action]:
         """Refuse to connect nodes that a member is still adding or dropping, because a connect would have no effect."""
         for node in sorted(wanted):
-            obstacle = self.member_obstacle(node, observation)
+            obstacle = self.member_removal_obstacle(node, observation)
             if obstacle:
                 yield refuse_connect(node, *obstacle)
 
-    def removals(self, name: str, leaving: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
+    def plan_removals(
+        self, name: str, leaving: frozenset[str], observation: Observation, detail: str
+    ) -> Iterator[Action]:
         """Yield the calls that remove an undesired member.
 
         :param leaving: all members that the plan removes.
@@ -139,10 +140,10 @@ class Rules:
         listing = [one for one, view in sorted(observation.views.items()) if name in view.peers and one != name]
         # Make the call on a member that is also being removed only if no other member is available.
         observers = [one for one in listing if one not in leaving] or listing
-        for observer in _one_per_island(observers, observation) if self.spreads else observers:
+        for observer in _pick_one_observer_per_island(observers, observation) if self.spreads else observers:
             yield Action(PRUNE, name, Reason.NOT_DESIRED, observer, detail=detail)
 
-    def with_operations(self, actions: Iterable[Action], observation: Observation) -> Iterable[Action]:
+    def assign_operations(self, actions: Iterable[Action], observation: Observation) -> Iterable[Action]:
         """Return the actions, each with its operation on the member table. Links have no operations."""
         return actions
 
@@ -154,7 +155,7 @@ class Rules:
         stages = (tuple(action for action in actions if action.kind == kind) for kind in (PRUNE, CONNECT))
         return tuple(filter(None, stages))
 
-    def guard(self, stage: Stage, observation: Observation) -> Mapping[Action, Obstacle]:
+    def find_actions_to_cancel(self, stage: Stage, observation: Observation) -> Mapping[Action, Obstacle]:
         """Return the actions of a stage that must be cancelled, each with its obstacle. Only called if ``guarded``.
 
         :param observation: the cluster as observed after the previous stage.
@@ -176,7 +177,7 @@ class Rules:
     def _views_after_auto_connect(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
         """Return the views after each island has become a full mesh, which most systems do by themselves."""
         predicted = dict(views)
-        for island in islands(views, Observation(views).members):
+        for island in find_islands(views, Observation(views).members):
             for name in views.keys() & frozenset(island):
                 predicted[name] = _view_with_links(views[name], views[name].linked.union(island) - {name}, gone)
         return predicted
@@ -194,7 +195,7 @@ def refuse_connect(node: str, reason: Reason, detail: str) -> Action:
     return Action(REFUSE, node, reason, refused=CONNECT, detail=detail)
 
 
-def _one_per_island(observers: Sequence[str], observation: Observation) -> Sequence[str]:
-    parts = islands(observation.views, observation.members)
+def _pick_one_observer_per_island(observers: Sequence[str], observation: Observation) -> Sequence[str]:
+    parts = find_islands(observation.views, observation.members)
     chosen = (next((observer for observer in observers if observer in part), None) for part in parts)
     return [observer for observer in chosen if observer]

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from .base import Rules
 from .links.exclusive import ExclusiveRules
-from .links.joins_alone import JoinsAloneRules
+from .links.joins_alone import SingleNodeJoinRules
 from .links.pairwise import PairwiseRules
 from .links.transitive import TransitiveRules
 
@@ -44,7 +44,7 @@ def rules_from_facts(facts: DeclaredFacts) -> Rules:
 
 def _rules_class(facts: DeclaredFacts) -> type[Rules]:
     if facts.joins_alone:
-        return JoinsAloneRules
+        return SingleNodeJoinRules
     if not facts.transitive:
         return PairwiseRules
     return ExclusiveRules if facts.exclusive else TransitiveRules

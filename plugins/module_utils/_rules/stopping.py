@@ -10,10 +10,11 @@ that the controller cannot reach may still be part of the quorum.
 from __future__ import annotations
 
 from functools import cached_property
-from typing import Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
+from typing import Iterator, Mapping, NamedTuple, Optional, Sequence
 
-from .._model.graph import islands
-from .._model.member_table import DEAD, RUNS, UNSTARTED, MemberTable, quorum_of
+from .._model.graph import find_islands
+from .._model.member_table import DEAD, RUNS, UNSTARTED, MemberTable, quorum_size
+from .._model.names import abbreviate_names
 from .._model.observation import Observation
 from .._model.policy import Policy
 from .._model.readiness import Readiness, ReplicaGroup
@@ -21,7 +22,6 @@ from .._model.reasons import Reason
 from .._model.shards import ShardMap
 from .base import Obstacle
 
-_MAX_NAMES = 3
 _NEVER_SAFE = "With so few, every stop causes an outage. Add more, or set force: true to accept the outage"
 
 
@@ -81,7 +81,7 @@ class StopRules:
     def may_stop(self, name: str) -> StopDecision:
         if not self._observation.views:
             return StopDecision((Obstacle(Reason.NO_ANSWER, f"no member responds: {self._why_unresponsive(name)}"),))
-        obstacles = list(self._other_maintenance(name))
+        obstacles = list(self._other_maintenance_obstacles(name))
         if self.is_down(name):
             return StopDecision(tuple(obstacles))
         if self._pending_change:
@@ -89,11 +89,11 @@ class StopRules:
         if self._readiness.problem:
             obstacles.append(Obstacle(Reason.NO_ANSWER, self._readiness.problem))
         obstacles += self._quorum_obstacles(name, self._table) if self._table else self._mesh_obstacles(name)
-        at_risk = [group for group in self._readiness.groups if _is_at_risk(group, name)]
+        at_risk = [group for group in self._readiness.groups if _is_replica_group_at_risk(group, name)]
         obstacles += _replica_obstacles([group for group in at_risk if not group.is_optional], name)
-        return StopDecision(tuple(obstacles), tuple(self._warnings(name, at_risk)))
+        return StopDecision(tuple(obstacles), tuple(self._stop_warnings(name, at_risk)))
 
-    def why_not_back(self, name: str) -> str:
+    def why_member_has_not_recovered(self, name: str) -> str:
         """Return what a member still lacks after a stop, or an empty string if it runs and has caught up."""
         table = self._table
         entry = table.by_name.get(name) if table else None
@@ -112,14 +112,14 @@ class StopRules:
             for group in self._readiness.groups
             if name in group.replicas and name not in group.current and not group.is_optional
         ]
-        lagging = f"its replicas of {_abbreviate_names(behind)} have not caught up" if behind else ""
+        lagging = f"its replicas of {abbreviate_names(behind)} have not caught up" if behind else ""
         return table.blocker or self._readiness.problem or lagging
 
     def _why_unresponsive(self, name: str) -> str:
         why = self._observation.unreachable.get(name)
         return why.reason if why else "the source does not list it"
 
-    def _other_maintenance(self, name: str) -> Iterator[Obstacle]:
+    def _other_maintenance_obstacles(self, name: str) -> Iterator[Obstacle]:
         """Yield an obstacle for each other member of a member table that is in maintenance or drained.
 
         Only one member may be in maintenance at a time. A drained member without a record may be in the maintenance of
@@ -140,8 +140,8 @@ class StopRules:
         same.
         """
         primary = (shards.members[name].primary if name in shards.members else None) or name
-        spare = len({primary, *shards.synced_replicas_of(primary)} - {name}) - 1
-        if primary in shards.owners and 0 <= spare < self._policy.min_tolerance:
+        spare = len({primary, *shards.synced_replicas_of_primary(primary)} - {name}) - 1
+        if primary in shards.slot_counts_by_primary and 0 <= spare < self._policy.min_tolerance:
             yield Obstacle(
                 Reason.MIN_TOLERANCE,
                 f"without {name}, its shard would tolerate {spare} more failures, and policy.min_tolerance is "
@@ -161,7 +161,7 @@ class StopRules:
         staying = {entry.name for entry in table.running} - {name}
         tolerance = len(staying) - table.quorum
         failed = voters - staying - {name}
-        cause = f"Down or behind: {_abbreviate_names(failed)}" if failed else ""
+        cause = f"Down or behind: {abbreviate_names(failed)}" if failed else ""
         if tolerance < 0:
             fact = f"without {name}, {len(staying)} of {len(voters)} voters would run, and the quorum is {table.quorum}"
             yield Obstacle(Reason.NO_QUORUM, f"{fact}. {cause if len(voters) > table.quorum else _NEVER_SAFE}")
@@ -181,7 +181,7 @@ class StopRules:
 
     @cached_property
     def _islands(self) -> Sequence[Sequence[str]]:
-        return islands(self._observation.views, self._serving_nodes)
+        return find_islands(self._observation.views, self._serving_nodes)
 
     @cached_property
     def _fully_linked_nodes(self) -> frozenset[str]:
@@ -192,7 +192,7 @@ class StopRules:
         views, serving = self._observation.views, self._serving_nodes
         return frozenset(name for name in serving if len(serving - views[name].linked) <= 1)
 
-    def _islands_without(self, name: str) -> int:
+    def _count_islands_without_node(self, name: str) -> int:
         """Return the number of islands that the serving nodes would form if the node ``name`` stopped.
 
         The common cases are answered without a graph search, which would otherwise run once for every node.
@@ -201,7 +201,7 @@ class StopRules:
             return 1
         if len(self._islands) > 1:
             return len(self._islands) - ((name,) in self._islands)
-        return len(islands(self._observation.views, self._serving_nodes - {name}))
+        return len(find_islands(self._observation.views, self._serving_nodes - {name}))
 
     def _mesh_obstacles(self, name: str) -> Iterator[Obstacle]:
         staying = len(self._serving_nodes) - (name in self._serving_nodes)
@@ -211,12 +211,12 @@ class StopRules:
                 Reason.MIN_NODES,
                 f"without {name}, {staying} nodes would run, and policy.min_nodes is {self._policy.min_nodes}. "
                 + (
-                    f"Down or in maintenance: {_abbreviate_names(out)}"
+                    f"Down or in maintenance: {abbreviate_names(out)}"
                     if out
                     else "Add nodes, or lower policy.min_nodes"
                 ),
             )
-        elif staying and self._islands_without(name) > 1:
+        elif staying and self._count_islands_without_node(name) > 1:
             advice = "Run selfheal.cluster.converge to connect them"
             yield Obstacle(Reason.SPLIT, f"without {name}, the other nodes would not be connected. {advice}")
 
@@ -231,20 +231,20 @@ class StopRules:
             return f"{self._observation.unsettled[name]} has not finished synchronising with it"
         return ""
 
-    def _warnings(self, name: str, at_risk: Sequence[ReplicaGroup]) -> Iterator[str]:
+    def _stop_warnings(self, name: str, at_risk: Sequence[ReplicaGroup]) -> Iterator[str]:
         optional = [group.name for group in at_risk if group.is_optional]
         if optional:
-            yield f"{_abbreviate_names(optional)} will be unavailable while {name} is stopped"
+            yield f"{abbreviate_names(optional)} will be unavailable while {name} is stopped"
         report = self._observation.views[name].table if name in self._observation.views else None
         if report and not self._table:
             yield f"{name} runs {report.system.name}, whose quorum and replicas this topology's driver does not check"
 
 
 def _replicas_needed(group: ReplicaGroup) -> int:
-    return quorum_of(len(group.replicas)) if group.needs_majority else 1
+    return quorum_size(len(group.replicas)) if group.needs_majority else 1
 
 
-def _is_at_risk(group: ReplicaGroup, name: str) -> bool:
+def _is_replica_group_at_risk(group: ReplicaGroup, name: str) -> bool:
     return name in group.replicas and len(group.current - {name}) < _replicas_needed(group)
 
 
@@ -252,19 +252,13 @@ def _replica_obstacles(at_risk: Sequence[ReplicaGroup], name: str) -> Iterator[O
     too_small = [group.name for group in at_risk if len(group.replicas) <= _replicas_needed(group)]
     if too_small:
         yield Obstacle(
-            Reason.LAST_COPY, f"without {name}, too few replicas of {_abbreviate_names(too_small)} exist. {_NEVER_SAFE}"
+            Reason.LAST_COPY, f"without {name}, too few replicas of {abbreviate_names(too_small)} exist. {_NEVER_SAFE}"
         )
     degraded = [group for group in at_risk if len(group.replicas) > _replicas_needed(group)]
     if degraded:
         behind = {member for group in degraded for member in group.replicas - group.current} - {name}
         yield Obstacle(
             Reason.NO_QUORUM,
-            f"without {name}, too few replicas of {_abbreviate_names(group.name for group in degraded)} would be "
-            f"current. Down or behind: the replicas on {_abbreviate_names(behind)}",
+            f"without {name}, too few replicas of {abbreviate_names(group.name for group in degraded)} would be "
+            f"current. Down or behind: the replicas on {abbreviate_names(behind)}",
         )
-
-
-def _abbreviate_names(names: Iterable[str]) -> str:
-    ordered = sorted(names)
-    more = f" and {len(ordered) - _MAX_NAMES} more" if len(ordered) > _MAX_NAMES else ""
-    return ", ".join(ordered[:_MAX_NAMES]) + more

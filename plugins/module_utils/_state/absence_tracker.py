@@ -11,13 +11,13 @@ from typing import Mapping, Sequence
 from .._model.nodes import COMPLETE, Discovery
 from .._model.observation import Observation
 from .._model.options import Topology
-from .._model.policy import Absence
+from .._model.policy import AbsenceEvidence
 from .._planner.absence import AbsenceCounter
 from .._planner.evidence import CacheDetector
-from .._strategies.registry import options_of
+from .._strategies.registry import get_declared_options
 from .claims import update_own_claims
 from .clock import format_utc, iso_time
-from .maintenance import listed_in_maintenance
+from .maintenance import source_names_in_maintenance
 from .schema import State
 from .store import StateStore
 
@@ -29,7 +29,7 @@ class AbsenceTracker:
         self.caches = CacheDetector()
         self._store = store
         self._policy = topology.policy
-        source = options_of(topology.source.strategy)
+        source = get_declared_options(topology.source.strategy)
         self._may_sample = source.samples
         self._has_cross_check = source.has_cross_check(topology.source.config)
         self._last_discovery_counted = False
@@ -49,7 +49,9 @@ class AbsenceTracker:
             state.left = {name: at for name, at in state.left.items() if name not in discovery.names}
             proves_absence = discovery.status == COMPLETE and self._count_poll(discovery, state, now.seconds)
             cross_checked = attempt > 0 or not self._has_cross_check
-            kept = replace(discovery, still_running=discovery.still_running | listed_in_maintenance(state, now.wall))
+            kept = replace(
+                discovery, still_running=discovery.still_running | source_names_in_maintenance(state, now.wall)
+            )
             update_own_claims(state, kept, self._policy, gap if proves_absence else None, cross_checked)
 
         self._store.update(update_state, now)
@@ -68,17 +70,17 @@ class AbsenceTracker:
         """Record which nodes are members and which are running, right after a discovery."""
         state = self._store.state
         members, alive = (
-            frozenset(observation.listed_as(name, state.known) for name in names)
+            frozenset(observation.name_in_source(name, state.known) for name in names)
             for names in (observation.members, observation.alive)
         )
         if state.maintenance:
-            members -= listed_in_maintenance(state, self._store.clock().wall)  # so their absence is not counted
+            members -= source_names_in_maintenance(state, self._store.clock().wall)  # so their absence is not counted
         if state.polls.missing or members - state.polls.listed:
             self._store.update(
                 lambda state: self._absence_counter(state).record_members(members, alive, self._last_discovery_counted)
             )
 
-    def evidence(self, claimed: Mapping[str, str]) -> Absence:
+    def absence_evidence(self, claimed: Mapping[str, str]) -> AbsenceEvidence:
         """Return what the polls so far prove, together with the claims of other topologies, for the planner."""
         store, now = self._store, self._store.clock()
         absence = replace(
@@ -91,7 +93,7 @@ class AbsenceTracker:
 
     def missing_since(self, members: Sequence[str]) -> dict[str, str]:
         now, missing = self._store.clock(), self._store.state.polls.missing
-        return {name: iso_time(now.wall_at(missing[name].since)) for name in members if name in missing}
+        return {name: iso_time(now.to_unix_time(missing[name].since)) for name in members if name in missing}
 
     def _absence_counter(self, state: State) -> AbsenceCounter:
         policy = self._policy

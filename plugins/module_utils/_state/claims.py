@@ -12,14 +12,14 @@ import threading
 import time
 from typing import AbstractSet, Callable, Iterable, Iterator, Mapping, NamedTuple, Optional
 
-from .._io.sharing import shared
-from .._model.addresses import canonical
+from .._io.sharing import get_shared_instance
+from .._model.addresses import canonical_ip
 from .._model.nodes import Discovery
 from .._model.policy import Policy
-from .._planner.absence import counted_seconds
+from .._planner.absence import seconds_counted_as_absent
 from . import clock as moment
 from .clock import Moment
-from .schema import State, Unlisted, decode_state
+from .schema import AbsenceCount, State, decode_state
 from .store import read_state, was_written_within
 
 _HOUR, _DAY = 3600.0, 86400.0
@@ -36,7 +36,7 @@ _TRANSIENT_ERRORS = (errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.EIO, errno.
 """Errors that can appear in the middle of a run, and do not mean that the state directory is absent."""
 
 
-class Claim(NamedTuple):
+class NodeClaim(NamedTuple):
     """A node that another topology claims.
 
     ``topology``: empty if any topology may claim the node. ``problem``: a warning about that topology's state file.
@@ -47,7 +47,7 @@ class Claim(NamedTuple):
     problem: str = ""
 
 
-ReadClaims = Callable[[str, AbstractSet[str], AbstractSet[str], Moment], Iterable[Claim]]
+ReadClaims = Callable[[str, AbstractSet[str], AbstractSet[str], Moment], Iterable[NodeClaim]]
 
 
 class ForeignClaims:
@@ -72,7 +72,7 @@ class ForeignClaims:
             result must never allow a prune.
         """
         self.found = {}
-        if self._folder and names and (exact or _may_be_claimed(self._folder, names)):
+        if self._folder and names and (exact or _may_other_topology_claim(self._folder, names)):
             for claim in self._read(self._folder, names, members, self._clock()):
                 self.found[claim.node] = claim.topology
                 if claim.problem:
@@ -91,11 +91,12 @@ def update_own_claims(
     period = policy.absent_for_live if lists_all and cross_checked else _DAY
     listed = {name: state.nodes.get(name) for name in discovery.still_running}
     listed.update((node.name, node.address) for node in discovery.nodes)
-    unlisted = {name: state.unlisted.get(name, Unlisted()) for name in state.nodes if name not in listed}
+    unlisted = {name: state.unlisted.get(name, AbsenceCount()) for name in state.nodes if name not in listed}
     if gap is not None:
-        passed = counted_seconds(gap, period)
+        passed = seconds_counted_as_absent(gap, period)
         unlisted = {
-            name: Unlisted(polls + 1, seconds + passed if polls else 0.0) for name, (polls, seconds) in unlisted.items()
+            name: AbsenceCount(polls + 1, seconds + passed if polls else 0.0)
+            for name, (polls, seconds) in unlisted.items()
         }
     claimed = [name for name, (polls, seconds) in unlisted.items() if polls < policy.confirmations or seconds < period]
     claimed = claimed[-_MAX_UNLISTED:]
@@ -103,7 +104,7 @@ def update_own_claims(
     state.unlisted = {name: unlisted[name] for name in claimed}
 
 
-def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str], now: Moment) -> Iterator[Claim]:
+def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str], now: Moment) -> Iterator[NodeClaim]:
     """Yield the claims of other topologies of the same cluster on these nodes.
 
     Unrelated clusters may have nodes of the same name. So a topology counts only if it has observed or lists at least
@@ -120,7 +121,7 @@ def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str],
     except OSError as error:
         if error.errno in _TRANSIENT_ERRORS:  # the last state update has reported any other error
             problem = f"state directory {state_directory} (option memory) cannot be listed: {error.strerror}"
-            yield from (Claim(name, "", problem) for name in names)
+            yield from (NodeClaim(name, "", problem) for name in names)
         return
     own: Optional[State] = None
     for path in paths:
@@ -136,20 +137,20 @@ def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str],
         except (OSError, ValueError):
             if was_written_within(_DAY, path, now):
                 yield from (
-                    Claim(name, os.path.basename(path), _UNREADABLE_STATE_MESSAGE.format(path)) for name in names
+                    NodeClaim(name, os.path.basename(path), _UNREADABLE_STATE_MESSAGE.format(path)) for name in names
                 )
             continue
-        if not _is_within(_DAY, state.ran, now) or len(members & {*state.members, *state.nodes}) < 2:
+        if not _is_recent(_DAY, state.ran, now) or len(members & {*state.members, *state.nodes}) < 2:
             continue
         own = own or _read_own_state(folder, now)
-        is_other_cluster = _is_within(_ADDRESS_COMPARISON_WINDOW, state.polls.last, now) and _have_different_addresses(
+        is_other_cluster = _is_recent(_ADDRESS_COMPARISON_WINDOW, state.polls.last, now) and _have_different_addresses(
             own.nodes, state.nodes
         )
         if not (is_other_cluster or _is_outdated_own_state(own, state, now)):
-            yield from (Claim(name, state.topology) for name in names & state.nodes.keys())
+            yield from (NodeClaim(name, state.topology) for name in names & state.nodes.keys())
 
 
-def _is_within(seconds: float, at: Optional[float], now: Moment) -> bool:
+def _is_recent(seconds: float, at: Optional[float], now: Moment) -> bool:
     return at is not None and now.seconds - at < seconds
 
 
@@ -170,7 +171,7 @@ def _is_outdated_own_state(own: State, other: State, now: Moment) -> bool:
     if own.topology != other.topology or own.began is None or other.ran is None:
         return False
     # Being older is not enough: on a second inventory's first run, all runs of the first inventory are older too.
-    has_stopped = other.ran < own.began and not _is_within(_HOUR, other.ran, now)
+    has_stopped = other.ran < own.began and not _is_recent(_HOUR, other.ran, now)
     both = own.nodes.keys() & other.nodes.keys()
     return has_stopped and 2 * len(both) > min(len(own.nodes), len(other.nodes))
 
@@ -180,14 +181,14 @@ def _have_different_addresses(ours: Mapping[str, Optional[str]], theirs: Mapping
 
     One differing address is not enough, because that node may just have restarted with a new address.
     """
-    both = [(canonical(ours[name]), canonical(theirs[name])) for name in ours.keys() & theirs.keys()]
+    both = [(canonical_ip(ours[name]), canonical_ip(theirs[name])) for name in ours.keys() & theirs.keys()]
     known = [pair for pair in both if all(pair)]
     return len(known) > 1 and all(one != other for one, other in known)
 
 
-def _may_be_claimed(folder: str, names: AbstractSet[str]) -> bool:
-    index = shared(_ClaimIndex)
-    claimants = index.claimants(os.path.dirname(folder)) if index else None
+def _may_other_topology_claim(folder: str, names: AbstractSet[str]) -> bool:
+    index = get_shared_instance(_ClaimIndex)
+    claimants = index.find_claiming_topologies(os.path.dirname(folder)) if index else None
     return claimants is None or any(path != folder for name in names for path in claimants.get(name, ()))
 
 
@@ -201,10 +202,10 @@ class _ClaimIndex:
         self._lock = threading.Lock()
         self._read: dict[str, tuple[float, Optional[dict[str, set[str]]]]] = {}
 
-    def claimants(self, directory: str) -> Optional[dict[str, set[str]]]:
+    def find_claiming_topologies(self, directory: str) -> Optional[dict[str, set[str]]]:
         with self._lock:
             if directory not in self._read or time.monotonic() - self._read[directory][0] > _INDEX_LIFETIME:
-                index = _read_claimants(directory)
+                index = _read_claiming_topologies(directory)
                 self._read[directory] = (time.monotonic(), index)
             return self._read[directory][1]
 
@@ -212,7 +213,7 @@ class _ClaimIndex:
         self._read.clear()
 
 
-def _read_claimants(directory: str) -> Optional[dict[str, set[str]]]:
+def _read_claiming_topologies(directory: str) -> Optional[dict[str, set[str]]]:
     """Read all state files. Return None if one that is in use cannot be read, since it may claim any node."""
     now = moment.now()
     claimants: dict[str, set[str]] = {}

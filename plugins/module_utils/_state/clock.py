@@ -24,13 +24,13 @@ class Moment(NamedTuple):
     seconds: float
     wall: float
 
-    def since(self, earlier: Moment) -> float:
+    def seconds_since(self, earlier: Moment) -> float:
         """Return the seconds since ``earlier``, never negative. The wall clock is used only across a reboot."""
         if self.boot and self.boot == earlier.boot:
             return max(0.0, self.seconds - earlier.seconds)
         return max(0.0, self.wall - earlier.wall)
 
-    def wall_at(self, seconds: float) -> float:
+    def to_unix_time(self, seconds: float) -> float:
         """Convert a time on the monotonic clock to seconds since 1970."""
         return self.wall - self.seconds + seconds
 

@@ -17,7 +17,7 @@ from typing import Any, Optional
 
 from .._model.errors import ClusterError
 from .._model.options import Topology
-from .._strategies.registry import options_of
+from .._strategies.registry import get_declared_options
 
 _DIRECTORY_NAME = "selfheal.cluster"
 _ENVIRONMENT_VARIABLE = "SELFHEAL_CLUSTER_MEMORY"
@@ -55,7 +55,7 @@ def topology_directory(configured: Optional[str], topology: Topology) -> Optiona
 
 def _identity_digest(topology: Topology) -> str:
     config = topology.source.config
-    source = {name: config.get(name) for name in options_of(topology.source.strategy).source}
+    source = {name: config.get(name) for name in get_declared_options(topology.source.strategy).source}
     scope = topology.policy.written_scope or topology.policy.scope
     identity: list[Any] = [topology.name, topology.source.strategy, source, topology.driver, scope]
     return hashlib.sha256(json.dumps(identity, sort_keys=True).encode()).hexdigest()[:16]

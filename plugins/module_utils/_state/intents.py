@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from typing import AbstractSet, Callable, Mapping, Optional
 
-from .._model.member_table import UNSTARTED, Entry, MemberTable
+from .._model.member_table import UNSTARTED, MemberEntry, MemberTable
 from .._model.plan import CONNECT
 from .clock import format_utc
-from .schema import Intent, State
+from .schema import PendingChange, State
 from .store import StateStore
 
 IsSettled = Callable[[str], bool]
@@ -29,7 +29,7 @@ class TableState:
         return self._store.state.added_members
 
     @property
-    def known(self) -> Mapping[str, str]:
+    def source_names_by_member_id(self) -> Mapping[str, str]:
         """The name under which the source lists or listed each member, by member id."""
         return self._store.state.known
 
@@ -37,14 +37,14 @@ class TableState:
     def has_intent(self) -> bool:
         return self._store.state.intent is not None
 
-    def record_identities(self, table: MemberTable, desired: AbstractSet[str]) -> None:
+    def record_member_names(self, table: MemberTable, desired: AbstractSet[str]) -> None:
         """Record the names under which the source lists the members.
 
         Once the source drops a member, only the member's own name is observed, which the source may never have used. A
         name that now belongs to another server is discarded.
         """
         self._ids = {entry.name: entry.id for entry in table.entries}
-        before = self.known
+        before = self.source_names_by_member_id
         known = {
             entry.id: before[entry.id]
             for entry in table.entries
@@ -54,7 +54,9 @@ class TableState:
         if known != before:
             self._store.update(lambda state: setattr(state, "known", known))
 
-    def record_added(self, table: Optional[MemberTable], is_added: Callable[[Entry], bool], clear_intent: bool) -> None:
+    def record_added_members(
+        self, table: Optional[MemberTable], is_added: Callable[[MemberEntry], bool], clear_intent: bool
+    ) -> None:
         """Mark the unstarted members for which ``is_added`` holds as added by a run.
 
         :param clear_intent: also clear the intent. Both go into one write, because a run that is killed between two
@@ -77,7 +79,7 @@ class TableState:
         """Record a change before requesting it. Without a response it may still happen after this process ends."""
         self._is_overridden = False
         address = self._store.state.nodes.get(node) or ""
-        intent = Intent(verb, node, asked, self._store.clock().seconds, self._ids.get(asked, ""), address)
+        intent = PendingChange(verb, node, asked, self._store.clock().seconds, self._ids.get(asked, ""), address)
         self._store.update(lambda state: setattr(state, "intent", intent), synced=True)
 
     def clear_intent(self) -> None:
@@ -90,9 +92,9 @@ class TableState:
             return None
         return (
             f"the {intent.verb} of {intent.node}, sent to {intent.asked} at "
-            f"{format_utc(self._store.clock().wall_at(intent.at))}, may still take effect. No other change is made "
-            f"until {intent.asked} responds or is known to be dead. If you have checked the outcome yourself, run the "
-            "module membership once with memory_settle: true"
+            f"{format_utc(self._store.clock().to_unix_time(intent.at))}, may still take effect. No other change is "
+            f"made until {intent.asked} responds or is known to be dead. If you have checked the outcome yourself, "
+            f"run the module membership once with memory_settle: true"
         )
 
     def resolve_intent(self, is_settled: IsSettled, table: Optional[MemberTable]) -> None:
@@ -103,7 +105,9 @@ class TableState:
         intent = self._store.state.intent
         if intent and is_settled(intent.asked_id or intent.asked):
             names = {intent.node, intent.address} - {""} if intent.verb == CONNECT else set()
-            self.record_added(table, lambda entry: not names.isdisjoint((entry.name, *entry.names)), clear_intent=True)
+            self.record_added_members(
+                table, lambda entry: not names.isdisjoint((entry.name, *entry.names)), clear_intent=True
+            )
 
     def override_intent(self, for_later_runs: bool) -> None:
         """Accept the operator's statement that the pending change is over (``memory_settle``)."""

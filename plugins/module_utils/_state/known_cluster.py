@@ -11,10 +11,9 @@ from __future__ import annotations
 from typing import AbstractSet, Optional
 
 from .._model.member_table import MemberTable
+from .._model.names import abbreviate_names
 from .schema import KnownCluster
 from .store import StateStore
-
-_MAX_NAMES = 5
 
 
 class ClusterIdentity:
@@ -27,14 +26,14 @@ class ClusterIdentity:
         self._store = store
         self._allows_new = allows_new
 
-    def mismatch(self, table: Optional[MemberTable]) -> Optional[str]:
+    def describe_mismatch(self, table: Optional[MemberTable]) -> Optional[str]:
         """Explain why this cluster must not be used in place of the known one, or return None if it may be."""
         known = self._store.state.cluster
         if self._allows_new or not known or not table or table.cluster_id is None or _is_same_cluster(known, table):
             return None
         return (
-            f"earlier runs saw the cluster of {_abbreviate_names(list(known.members.values()))}, but the source "
-            f"now leads to a new or different cluster, on {_abbreviate_names(list(table.by_name))}. The old members "
+            f"earlier runs saw the cluster of {abbreviate_names(known.members.values())}, but the source "
+            f"now leads to a new or different cluster, on {abbreviate_names(table.by_name)}. The old members "
             "may have the only copy of the data: list one that still has its disk, and start it. To give up the old "
             "cluster, run once with policy.allow_new_cluster: true"
         )
@@ -75,8 +74,3 @@ def _is_same_cluster(known: KnownCluster, table: MemberTable) -> bool:
         return known.id == table.cluster_id
     ids = {entry.id for entry in table.entries}
     return not ids.isdisjoint(known.members) if table.established and len(ids) > 1 else ids == known.members.keys()
-
-
-def _abbreviate_names(names: list[str]) -> str:
-    more = f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else ""
-    return ", ".join(sorted(names)[:_MAX_NAMES]) + more

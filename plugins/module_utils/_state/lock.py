@@ -22,8 +22,8 @@ _MAX_BYTES = 4096
 class ClusterLock:
     """A file lock that is released when its process exits. The file identifies the holder.
 
-    ``was_contended``: whether another run held the lock between :meth:`mark` and :meth:`acquire`, and so may have
-    changed the cluster.
+    ``was_contended``: whether another run held the lock between :meth:`note_last_acquired_time` and :meth:`acquire`,
+    and so may have changed the cluster.
 
     :param folder: the topology's own directory. Without one there is no file, and acquiring always succeeds.
     :param began: when this run began, as shown to the runs that wait.
@@ -36,11 +36,11 @@ class ClusterLock:
         self._marked: Optional[int] = None
         self.was_contended = False
 
-    def mark(self) -> None:
+    def note_last_acquired_time(self) -> None:
         """Note when the lock was last acquired. Call this before reading the cluster."""
         self.was_contended = False
         with contextlib.suppress(StateError):  # acquire() reports it
-            self._marked = None if self.holder() else _last_acquired(self._path)
+            self._marked = None if self.holder() else _read_last_acquired_time(self._path)
 
     async def acquire(self, timeout: float) -> Optional[str]:
         """Wait for the lock. Return None once this run holds it, or a description of the holder after the timeout.
@@ -65,7 +65,7 @@ class ClusterLock:
                     os.close(file)
         except OSError as error:
             raise StateError(f"lock file {self._path} (option memory) cannot be opened: {error.strerror}") from error
-        self.was_contended = self._marked != _last_acquired(self._path)
+        self.was_contended = self._marked != _read_last_acquired_time(self._path)
         holder = json.dumps([os.getpid(), socket.gethostname(), self._began]).encode()
         with contextlib.suppress(OSError):  # the lock is held even if a full disk prevents this write
             os.pwrite(file, holder, 0)
@@ -92,7 +92,7 @@ class ClusterLock:
             self._file = None
 
 
-def _last_acquired(path: str) -> int:
+def _read_last_acquired_time(path: str) -> int:
     """Return when a run last acquired the lock, or 0. The file is empty until the first run has acquired it."""
     try:
         status = os.stat(path)

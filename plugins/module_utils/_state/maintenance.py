@@ -12,7 +12,7 @@ from typing import Mapping, Optional
 from .._model.member_table import MemberTable
 from .clock import format_utc
 from .directory import StateError
-from .schema import Maintenance, State
+from .schema import MaintenanceRecord, State
 from .store import StateStore
 
 
@@ -20,7 +20,7 @@ class MaintenanceRecords:
     def __init__(self, store: StateStore) -> None:
         self._store = store
 
-    def active(self, table: Optional[MemberTable] = None) -> dict[str, Maintenance]:
+    def active(self, table: Optional[MemberTable] = None) -> dict[str, MaintenanceRecord]:
         """Return the records that have not expired, by the member's current name.
 
         The name of a table's member changes when the source drops it, so its record is found by its id.
@@ -32,7 +32,7 @@ class MaintenanceRecords:
         names = {entry.id: entry.name for entry in table.entries} if table else {}
         return {names.get(record.id, name): record for name, record in stored.items() if record.until > now}
 
-    def descriptions(self, table: Optional[MemberTable]) -> Mapping[str, str]:
+    def describe_members(self, table: Optional[MemberTable]) -> Mapping[str, str]:
         """Return a message for each member that is in maintenance."""
         return {
             name: (
@@ -48,7 +48,7 @@ class MaintenanceRecords:
         if stored:
             self._store.state = stored
 
-    def set(self, name: str, member_id: str, record: Optional[Maintenance]) -> None:
+    def set(self, name: str, member_id: str, record: Optional[MaintenanceRecord]) -> None:
         """Store the record of a member, or delete it with None. Either restarts the count of the member's absence.
 
         :raises StateError: the state file cannot be written, so other runs would not see the change.
@@ -65,27 +65,27 @@ class MaintenanceRecords:
                 state.maintenance[name] = record
             state.polls.missing.pop(state.known.get(member_id, name), None)
 
-        self._store.retry_file()
+        self._store.allow_file_retry()
         has_file = self._store.file is not None
         self._store.update(update_state, synced=True)
         if has_file and not self._store.file:
             raise StateError(f"the maintenance of {name} cannot be recorded: {self._store.file_problem}")
 
 
-def listed_in_maintenance(state: State, now: float) -> frozenset[str]:
+def source_names_in_maintenance(state: State, now: float) -> frozenset[str]:
     """Return the members that are in maintenance at a Unix time, by their names in the source."""
     return frozenset(state.known.get(one.id, name) for name, one in state.maintenance.items() if one.until > now)
 
 
-def holder_of(pid: int) -> str:
+def process_identity(pid: int) -> str:
     """Return a text that identifies a process on this host, even after its id is used again."""
     return f"{pid}:{_process_start_time(pid)}@{socket.gethostname()}"
 
 
-def running_process(holder: str) -> Optional[int]:
-    """Return the process id in a text from :func:`holder_of`, if that process still runs on this host."""
+def pid_if_still_running(holder: str) -> Optional[int]:
+    """Return the process id in a text from :func:`process_identity`, if that process still runs on this host."""
     pid = holder.partition(":")[0]
-    if not pid.isdecimal() or holder != holder_of(int(pid)):
+    if not pid.isdecimal() or holder != process_identity(int(pid)):
         return None
     try:
         os.kill(int(pid), 0)

@@ -16,7 +16,7 @@ class PruneBudget:
     def __init__(self, store: StateStore) -> None:
         self._store = store
 
-    def spent(self) -> frozenset[str]:
+    def recently_pruned_nodes(self) -> frozenset[str]:
         """Return the nodes that were pruned within PRUNE_WINDOW."""
         return frozenset(_recent_prunes(self._store.state, self._store.clock().seconds))
 

@@ -9,7 +9,7 @@ from functools import partial
 from typing import AbstractSet, Any, Callable, Iterator, Optional, Sequence, TypeVar, cast
 
 from . import clock
-from .claims import Claim, read_claims
+from .claims import NodeClaim, read_claims
 from .clock import Moment
 from .directory import StateError
 from .lock import ClusterLock
@@ -31,11 +31,11 @@ class Replay:
         self._next = 0
         self._end: Optional[Exception] = None
 
-    def ends_with(self, error: Exception) -> None:
+    def fail_further_access(self, error: Exception) -> None:
         """Make every further access to the state raise ``error``, because the run's next step has to be done first."""
         self._end = error
 
-    def once(self, access_once: Callable[[], T]) -> T:
+    def run_once_and_cache(self, access_once: Callable[[], T]) -> T:
         if self._end:
             raise self._end
         if self._next == len(self.learned):
@@ -49,12 +49,12 @@ class Replay:
         )
 
     def _read_clock_once(self) -> Moment:
-        return Moment._make(self.once(lambda: [*clock.now()]))
+        return Moment._make(self.run_once_and_cache(lambda: [*clock.now()]))
 
     def _read_claims_once(
         self, folder: str, names: AbstractSet[str], members: AbstractSet[str], now: Moment
-    ) -> Iterator[Claim]:
-        return map(Claim._make, self.once(lambda: [*read_claims(folder, names, members, now)]))
+    ) -> Iterator[NodeClaim]:
+        return map(NodeClaim._make, self.run_once_and_cache(lambda: [*read_claims(folder, names, members, now)]))
 
 
 class _ReplayedLock(ClusterLock):
@@ -67,14 +67,14 @@ class _ReplayedLock(ClusterLock):
         super().__init__(folder, began)
         self._replay = replay
 
-    def mark(self) -> None:
+    def note_last_acquired_time(self) -> None:
         """Do nothing. A replayed run detects the changes of other runs from the state file, not from the lock."""
 
     async def acquire(self, timeout: float) -> Optional[str]:
         return self.holder()
 
     def holder(self) -> Optional[str]:
-        return self._replay.once(super().holder)
+        return self._replay.run_once_and_cache(super().holder)
 
 
 class _ReplayedFile(StateFile):
@@ -91,10 +91,10 @@ class _ReplayedFile(StateFile):
         return cast(State, self._access_state_once(lambda: self._file.update(change, now, synced), now))
 
     def write_history(self, write: Callable[[str], None]) -> None:
-        self._replay.once(lambda: self._file.write_history(write))
+        self._replay.run_once_and_cache(lambda: self._file.write_history(write))
 
     def _access_state_once(self, access: Callable[[], Optional[State]], now: Moment) -> Optional[State]:
-        def access_once() -> dict[str, Any]:
+        def access_and_serialize_state() -> dict[str, Any]:
             self._warnings.clear()
             try:
                 state = access()
@@ -102,7 +102,7 @@ class _ReplayedFile(StateFile):
                 return {"problem": str(error), "warnings": [*self._warnings]}
             return {"state": encode_state(state, now).decode() if state else None, "warnings": [*self._warnings]}
 
-        result = self._replay.once(access_once)
+        result = self._replay.run_once_and_cache(access_and_serialize_state)
         for text in result["warnings"]:
             self._warn(text)
         if "problem" in result:

@@ -11,7 +11,7 @@ import socket
 import time
 from typing import AbstractSet, Any, Iterator, Optional, Sequence, cast
 
-from .._model.results import Change, RunEvent
+from .._model.results import PastChange, RunEvent
 from .clock import format_utc, iso_time
 from .private_files import open_private, replace_file
 from .schema import LastVerdict, State
@@ -38,14 +38,14 @@ class RunLog:
 
     def last_change_time(self) -> Optional[str]:
         changed = self._store.state.changed
-        return None if changed is None else iso_time(self._store.clock().wall_at(changed))
+        return None if changed is None else iso_time(self._store.clock().to_unix_time(changed))
 
-    def departures(self, names: AbstractSet[str]) -> dict[str, str]:
+    def departure_times(self, names: AbstractSet[str]) -> dict[str, str]:
         """Return when each of these nodes left the cluster, if it did and the source has not listed it since."""
         now = self._store.clock()
-        return {name: format_utc(now.wall_at(at)) for name, at in self._store.state.left.items() if name in names}
+        return {name: format_utc(now.to_unix_time(at)) for name, at in self._store.state.left.items() if name in names}
 
-    def changes(self) -> list[Change]:
+    def changes(self) -> list[PastChange]:
         """Return the newest changes of the last _RETENTION_DAYS days, skipping damaged lines."""
         if not self._store.file:
             return []
@@ -74,7 +74,7 @@ class RunLog:
             self._store.file.write_history(lambda folder: _append_events(folder, made))
 
 
-def _read_changes(lines: Sequence[bytes]) -> Iterator[Change]:
+def _read_changes(lines: Sequence[bytes]) -> Iterator[PastChange]:
     oldest = iso_time(time.time() - _RETENTION_DAYS * 86400)
     for line in lines:
         try:
@@ -82,8 +82,8 @@ def _read_changes(lines: Sequence[bytes]) -> Iterator[Change]:
         except (ValueError, RecursionError):
             continue
         if isinstance(change, dict) and str(change.get("time", "")) >= oldest:
-            shown: dict[str, Any] = {key: change.get(key) for key in Change.__annotations__}
-            yield cast(Change, shown)
+            shown: dict[str, Any] = {key: change.get(key) for key in PastChange.__annotations__}
+            yield cast(PastChange, shown)
 
 
 def _append_events(folder: str, events: Sequence[RunEvent]) -> None:

@@ -40,7 +40,7 @@ class Pause(NamedTuple):
     by: str = ""
 
 
-class Maintenance(NamedTuple):
+class MaintenanceRecord(NamedTuple):
     """The record of a member in maintenance, which expires at the Unix time ``until``.
 
     ``id``: the member's id in a member table. ``called``: the name that the user gave. ``holder``: the play's process.
@@ -52,7 +52,7 @@ class Maintenance(NamedTuple):
     holder: str = ""
 
 
-class Intent(NamedTuple):
+class PendingChange(NamedTuple):
     """A change to a member table that was started and may still take effect.
 
     ``node`` and ``address`` identify the subject of the change. ``asked`` and ``asked_id`` identify the member that
@@ -67,7 +67,7 @@ class Intent(NamedTuple):
     address: str = ""
 
 
-class Unlisted(NamedTuple):
+class AbsenceCount(NamedTuple):
     """How many consecutive polls have omitted a node, and the seconds counted towards its absence."""
 
     polls: int = 0
@@ -120,21 +120,21 @@ class State:
     verdict: Optional[LastVerdict] = None
     pause: Optional[Pause] = None
     changed: Optional[float] = None
-    intent: Optional[Intent] = None
+    intent: Optional[PendingChange] = None
     added_members: FrozenSet[str] = frozenset()
     known: Dict[str, str] = field(default_factory=dict)
     ran: Optional[float] = None
-    unlisted: Dict[str, Unlisted] = field(default_factory=dict)
+    unlisted: Dict[str, AbsenceCount] = field(default_factory=dict)
     began: Optional[float] = None
     cluster: Optional[KnownCluster] = None
-    maintenance: Dict[str, Maintenance] = field(default_factory=dict)
+    maintenance: Dict[str, MaintenanceRecord] = field(default_factory=dict)
 
     def reset_polls(self) -> None:
         """Reset all absence counts, but keep the finding that the source returns samples."""
         self.polls = PollHistory(sampled_until=self.polls.sampled_until, proof=self.polls.proof)
         self.unlisted = {}
 
-    def catch_up(self, own: State) -> None:
+    def merge_unsaved_state(self, own: State) -> None:
         """Merge in the state that a run could not write earlier, and reset the absence counts."""
         self.reset_polls()
         self.nodes = {**self.nodes, **own.nodes}
@@ -152,7 +152,7 @@ def encode_state(state: State, now: Moment) -> bytes:
     def seconds_ago(at: float) -> float:
         return round(now.seconds - at, 3)
 
-    def encode_answers(answers: Iterable[SourceAnswer]) -> list[list[Any]]:
+    def encode_dns_answers(answers: Iterable[SourceAnswer]) -> list[list[Any]]:
         return [[one.question, one.server, seconds_ago(one.asked), one.ttl] for one in answers]
 
     polls = state.polls
@@ -165,7 +165,7 @@ def encode_state(state: State, now: Moment) -> bytes:
         "looks": {
             "counted": round(polls.counted, 3),
             "last": None if polls.last is None else seconds_ago(polls.last),
-            "answers": encode_answers(polls.answers),
+            "answers": encode_dns_answers(polls.answers),
             "missing": {
                 name: [off.counted_from, seconds_ago(off.since), off.ran] for name, off in polls.missing.items()
             },
@@ -178,7 +178,7 @@ def encode_state(state: State, now: Moment) -> bytes:
             "sampled_until": None if polls.sampled_until is None else seconds_ago(polls.sampled_until),
             "proof": polls.proof,
         },
-        "longest": encode_answers(state.longest.values()),
+        "longest": encode_dns_answers(state.longest.values()),
         "nodes": state.nodes,
         "members": state.members,
         "pruned": {name: seconds_ago(at) for name, at in state.pruned.items()},
@@ -219,13 +219,15 @@ def decode_state(content: bytes, now: Moment) -> State:
 
 def _decode_state(stored: Mapping[str, Any], now: Moment) -> State:
     saved = stored["saved"]
-    passed = now.since(Moment(str(saved["boot"]), _decode_number(saved["monotonic"]), _decode_number(saved["time"])))
+    passed = now.seconds_since(
+        Moment(str(saved["boot"]), _decode_number(saved["monotonic"]), _decode_number(saved["time"]))
+    )
 
-    def at(ago: Any) -> float:
+    def age_to_monotonic_time(ago: Any) -> float:
         return now.seconds - passed - _decode_number(ago)
 
     def decode_times(entries: Mapping[str, Any]) -> dict[str, float]:
-        return {str(name): at(ago) for name, ago in entries.items()}
+        return {str(name): age_to_monotonic_time(ago) for name, ago in entries.items()}
 
     verdict, pause, intent = stored["verdict"], stored["pause"], stored.get("intent")
     ran, changed = stored.get("ran", stored["looks"]["last"]), stored.get("changed")
@@ -233,27 +235,27 @@ def _decode_state(stored: Mapping[str, Any], now: Moment) -> State:
     began = stored.get("began")
     return State(
         str(stored["topology"]),
-        _decode_polls(stored["looks"], at),
-        {one.question: one for one in _decode_answers(longest, at)},
+        _decode_polls(stored["looks"], age_to_monotonic_time),
+        {one.question: one for one in _decode_dns_answers(longest, age_to_monotonic_time)},
         {str(name): None if address is None else str(address) for name, address in stored["nodes"].items()},
         [str(name) for name in stored["members"]],
         decode_times(stored["pruned"]),
         decode_times(stored["left"]),
-        LastVerdict(str(verdict[0]), at(verdict[1])) if verdict else None,
+        LastVerdict(str(verdict[0]), age_to_monotonic_time(verdict[1])) if verdict else None,
         Pause(_decode_number(pause[0]), str(pause[1]), str(pause[2])) if pause else None,
-        None if changed is None else at(changed),
-        _decode_intent(intent, at) if intent else None,
+        None if changed is None else age_to_monotonic_time(changed),
+        _decode_pending_change(intent, age_to_monotonic_time) if intent else None,
         frozenset(str(number) for number in stored.get("ours", ())),
         {str(number): str(name) for number, name in stored.get("known", {}).items()},
-        None if ran is None else at(ran),
+        None if ran is None else age_to_monotonic_time(ran),
         {
-            str(name): Unlisted(int(polls), _decode_number(off))
+            str(name): AbsenceCount(int(polls), _decode_number(off))
             for name, (polls, off) in stored.get("unlisted", {}).items()
         },
-        None if began is None else at(began),
+        None if began is None else age_to_monotonic_time(began),
         _decode_cluster(stored),
         {
-            str(name): Maintenance(_decode_number(until), str(member_id), str(called), str(holder))
+            str(name): MaintenanceRecord(_decode_number(until), str(member_id), str(called), str(holder))
             for name, (until, member_id, called, holder) in stored.get("maintenance", {}).items()
         },
     )
@@ -273,11 +275,11 @@ def _decode_cluster(stored: Mapping[str, Any]) -> Optional[KnownCluster]:
     return KnownCluster(str(cluster_id), {str(member_id): str(name) for member_id, name in members.items()})
 
 
-def _decode_intent(stored: Sequence[Any], at: Callable[[Any], float]) -> Intent:
+def _decode_pending_change(stored: Sequence[Any], at: Callable[[Any], float]) -> PendingChange:
     verb, node, asked, ago, asked_id, address = (
         stored if len(stored) > 4 else (*stored, "", "")
     )  # older versions wrote 4 fields
-    return Intent(str(verb), str(node), str(asked), at(ago), str(asked_id), str(address))
+    return PendingChange(str(verb), str(node), str(asked), at(ago), str(asked_id), str(address))
 
 
 def _decode_number(value: Any) -> float:
@@ -287,7 +289,7 @@ def _decode_number(value: Any) -> float:
     return float(value)
 
 
-def _decode_answers(stored: Iterable[Any], at: Callable[[Any], float]) -> list[SourceAnswer]:
+def _decode_dns_answers(stored: Iterable[Any], at: Callable[[Any], float]) -> list[SourceAnswer]:
     return [SourceAnswer(str(query), str(server), at(ago), _decode_number(ttl)) for query, server, ago, ttl in stored]
 
 
@@ -301,7 +303,7 @@ def _decode_polls(stored: Mapping[str, Any], at: Callable[[Any], float]) -> Poll
     return PollHistory(
         _decode_number(stored["counted"]),
         None if stored["last"] is None else at(stored["last"]),
-        _decode_answers(stored["answers"], at),
+        _decode_dns_answers(stored["answers"], at),
         {
             str(name): MissingMember(_decode_number(counted_from), at(since), None if ran is None else bool(ran))
             for name, (counted_from, since, ran) in stored["missing"].items()

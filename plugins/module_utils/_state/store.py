@@ -11,7 +11,7 @@ from typing import Callable, ContextManager, Optional
 
 from .clock import Moment
 from .directory import StateError, create_directory
-from .private_files import locked_briefly, replace_file
+from .private_files import hold_file_lock, replace_file
 from .schema import DamagedStateError, NewerVersionError, State, decode_state, encode_state
 
 _FILE_NAME = "state.json"
@@ -86,7 +86,7 @@ class StateFile:
         """
         create_directory(self.folder)
         try:
-            with self._locked():
+            with self._hold_state_lock():
                 state = self.read(now) or State(self._topology)
                 change(state)
                 replace_file(self._path, encode_state(state, now), synced)
@@ -103,13 +103,13 @@ class StateFile:
     def write_history(self, write: Callable[[str], None]) -> None:
         """Call ``write`` with the directory, under the lock. An error only warns: no decision needs the history."""
         try:
-            with self._locked():
+            with self._hold_state_lock():
                 write(self.folder)
         except OSError as error:
             self._warn(f"the change history in {self.folder} (option memory) cannot be written: {error.strerror}")
 
-    def _locked(self) -> ContextManager[None]:
-        return locked_briefly(os.path.join(self.folder, "state.lock"))
+    def _hold_state_lock(self) -> ContextManager[None]:
+        return hold_file_lock(os.path.join(self.folder, "state.lock"))
 
     def _mark_as_outdated(self) -> None:
         with contextlib.suppress(OSError):
@@ -137,7 +137,7 @@ class StateStore:
         except StateError as error:
             self._continue_without_file(error)
 
-    def retry_file(self) -> None:
+    def allow_file_retry(self) -> None:
         """Let the next update try the file again."""
         self.file = self._configured_file
 
@@ -152,14 +152,14 @@ class StateStore:
         """Apply a change to the newest state. With ``synced``, wait until the write has reached the disk."""
         now = now or self.clock()
 
-        def catch_up_and_change(stored: State) -> None:
+        def merge_unsaved_state_and_update(stored: State) -> None:
             if self._has_unwritten:
-                stored.catch_up(self.state)
+                stored.merge_unsaved_state(self.state)
             change(stored)
 
         if self.file:
             try:
-                self.state = self.file.update(catch_up_and_change, now, synced)
+                self.state = self.file.update(merge_unsaved_state_and_update, now, synced)
                 self._has_unwritten = False
                 return
             except StateError as error:
@@ -180,6 +180,6 @@ class StateStore:
             self.state = stored or self.state
             self.state.reset_polls()
         elif stored:
-            stored.catch_up(self.state)
+            stored.merge_unsaved_state(self.state)
             stored.polls = self.state.polls
             self.state = stored

@@ -83,7 +83,7 @@ class TopologyState:
         if text not in self.problems:
             self.problems.append(text)
 
-    def take_problems(self) -> Sequence[str]:
+    def pop_warnings(self) -> Sequence[str]:
         """Return the problems of this run. The next run of a loop retries the file and reports them again."""
         problems = list(self.problems)
         if self._retries_file:

@@ -13,9 +13,9 @@ from typing import Any, Mapping, NoReturn
 from .._io.process import MAX_OUTPUT_BYTES
 from .._model.errors import DiscoveryError, OptionError
 from .._model.nodes import Discovery
-from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions, seconds
+from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions, duration_option
 from .common.listed_nodes import discovery_from_entries
-from .common.programs import path_in, run_program, safe_line
+from .common.programs import resolve_config_path, run_program, sanitize_program_message
 
 _LIST_EXAMPLE = "[./nodes.sh, --json]"
 
@@ -39,7 +39,7 @@ OPTIONS = StrategyOptions(
         "argv": Option("raw", required=True, check=_check_argv),
         "directory": Option("path"),
         **BASENAME_OPTIONS,
-        "timeout": seconds(30.0),
+        "timeout": duration_option(30.0),
         "verbatim": Option("bool"),
     },
     source=("argv", "node_basename"),
@@ -56,7 +56,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     path = _find_program(config, program)
     label = f"the command {os.path.basename(path)}"
     done = run_program(label, [path, *arguments], config["timeout"], config["directory"], MAX_OUTPUT_BYTES)
-    message = safe_line(done.stderr.decode(errors="replace"))
+    message = sanitize_program_message(done.stderr.decode(errors="replace"))
     if done.failure:
         raise DiscoveryError(f"{label} {done.failure}" + (f": {message}" if message else ""))
     entries = _parse_output(label, done.stdout)
@@ -68,7 +68,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
 
 def _find_program(config: Mapping[str, Any], program: str) -> str:
     """Return the absolute path of the program. As in a shell, a name without a slash is searched on PATH only."""
-    local = path_in(config, program)
+    local = resolve_config_path(config, program)
     found = shutil.which(local if "/" in program else program)
     if found:
         return os.path.abspath(found)

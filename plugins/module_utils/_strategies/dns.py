@@ -10,13 +10,13 @@ from typing import Any, Callable, Iterable, Mapping, Optional, Sequence
 
 from .._model.addresses import (
     Ip,
-    Prefix,
+    Ipv6Prefix,
     embedded_ipv4,
     format_address,
     nat64_prefixes,
     parse_ip,
     possible_embedded_ipv4,
-    why_unusable,
+    why_address_is_unusable,
 )
 from .._model.names import build_node_name
 from .._model.nodes import Discovery, Node
@@ -31,7 +31,7 @@ OPTIONS = StrategyOptions(
 )
 
 
-Prefixes = Callable[[], Sequence[Prefix]]
+Prefixes = Callable[[], Sequence[Ipv6Prefix]]
 
 # RFC 7050: this name has only A records, so any AAAA record for it was synthesized by DNS64.
 _IPV4_ONLY = "ipv4only.arpa."
@@ -64,7 +64,7 @@ def nodes_from_addresses(
         that is also listed under a NAT64 or IPv4-mapped address gets one node, with its IPv4 address.
     """
     ips = sorted(set(map(parse_ip, addresses)))
-    problems = {ip: problem for ip in ips if (problem := why_unusable(ip))}
+    problems = {ip: problem for ip in ips if (problem := why_address_is_unusable(ip))}
     if problems:
         ips = [ip for ip in ips if ip not in problems]
     nodes = []
@@ -86,5 +86,5 @@ def _drop_translated_ipv4(ips: Sequence[Ip], prefixes: Prefixes) -> Sequence[Ip]
     return [ip for ip in ips if ip.version == 4 or ip.number not in translated]
 
 
-def _nat64_prefixes(config: Mapping[str, Any], result: QueryResult) -> Sequence[Prefix]:
-    return nat64_prefixes(result.query_optional("AAAA", _IPV4_ONLY, "AAAA", config["tcp"]))
+def _nat64_prefixes(config: Mapping[str, Any], result: QueryResult) -> Sequence[Ipv6Prefix]:
+    return nat64_prefixes(result.send_extra_query("AAAA", _IPV4_ONLY, "AAAA", config["tcp"]))

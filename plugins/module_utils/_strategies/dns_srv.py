@@ -13,7 +13,7 @@ from .._model.errors import OptionError
 from .._model.names import build_node_name
 from .._model.nodes import ADDRESSES, Discovery, Node
 from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions
-from .common.resolver import RESOLVER_OPTIONS, RecordsAnswer, Srv, query_records
+from .common.resolver import RESOLVER_OPTIONS, RecordsAnswer, SrvRecord, query_records
 from .common.service_names import not_headless_message, service_from_dns_name
 
 OPTIONS = StrategyOptions(
@@ -66,7 +66,7 @@ def nodes_from_srv_records(
     if [record.target for record in answer.records] == [_ROOT]:
         # A single record with target "." means that the service is not available (RFC 2782, "Target").
         return [], []
-    by_target: dict[str, list[Srv]] = {}
+    by_target: dict[str, list[SrvRecord]] = {}
     for record in answer.records:
         by_target.setdefault(record.target.lower(), []).append(record)
     nodes, left_out = [], []
@@ -97,14 +97,14 @@ def nodes_from_srv_records(
     return nodes, left_out
 
 
-def _preferred_target_case(records: Sequence[Srv]) -> str:
+def _preferred_target_case(records: Sequence[SrvRecord]) -> str:
     """Choose one spelling of a target, preferring lower case. Case does not distinguish names (RFC 4343)."""
     if len(records) == 1:
         return records[0].target[:-1]
     return min((record.target for record in records), key=str.swapcase)[:-1]
 
 
-def _node_from_target(name: str, host: str, records: Sequence[Srv], addresses: Sequence[str], query: str) -> Node:
+def _node_from_target(name: str, host: str, records: Sequence[SrvRecord], addresses: Sequence[str], query: str) -> Node:
     record = records[0]
     if len(records) > 1:
         record = min(records, key=lambda one: (one.priority, -one.weight, one.port))
@@ -120,7 +120,7 @@ def _node_from_target(name: str, host: str, records: Sequence[Srv], addresses: S
 
 
 def _shared_target_problems(
-    host: str, records: Sequence[Srv], addresses: Sequence[str], several_ports: bool
+    host: str, records: Sequence[SrvRecord], addresses: Sequence[str], several_ports: bool
 ) -> list[str]:
     """Report a target that stands for several instances. One IPv4 and one IPv6 address count as one instance."""
     ipv6_count = sum(":" in address for address in addresses)

@@ -18,11 +18,13 @@ from .._model.addresses import normalize_host
 from .._model.errors import DiscoveryError, OptionError
 from .._model.names import check_node_name
 from .._model.nodes import Discovery, Node
-from .._model.options import Option, StrategyOptions, port, seconds
+from .._model.options import Option, StrategyOptions, duration_option, port_option
 from .common.basename_patterns import EpmdAnswer, query_epmds
 from .local_epmd import nodes_from_epmd_entries
 
-OPTIONS = StrategyOptions({"hosts_file": Option("path"), "epmd_port": port(4369), "timeout": seconds(5.0)})
+OPTIONS = StrategyOptions(
+    {"hosts_file": Option("path"), "epmd_port": port_option(4369), "timeout": duration_option(5.0)}
+)
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
@@ -123,7 +125,7 @@ def _open_nonblocking(path: str, flags: int) -> int:
 def _parse_file(path: str, content: bytes) -> list[str]:
     try:
         # Comments may be in any encoding, but host names are ASCII.
-        hosts = parse(decode_file(content))
+        hosts = parse_hosts_text(decode_file(content))
     except DiscoveryError as error:
         raise DiscoveryError(f"{path}, {error}") from None
     if not hosts:
@@ -141,7 +143,7 @@ _HOST = re.compile(r"'(?P<atom>[^'\\\n]*)'|\"(?P<string>[^\"\\\n]*)\"|(?P<word>[
 _DOT = re.compile(r"\.(?=[\x00-\x20%]|\Z)")
 
 
-def parse(text: str) -> list[str]:
+def parse_hosts_text(text: str) -> list[str]:
     """Parse the distinct hosts as ``file:consult/1`` does: each is an atom or a string, followed by a dot.
 
     :raises DiscoveryError: the text is not a list of hosts, or spells one host in two ways, which would duplicate its

@@ -12,7 +12,7 @@ from .._model.nodes import Discovery
 from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions
 from .common.nameservers import RESOLV_CONF, search_domains
 from .common.resolver import ADDRESS_TYPES, RESOLVER_OPTIONS, query_records
-from .common.service_names import cluster_ip_of, not_headless_message, service_from_dns_name
+from .common.service_names import not_headless_message, service_cluster_ip, service_from_dns_name
 from .dns import discovery_from_records
 
 OPTIONS = StrategyOptions(
@@ -33,7 +33,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     query = service if "." in service else service_dns_name(service, search_domains())
     result = query_records(config, attempt, "config.service", query, config["types"])
     name = service_from_dns_name(query)
-    address = cluster_ip_of(result, name, config["tcp"]) if name else None
+    address = service_cluster_ip(result, name, config["tcp"]) if name else None
     if name and address:
         return Discovery.failed([f"config.service: {not_headless_message(name, address)}"])
     return discovery_from_records(config, result)

@@ -14,10 +14,10 @@ from .._model.endpoints import parse_port
 from .._model.errors import DiscoveryError, OptionError, UnreachableError
 from .._model.names import check_node_name
 from .._model.nodes import Discovery, Node
-from .._model.options import Option, StrategyOptions, port, seconds
+from .._model.options import Option, StrategyOptions, duration_option, port_option
 
 OPTIONS = StrategyOptions(
-    {"node_host": Option(), "epmd_port": port(4369), "timeout": seconds(5.0)},
+    {"node_host": Option(), "epmd_port": port_option(4369), "timeout": duration_option(5.0)},
     source=("node_host",),
 )
 
@@ -35,7 +35,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     host = config["node_host"] or socket.gethostname().partition(".")[0]
     check_node_name("config.node_host", f"name@{host}")
     try:
-        registered = asyncio.run(epmd.names(_ADDRESS, config["epmd_port"], config["timeout"]))
+        registered = asyncio.run(epmd.list_registered_nodes(_ADDRESS, config["epmd_port"], config["timeout"]))
     except UnreachableError as error:
         raise DiscoveryError(
             f"{error}: check that an Erlang node runs on this machine and that config.epmd_port is correct"

@@ -17,19 +17,19 @@ from typing import Any, Mapping, Optional, Sequence
 from urllib.parse import urlsplit
 
 from .._io.threads import run_with_timeout
-from .._model.addresses import format_address, parse_ip, why_unusable
+from .._model.addresses import format_address, parse_ip, why_address_is_unusable
 from .._model.endpoints import parse_port
 from .._model.errors import DiscoveryError, OptionError
 from .._model.names import build_node_name
 from .._model.nodes import NODE_STATES, NOT_READY, READY, TERMINATING, Discovery, Node
-from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions, seconds
+from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions, duration_option
 
 OPTIONS = StrategyOptions(
     {
         "host": Option(default="http://rancher-metadata"),
         "include_not_ready": Option("bool", True),
         **BASENAME_OPTIONS,
-        "timeout": seconds(5.0),
+        "timeout": duration_option(5.0),
     },
     source=("host", "node_basename"),
 )
@@ -158,14 +158,14 @@ def parse_service(basename: Optional[str], service: Any) -> Discovery:
             nodes.append(_node_from_container(basename, container))
         except _UnusableContainer as problem:
             problems.append(str(problem))
-    nodes, shared = _deduplicate(nodes)
+    nodes, shared = _deduplicate_nodes(nodes)
     problems += shared
     if not problems:
         return Discovery.complete(nodes)
     return Discovery.partial(nodes, problems) if nodes else Discovery.failed(problems)
 
 
-def _deduplicate(nodes: Sequence[Node]) -> tuple[list[Node], list[str]]:
+def _deduplicate_nodes(nodes: Sequence[Node]) -> tuple[list[Node], list[str]]:
     """Keep one node per name, preferring ready over not ready over terminating.
 
     :returns: the nodes, and a problem for each name that several non-terminating containers share.
@@ -223,16 +223,16 @@ def _node_from_container(basename: Optional[str], container: Mapping[str, Any]) 
     except ValueError:
         raise _UnusableContainer(f"{subject}: {ips[0][:80]!r} is not an address") from None
     address = format_address(ip)
-    problem = why_unusable(ip)
+    problem = why_address_is_unusable(ip)
     if problem:
         raise _UnusableContainer(f"{subject}: {address}: {problem}")
     name = build_node_name("Rancher", basename, address)
     attributes = {f"container_{key}" if key == "name" else key: container.get(key) for key in _ATTRIBUTES}
-    port = _only_port(container.get("ports"))
+    port = _single_published_port(container.get("ports"))
     return Node(name, address, _node_state(container), attributes, port, port is not None)
 
 
-def _only_port(published: Any) -> Optional[int]:
+def _single_published_port(published: Any) -> Optional[int]:
     """Return the container's port if it publishes exactly one TCP port, as in ``0.0.0.0:8080:80/tcp``."""
     entries = published if isinstance(published, list) else ()
     ports = {str(one).rpartition(":")[2].partition("/")[0] for one in entries if not str(one).endswith("/udp")}

@@ -48,7 +48,7 @@ _WATCHES = {"kubernetes": kubernetes.watch}
 NAMES = tuple(_STRATEGIES)
 
 
-def options_of(strategy: str) -> StrategyOptions:
+def get_declared_options(strategy: str) -> StrategyOptions:
     """Return the options and the capabilities of a strategy."""
     if strategy not in _STRATEGIES:
         raise ValueError(strategy)

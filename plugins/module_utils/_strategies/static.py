@@ -10,7 +10,7 @@ from typing import Any, Mapping
 from .._model.errors import OptionError
 from .._model.nodes import Discovery, Node
 from .._model.options import Option, StrategyOptions
-from .common.node_entries import name_key, parse_node
+from .common.node_entries import name_comparison_key, parse_node
 
 OPTIONS = StrategyOptions(
     {"nodes": Option("list", elements="raw", required=True, may_be_empty=True), "verbatim": Option("bool")}
@@ -30,7 +30,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     for index, entry in enumerate(entries):
         option = f"config.nodes[{index}]"
         node = parse_node(option, entry, bool(config.get("verbatim")))
-        first, place = seen.setdefault(name_key(node.name), (node, option))
+        first, place = seen.setdefault(name_comparison_key(node.name), (node, option))
         if place != option:
             first_name = first.name
             again = (

@@ -65,7 +65,7 @@ class MembershipDiff:
             return self._build_event(RECOVERED, **differences)
         return self._build_event(CHANGED, **differences) if differences or self.is_empty != was_empty else None
 
-    def unchanged(self) -> SourceEvent | None:
+    def build_repeat_event(self) -> SourceEvent | None:
         """Return an event that repeats the known nodes, or None before the first discovery and while it is failing."""
         return None if self._known is None or self.is_failing else self._build_event(UNCHANGED)
 

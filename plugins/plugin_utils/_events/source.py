@@ -16,17 +16,17 @@ from typing import Any, Protocol
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ...module_utils._config.topology import AUTO
-from ...module_utils._config.values import duration_of
+from ...module_utils._config.values import parse_duration
 from ...module_utils._io.threads import to_thread
-from ...module_utils._kubernetes.watch import until_one_fails
+from ...module_utils._kubernetes.watch import run_until_first_error
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Discovery
 from ...module_utils._model.options import Source
 from ...module_utils._reconcile.timing import Backoff, LoopTiming, parse_loop_timing, wait_until_due
-from .._inventory.source_options import PluginError, masked_error, run_discovery, without_tags
+from .._inventory.source_options import PluginError, masked_error, run_discovery, strip_ansible_tags
 from .membership_changes import EMPTY_SOURCE_MESSAGE, MembershipDiff, SourceEvent
 from .restarting_watch import keep_watching
-from .topologies import read_inventory_sources, source_of_topology
+from .topologies import parse_topology_source, read_inventory_sources
 
 SPEC: dict[str, dict[str, Any]] = {
     "interval": {"type": "str", "default": "30"},
@@ -65,7 +65,7 @@ async def emit_events(queue: Queue, args: Mapping[str, Any]) -> None:
     :raises PluginError: an argument is invalid.
     """
     watchers = await to_thread(lambda: _create_watchers(queue, args))
-    await until_one_fails(watcher.run() for watcher in watchers)
+    await run_until_first_error(watcher.run() for watcher in watchers)
 
 
 def _create_watchers(queue: Queue, args: Mapping[str, Any]) -> list[TopologyWatcher]:
@@ -80,7 +80,7 @@ def _validate_arguments(args: Mapping[str, Any]) -> dict[str, Any]:
     validator = ArgumentSpecValidator(
         SPEC, mutually_exclusive=[_TOPOLOGY_ARGUMENTS], required_one_of=[_TOPOLOGY_ARGUMENTS]
     )
-    result = validator.validate(without_tags(args))
+    result = validator.validate(strip_ansible_tags(args))
     if result.error_messages:
         raise PluginError("; ".join(result.error_messages))
     options: dict[str, Any] = result.validated_parameters
@@ -88,7 +88,7 @@ def _validate_arguments(args: Mapping[str, Any]) -> dict[str, Any]:
         if options[key] is not None and not options[key]:
             raise PluginError(f"{key}: is empty. Give at least one entry.")
     try:
-        options.update({key: duration_of(key, options[key], most=_SECONDS_PER_DAY) for key in ("pause", "repeat")})
+        options.update({key: parse_duration(key, options[key], most=_SECONDS_PER_DAY) for key in ("pause", "repeat")})
     except ClusterError as error:
         raise PluginError(str(error)) from None
     options["inventory"] = [os.path.expanduser(os.path.expandvars(path.strip())) for path in options["inventory"] or ()]
@@ -96,7 +96,7 @@ def _validate_arguments(args: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _inline_sources(topologies: Mapping[str, Any]) -> list[Source]:
-    return [source_of_topology(name, options) for name, options in topologies.items()]
+    return [parse_topology_source(name, options) for name, options in topologies.items()]
 
 
 def _parse_timing(source: Source, options: Mapping[str, Any]) -> EventTiming:
@@ -125,7 +125,7 @@ class TopologyWatcher:
         coroutines = [self._discover_repeatedly()]
         if self._timing.loop.watch:
             coroutines.append(keep_watching(self._source, self._changed.set, self._warn, self._timing.loop.pause(None)))
-        await until_one_fails(coroutines)
+        await run_until_first_error(coroutines)
 
     async def _discover_repeatedly(self) -> None:
         now = asyncio.get_running_loop().time
@@ -138,7 +138,7 @@ class TopologyWatcher:
             event = self._diff.update(discovery)
             self._log_discovery_problem(discovery)
             if event is None and self._timing.repeat and now() >= last_event + self._timing.repeat:
-                event = self._diff.unchanged()
+                event = self._diff.build_repeat_event()
             if event is not None:
                 await self._queue.put({**event, "series": self._series})
                 last_event = now()

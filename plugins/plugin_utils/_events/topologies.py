@@ -17,7 +17,7 @@ from ansible.template import Templar
 
 from ...module_utils._config.topology import source_params
 from ...module_utils._model.options import Source
-from .._inventory.cluster_file import check_keys, check_name, check_one_file, check_top_level
+from .._inventory.cluster_file import check_defined_in_one_file, check_keys, check_top_level_keys, check_topology_name
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.raw_text import PLUGIN, is_cluster_file
 from .._inventory.source_options import PluginError, validate_source
@@ -44,8 +44,8 @@ def read_inventory_sources(paths: Iterable[str]) -> list[Source]:
         for name, options in topologies.items():
             try:
                 files.setdefault(name, []).append(path)
-                check_one_file(name, files[name])
-                sources[name] = source_of_topology(name, options, Templar(loader), str(Path(path).parent))
+                check_defined_in_one_file(name, files[name])
+                sources[name] = parse_topology_source(name, options, Templar(loader), str(Path(path).parent))
             except (PluginError, AnsibleError) as error:
                 problems.append(f"{path}: {error}")
     if problems:
@@ -53,14 +53,14 @@ def read_inventory_sources(paths: Iterable[str]) -> list[Source]:
     return list(sources.values())
 
 
-def source_of_topology(name: Any, options: Any, templar: Templar | None = None, directory: str = ".") -> Source:
+def parse_topology_source(name: Any, options: Any, templar: Templar | None = None, directory: str = ".") -> Source:
     """Validate one topology and return its source.
 
     :param templar: resolves the templates in ``strategy`` and ``config``. With None they are used as they are.
     :param directory: where relative paths start.
     :raises PluginError: the name or an option is invalid.
     """
-    check_name(name)
+    check_topology_name(name)
     check_keys(name, options)
     values = {key: options[key] for key in ("strategy", "config") if options.get(key) is not None}
     params = source_params({**options, **(templar.template(values) if templar else values)})
@@ -88,7 +88,7 @@ def _read_topologies(loader: DataLoader, path: str) -> Mapping[str, Any]:
     document = loader.load_from_file(path, cache="none", trusted_as_template=True)
     if not isinstance(document, Mapping) or document.get("plugin") != PLUGIN:
         raise PluginError(f"is not an inventory of topologies: it has no line 'plugin: {PLUGIN}'")
-    check_top_level(document, document)
+    check_top_level_keys(document, document)
     topologies: Mapping[str, Any] = document["topologies"]
     return topologies
 

@@ -16,14 +16,14 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.module_utils.datatag import native_type_name
 from ansible.utils.display import Display
 
-from ...module_utils._module import Request, unknown_option_hints
-from .._inventory.source_options import secrets_in
+from ...module_utils._module import CommandRequest, unknown_option_hints
+from .._inventory.source_options import find_secret_options
 
 _SHORTEST_SECRET = 6
 """A shorter secret often occurs inside other words, which are then masked too."""
 
 
-def arguments_from(
+def arguments_from_host_variables(
     host: str, variables: Mapping[str, Any], options: Iterable[str], resolve: Callable[[str], Any]
 ) -> dict[str, Any]:
     """Return the module arguments that the ``topology_*`` variables of a host set.
@@ -40,7 +40,7 @@ def arguments_from(
     return arguments
 
 
-def request_of(arguments: Mapping[str, Any], spec: Mapping[str, Any], check_mode: bool) -> Request:
+def build_validated_request(arguments: Mapping[str, Any], spec: Mapping[str, Any], check_mode: bool) -> CommandRequest:
     """Validate the arguments as a module would.
 
     :raises TypeError: an argument has a type that cannot be passed to a module.
@@ -50,17 +50,19 @@ def request_of(arguments: Mapping[str, Any], spec: Mapping[str, Any], check_mode
     validated = ArgumentSpecValidator(spec).validate(plain_arguments)
     params = validated.validated_parameters
     # Validation can change a value's type, and turns a text such as "cookie=x" into a dictionary.
-    secrets = {str(value) for values in (plain_arguments, params) for _path, value in secrets_in(spec, values)}
-    request = Request(params, check_mode, secrets, Display().verbosity)
+    secrets = {str(value) for values in (plain_arguments, params) for _path, value in find_secret_options(spec, values)}
+    request = CommandRequest(params, check_mode, secrets, Display().verbosity)
     if validated.error_messages:
-        raise ValueError(request.failure("; ".join(validated.error_messages) + unknown_option_hints(spec, arguments)))
+        raise ValueError(
+            request.format_failure("; ".join(validated.error_messages) + unknown_option_hints(spec, arguments))
+        )
     return request
 
 
 def short_secret_warnings(spec: Mapping[str, Any], arguments: Mapping[str, Any]) -> Iterator[str]:
     """Yield a warning for each secret so short that masking it garbles the output."""
     topology = str(arguments.get("topology") or "default")
-    for path, value in secrets_in(spec, arguments):
+    for path, value in find_secret_options(spec, arguments):
         if 0 < len(str(value)) < _SHORTEST_SECRET:
             yield (
                 f"topology {topology!r}: {'.'.join(path)} has fewer than {_SHORTEST_SECRET} characters. "

@@ -73,11 +73,11 @@ def _run_in_child(work: Callable[[Send], None], sending: Connection, results: Co
         signal.signal(number, signal.SIG_DFL)
     one_at_a_time = threading.Lock()
 
-    def send(name: str, result: Mapping[str, Any]) -> None:
+    def send_result(name: str, result: Mapping[str, Any]) -> None:
         message = json.dumps([name, result]).encode()
         with one_at_a_time, suppress(BrokenPipeError):  # the parent was killed
             sending.send_bytes(message)
 
-    work(send)
+    work(send_result)
     # Do not wait for threads that hang.
     os._exit(0)

@@ -16,8 +16,8 @@ from typing import Any
 from ansible import constants as C
 from ansible.utils.display import Display
 
-from ...module_utils._io.text import printable
-from ...module_utils._results.operations import event_word
+from ...module_utils._io.text import make_printable
+from ...module_utils._results.operations import event_display_name
 from .interruption import SignalMaskedThread
 
 _POLL_SECONDS = 0.2
@@ -109,9 +109,9 @@ def format_event(line: bytes) -> str | None:
     try:
         event: Any = json.loads(line)
         clock = event["time"][11:19]
-        word = event_word(event["event"], event.get("operation"))
+        word = event_display_name(event["event"], event.get("operation"))
         what = f"{word} {event['node']}" if event["node"] else word
         text = f"{event['topology']} {clock} {what}: {event['reason']}"
     except (ValueError, KeyError, TypeError, RecursionError):
         return None
-    return printable(text)
+    return make_printable(text)

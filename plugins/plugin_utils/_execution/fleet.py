@@ -17,15 +17,15 @@ from ansible.errors import AnsibleError, AnsibleValueOmittedError
 from ansible.template import Templar
 from ansible.utils.display import Display
 
-from ...module_utils._module import Command, Request
+from ...module_utils._module import Command, CommandRequest
 from ...module_utils._private_api import inventory_host
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
-from .arguments import arguments_from, request_of, short_secret_warnings
+from .arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
 from .event_tail import EventTailer, print_to_stderr
 from .loop_supervisor import report_failure
 from .role_options import RoleOptions
-from .runner import can_stand_in_for, print_debug_log, run_topologies
+from .runner import is_equivalent_interpreter, print_debug_log, run_topologies
 
 _INVALID_VARIABLE_ERRORS = (AnsibleError, TypeError, ValueError)
 
@@ -41,15 +41,15 @@ class TopologyHost:
     def resolve(self, variable: str, default: Any = None) -> Any:
         return self.templar.template(self.variables.get(variable, default))
 
-    def suits_runner(self) -> bool:
+    def can_run_in_process(self) -> bool:
         """Whether a module for this host would run on the controller, as the same user and with the same Python."""
         return (
             self.resolve("ansible_connection", C.config.get_config_value("DEFAULT_TRANSPORT")) == "local"
             and not self.resolve("ansible_become", context.CLIARGS.get("become"))
-            and can_stand_in_for(str(self.resolve("ansible_python_interpreter")))
+            and is_equivalent_interpreter(str(self.resolve("ansible_python_interpreter")))
         )
 
-    def request(self, command: Command, added: Mapping[str, Any], check_mode: bool, directory: str) -> Request:
+    def request(self, command: Command, added: Mapping[str, Any], check_mode: bool, directory: str) -> CommandRequest:
         """Build the request from the host's variables and the ``added`` arguments.
 
         :param directory: where relative paths start if the topology is not from a cluster file.
@@ -69,9 +69,9 @@ class TopologyHost:
             except AnsibleError as error:
                 raise ValueError(f"{variable.removeprefix('topology_')}: {error}") from error
 
-        arguments = {**arguments_from(self.name, self.variables, command.spec, resolve), **added}
+        arguments = {**arguments_from_host_variables(self.name, self.variables, command.spec, resolve), **added}
         arguments = with_controller_paths(arguments, self.resolve("topology_directory") or directory)
-        request = request_of(arguments, command.spec, check_mode)
+        request = build_validated_request(arguments, command.spec, check_mode)
         for warning in short_secret_warnings(command.spec, arguments):
             Display().warning(warning)
         return request
@@ -121,7 +121,7 @@ class Fleet:
         for host, options in hosts:
             result = self.results[host.name]
             print_debug_log(result)
-            if self._converges and options.has_hook_for(result):
+            if self._converges and options.has_hook_for_events(result):
                 self.pending[host.name] = "hooks/run"
 
     def _select_runner_hosts(self, together: bool) -> list[tuple[TopologyHost, RoleOptions]]:
@@ -134,9 +134,9 @@ class Fleet:
                 if all(map(host.templar.evaluate_conditional, self._task.when)):
                     options = RoleOptions(host.variables, host.resolve)
                     is_checked = self._converges or "topology_facts" in host.variables
-                    if is_checked and (problem := options.problem(needs_fork=False)):
+                    if is_checked and (problem := options.describe_invalid_options(needs_fork=False)):
                         raise ValueError(problem)
-                    suits = together and not options.has_task_files and host.suits_runner()
+                    suits = together and not options.has_task_files and host.can_run_in_process()
                     (for_runner if suits else for_role).append((host, options))
             except _INVALID_VARIABLE_ERRORS as error:
                 self._mark_host_failed(host, error)
@@ -144,7 +144,7 @@ class Fleet:
             # The role's tasks would not start until the runner's loops are over.
             for_runner, for_role = [], [*for_runner, *for_role]
         for host, options in for_role:
-            if self._converges and (problem := options.problem(needs_fork=True)):
+            if self._converges and (problem := options.describe_invalid_options(needs_fork=True)):
                 self.results[host.name] = {"failed": True, "msg": problem}
             elif options.has_task_files:
                 self.pending[host.name] = "main" if self._converges else "read"

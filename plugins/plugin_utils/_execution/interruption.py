@@ -55,7 +55,7 @@ class SignalMaskedThread(threading.Thread):
             signal.pthread_sigmask(signal.SIG_SETMASK, before)
 
 
-def install_handler() -> None:
+def install_signal_handler() -> None:
     """Put our signal handler in front of Ansible's. Call it in Ansible's main process, before the workers fork."""
     global _play
     if _play or threading.current_thread() is not threading.main_thread():
@@ -70,7 +70,7 @@ def is_interrupted() -> bool:
 
 
 @contextmanager
-def supervising_runner() -> Iterator[None]:
+def forward_interrupts_to_runner() -> Iterator[None]:
     """Forward interruptions to the runner while a worker waits for it, and exit the worker if Ansible has exited.
 
     The runner then notices that its parent is gone. An orphaned worker would block when it returns the results.
@@ -81,7 +81,7 @@ def supervising_runner() -> Iterator[None]:
         if os.getppid() != parent:
             os._exit(1)
 
-    def poll() -> None:
+    def check_for_interrupt() -> None:
         nonlocal was_sent
         exit_if_orphaned()
         if is_interrupted() and not was_sent:
@@ -89,14 +89,14 @@ def supervising_runner() -> Iterator[None]:
             os.kill(os.getpid(), signal.SIGTERM)
 
     try:
-        with _active_run(poll):
+        with _track_active_run(check_for_interrupt):
             yield
     finally:
         exit_if_orphaned()
 
 
 @contextmanager
-def supervising_module() -> Iterator[None]:
+def stop_module_on_interrupt() -> Iterator[None]:
     """Stop the module that a worker is waiting for if the play is interrupted or Ansible has exited.
 
     Workers have their own sessions, so a loop would otherwise outlive a closed terminal by days. An interruption stops
@@ -104,13 +104,13 @@ def supervising_module() -> Iterator[None]:
     """
     parent, was_sent, ansibles_handler = os.getppid(), False, signal.getsignal(signal.SIGTERM)
 
-    def poll() -> None:
+    def check_for_interrupt() -> None:
         nonlocal was_sent
         if (os.getppid() != parent or is_interrupted()) and not was_sent:
             was_sent = True
             os.kill(os.getpid(), signal.SIGTERM)
 
-    def handle(number: int, _frame: Any) -> None:
+    def handle_worker_signal(number: int, _frame: Any) -> None:
         nonlocal was_sent
         if not is_interrupted():
             signal.signal(number, ansibles_handler)
@@ -122,16 +122,16 @@ def supervising_module() -> Iterator[None]:
         else:
             was_sent = False  # the module has not started yet, so the next poll tries again
 
-    signal.signal(signal.SIGTERM, handle)
+    signal.signal(signal.SIGTERM, handle_worker_signal)
     try:
-        with _active_run(poll):
+        with _track_active_run(check_for_interrupt):
             yield
     finally:
         signal.signal(signal.SIGTERM, ansibles_handler)
 
 
 @contextmanager
-def _active_run(poll: Callable[[], None]) -> Iterator[None]:
+def _track_active_run(poll: Callable[[], None]) -> Iterator[None]:
     """Count a run as active, and call ``poll`` every second meanwhile."""
     finished = threading.Event()
 
@@ -141,16 +141,16 @@ def _active_run(poll: Callable[[], None]) -> Iterator[None]:
 
     thread = SignalMaskedThread(target=keep_polling)
     thread.start()
-    _count_runs(1)
+    _adjust_active_run_count(1)
     try:
         yield
     finally:
-        _count_runs(-1)
+        _adjust_active_run_count(-1)
         finished.set()
         thread.join()
 
 
-def _count_runs(change: int) -> None:
+def _adjust_active_run_count(change: int) -> None:
     if _play:
         with _play.active_runs.get_lock():
             _play.active_runs.value += change

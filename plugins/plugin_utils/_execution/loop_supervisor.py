@@ -13,13 +13,13 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from typing import Any
 
-from ...module_utils._config.topology import parse_fail_on, topology_of
-from ...module_utils._config.values import duration_of
+from ...module_utils._config.topology import parse_fail_on, parse_topology
+from ...module_utils._config.values import parse_duration
 from ...module_utils._model.errors import ClusterError
-from ...module_utils._module import Request
-from ...module_utils._reconcile.runs import check_rounds
+from ...module_utils._module import CommandRequest
+from ...module_utils._reconcile.runs import check_max_rounds
 from ...module_utils._reconcile.timing import Backoff, LoopTiming, parse_loop_timing
-from ...module_utils._results.events import run_event, with_time
+from ...module_utils._results.events import add_timestamp, build_event
 from ...module_utils._results.events_file import EventsFile
 
 _POLL_SECONDS = 0.5
@@ -32,13 +32,13 @@ _ACCUMULATED_KEYS = ("connected", "pruned", "events")
 def loop_seconds(duration: Any) -> float:
     """Return the option ``duration`` in seconds, or 0 if it is invalid, so that a single run reports the error."""
     try:
-        return duration_of("duration", duration)
+        return parse_duration("duration", duration)
     except ClusterError:
         return 0.0
 
 
 def supervise_loop(
-    run: Callable[[Request], dict[str, Any]], request: Request, is_interrupted: Callable[[], bool]
+    run: Callable[[CommandRequest], dict[str, Any]], request: CommandRequest, is_interrupted: Callable[[], bool]
 ) -> dict[str, Any]:
     """Run a loop and return its result. Report a failure at once and retry, since a missing file may still appear.
 
@@ -77,16 +77,16 @@ def report_failure(events_file: str, topology: str, message: str, is_final: bool
     """Write a failure, already masked, to the events file, so that it is printed at once."""
     problem = message.removeprefix(f"topology {topology!r}: ")
     event, reason = ("ended", f"the loop failed: {problem}") if is_final else ("round_failed", f"{problem}; retrying")
-    described = with_time(run_event(event, None, reason))
+    described = add_timestamp(build_event(event, None, reason))
     with suppress(ClusterError):  # the message is in the result too
         EventsFile(topology, events_file, lambda shown: shown).append(described)
 
 
-def _parse_timing_or_none(request: Request) -> LoopTiming | None:
+def _parse_timing_or_none(request: CommandRequest) -> LoopTiming | None:
     """Return the loop's timing, or None if an option is invalid."""
     try:
         parse_fail_on(request.params["fail_on"])
-        check_rounds(request.params["max_rounds"])
-        return parse_loop_timing(topology_of(request.params).source, request.params)
+        check_max_rounds(request.params["max_rounds"])
+        return parse_loop_timing(parse_topology(request.params).source, request.params)
     except ClusterError:
         return None

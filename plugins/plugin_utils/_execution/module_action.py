@@ -23,13 +23,13 @@ from ansible.utils.display import Display
 
 from ...module_utils._config.topology import source_params
 from ...module_utils._module import Command
-from ...module_utils._results.findings import REPORTED_VARIABLE, without_findings
+from ...module_utils._results.findings import REPORTED_VARIABLE, drop_warnings_already_in_result
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
-from .arguments import arguments_from, request_of, short_secret_warnings
+from .arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
 from .event_tail import EventTailer, print_to_stderr
-from .interruption import is_interrupted, supervising_module
-from .runner import can_stand_in_for, print_debug_log, run_topologies
+from .interruption import is_interrupted, stop_module_on_interrupt
+from .runner import is_equivalent_interpreter, print_debug_log, run_topologies
 
 _ROLE = "selfheal.cluster.converge"
 
@@ -71,19 +71,19 @@ class ModuleAction(ActionBase):
         self, arguments: dict[str, Any], variables: dict[str, Any], events: AbstractContextManager[Any]
     ) -> dict[str, Any]:
         is_reported = "__playbook_step" in variables and "__converge_own_task" in variables
-        if self._runner_can_stand_in(variables):
+        if self._can_run_in_process(variables):
             try:
-                request = request_of(arguments, self.command.spec, self._task.check_mode)
+                request = build_validated_request(arguments, self.command.spec, self._task.check_mode)
             except (TypeError, ValueError):
                 pass  # the module reports invalid arguments in Ansible's usual words
             else:
                 result = run_topologies(self.command, {"": request}, self._loader.get_basedir(), events)[""]
-                if is_reported and (warnings := without_findings(result.pop("warnings", ()), result)):
+                if is_reported and (warnings := drop_warnings_already_in_result(result.pop("warnings", ()), result)):
                     result["warnings"] = warnings
                 return result
         if is_reported:  # ansible-core 2.21 takes the warnings of a module before they could be filtered here
             self._task.environment = [*(self._task.environment or ()), {REPORTED_VARIABLE: "1"}]
-        with events, supervising_module():
+        with events, stop_module_on_interrupt():
             return self._execute_module(
                 self.module, arguments, task_vars=variables, wrap_async=bool(self._task.async_val)
             )
@@ -111,7 +111,9 @@ class ModuleAction(ActionBase):
 
         def options_from_host_variables(options: list[str]) -> dict[str, Any]:
             host = variables.get("inventory_hostname", "")
-            return arguments_from(host, variables, options, lambda name: self._templar.template(variables[name]))
+            return arguments_from_host_variables(
+                host, variables, options, lambda name: self._templar.template(variables[name])
+            )
 
         if variables.get("ansible_role_name") == _ROLE:
             merged = {**task_args, **options_from_host_variables(list(self.command.spec))}
@@ -129,11 +131,11 @@ class ModuleAction(ActionBase):
         """Whether the module would run as a child of this process, as the same user."""
         return self._connection.transport == "local" and self._connection.become is None and not self._task.async_val
 
-    def _runner_can_stand_in(self, variables: Mapping[str, Any]) -> bool:
+    def _can_run_in_process(self, variables: Mapping[str, Any]) -> bool:
         # Ansible enforces ``timeout`` with an exception, which could end a run in the middle of a change.
         if not self._is_local or any(self._task.environment or ()) or self._task.timeout:
             return False
         target = self._task.delegate_to
         target_variables = variables["ansible_delegated_vars"][target] if target else variables
         interpreter = C.config.get_config_value("INTERPRETER_PYTHON", variables=target_variables)
-        return can_stand_in_for(str(self._templar.template(interpreter)))
+        return is_equivalent_interpreter(str(self._templar.template(interpreter)))

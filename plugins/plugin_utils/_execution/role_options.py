@@ -12,7 +12,7 @@ from typing import Any
 from ansible.errors import AnsibleUndefinedVariable, AnsibleValueOmittedError
 from ansible.module_utils.datatag import native_type_name
 
-from ...module_utils._config.values import duration_of
+from ...module_utils._config.values import parse_duration
 from ...module_utils._model.errors import OptionError
 from .loop_supervisor import loop_seconds
 
@@ -42,12 +42,12 @@ class RoleOptions:
         self.has_task_files = any(option in self._files for option in _DRIVER_TASKS)
         self.loops = loop_seconds(self._option_value("duration")) > 0
 
-    def has_hook_for(self, result: Mapping[str, Any]) -> bool:
+    def has_hook_for_events(self, result: Mapping[str, Any]) -> bool:
         event_names = {event["event"] for event in result.get("events", ())}
         event_names |= {refusal["reason"] for refusal in result.get("refused", ())}
         return any(HOOKS[name] in self._files for name in event_names & HOOKS.keys())
 
-    def problem(self, needs_fork: bool) -> str | None:
+    def describe_invalid_options(self, needs_fork: bool) -> str | None:
         """Return one message that lists all invalid options, or None.
 
         :param needs_fork: whether the topology runs as an ordinary task, so that a loop occupies one of the forks.
@@ -82,7 +82,7 @@ class RoleOptions:
 
     def _loop_problems(self, needs_fork: bool) -> Iterator[str]:
         try:
-            duration_of("duration", self._option_value("duration") or 0)
+            parse_duration("duration", self._option_value("duration") or 0)
         except OptionError as error:
             yield str(error)
         if not self.loops:

@@ -9,17 +9,19 @@ import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from ...module_utils._io.text import printable
+from ...module_utils._io.text import make_printable
 from ...module_utils._model.errors import OptionError
 from ...module_utils._model.member_table import RUNS
-from ...module_utils._results.causes import abbreviate_names, natural_sorted
+from ...module_utils._model.names import abbreviate_names, natural_sorted
 from .._inventory.cluster_file import host_name
 
 Result = Mapping[str, Any]
 _HEADINGS = ("MEMBER", "WAIT TO STOP", "WAIT TO RETURN", "OUTCOME")
 
 
-def order_of(info: Result, nodes: Sequence[Result], skipped: Sequence[str]) -> tuple[list[Result], dict[str, str]]:
+def plan_member_order(
+    info: Result, nodes: Sequence[Result], skipped: Sequence[str]
+) -> tuple[list[Result], dict[str, str]]:
     """Return the nodes to work on, in order, and why each other node or member is left out.
 
     A member in maintenance comes first, since it blocks the others. Members that are down follow, because the others
@@ -43,14 +45,14 @@ def order_of(info: Result, nodes: Sequence[Result], skipped: Sequence[str]) -> t
     }
     down = {*info["unreachable_nodes"], *(one["name"] for one in table.get("members", ()) if one["state"] != RUNS)}
 
-    def rank(name: str) -> tuple[bool, ...]:
+    def member_sort_key(name: str) -> tuple[bool, ...]:
         member = members[name]
         return not member["maintenance_until"], name not in down, not member["ok"], name == table.get("leader")
 
-    return [by_name[name] for name in sorted(natural_sorted(known - left_out.keys()), key=rank)], left_out
+    return [by_name[name] for name in sorted(natural_sorted(known - left_out.keys()), key=member_sort_key)], left_out
 
 
-def inventory_host_of(node: Result, topology: str, hosts: Sequence[str]) -> str:
+def find_delegate_host(node: Result, topology: str, hosts: Sequence[str]) -> str:
     """Return the host for ``delegate_to``: the user's own host of that name, the discovered host, or the address."""
     name, address = node["name"], node.get("address")
     machine = name.rpartition("@")[2]
@@ -66,14 +68,19 @@ def report_lines(plan: Result, visits: Sequence[Result], check_mode: bool) -> It
     """
     names = [node["name"] for node in plan["members"]]
     rows = [
-        (name, _waited(visit["begin"]), _waited(visit.get("end")), _outcome(visit, check_mode))
+        (
+            name,
+            _format_wait_time(visit["begin"]),
+            _format_wait_time(visit.get("end")),
+            _describe_outcome(visit, check_mode),
+        )
         for name, visit in zip(names, visits)
     ]
     rows += [(name, "-", "-", "not started") for name in names[len(visits) :]]
     rows += [(name, "-", "-", plan["left_out"][name]) for name in natural_sorted(plan["left_out"])]
     widths = [max(map(len, column)) for column in zip(_HEADINGS, *rows)]
     for row in (_HEADINGS, *rows):
-        yield printable("  ".join(map(str.ljust, row, widths)).rstrip())
+        yield make_printable("  ".join(map(str.ljust, row, widths)).rstrip())
 
 
 def resume_option(plan: Result, done: int) -> str:
@@ -89,16 +96,16 @@ def failure_message(plan: Result, visits: Sequence[Result]) -> str:
     state = f"{name} stays in maintenance until {until}" if until else f"{name} is not in maintenance"
     option = resume_option(plan, len(visits) - 1)
     return (
-        f"the rolling run stopped at {name} ({_outcome(visit, False)}); see the error above. {state}. To resume, fix "
-        f"the cause and run the same command again{option and f' with {option}'}"
+        f"the rolling run stopped at {name} ({_describe_outcome(visit, False)}); see the error above. {state}. To "
+        f"resume, fix the cause and run the same command again{option and f' with {option}'}"
     )
 
 
-def _waited(result: Result | None) -> str:
+def _format_wait_time(result: Result | None) -> str:
     return f"{result['waited']:.1f} s" if result and "waited" in result else "-"
 
 
-def _outcome(visit: Result, check_mode: bool) -> str:
+def _describe_outcome(visit: Result, check_mode: bool) -> str:
     begin, end = visit["begin"], visit.get("end")
     if check_mode and not visit.get("failure"):
         codes = dict.fromkeys(one["reason"] for one in begin.get("reasons", ()))

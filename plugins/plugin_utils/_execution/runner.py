@@ -25,11 +25,11 @@ from typing import Any
 from ansible import constants as C
 from ansible.utils.display import Display
 
-from ...module_utils._io.sharing import sharing
-from ...module_utils._module import Command, Request, execute
+from ...module_utils._io.sharing import share_instances
+from ...module_utils._module import Command, CommandRequest, execute_command
 from ...module_utils._reconcile.signals import cancel_threads_on_signal
 from .child_process import ChildProcess, Send
-from .interruption import supervising_runner
+from .interruption import forward_interrupts_to_runner
 from .loop_supervisor import loop_seconds, report_failure, supervise_loop
 
 _MAX_THREADS = 100
@@ -42,7 +42,7 @@ _POLL_SECONDS = 0.5
 
 def run_topologies(
     command: Command,
-    requests: Mapping[str, Request],
+    requests: Mapping[str, CommandRequest],
     directory: str,
     events: AbstractContextManager[Any],
     restart_loops: bool = False,
@@ -55,15 +55,15 @@ def run_topologies(
     """
     with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as scratch:
 
-        def work(send: Send) -> None:
+        def run_worker(send: Send) -> None:
             os.chdir(directory)
             # The kubernetes client writes keys to temporary files. Its atexit handler does not run in a fork.
             tempfile.tempdir = scratch
             with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null), redirect_stderr(null):
                 run_in_threads(command, requests, send, restart_loops)
 
-        child = ChildProcess(work)
-        with child, events, supervising_runner():
+        child = ChildProcess(run_worker)
+        with child, events, forward_interrupts_to_runner():
             results = dict(child.results())
     lost = (
         f"the runner process was ended by {child.killed_by or 'an error'} before this run finished. It is safe to run"
@@ -72,31 +72,37 @@ def run_topologies(
     return {key: results.get(key) or _failed_result(request, lost) for key, request in requests.items()}
 
 
-def run_in_threads(command: Command, requests: Mapping[str, Request], send: Send, restart_loops: bool = False) -> None:
+def run_in_threads(
+    command: Command, requests: Mapping[str, CommandRequest], send: Send, restart_loops: bool = False
+) -> None:
     """Run the command for each request, and send each result as soon as it is ready."""
     has_loops = any(map(_is_loop, requests.values()))
     open_files = _raise_open_files_limit()
     limit = len(requests) if has_loops else max(1, min(_MAX_THREADS, open_files // _OPEN_FILES_PER_RUN))
     first, waiting = list(requests.items())[:limit], deque(list(requests.items())[limit:])
-    with sharing(), _shared_watches(has_loops and len(requests) > 1), cancel_threads_on_signal() as is_interrupted:
+    with (
+        share_instances(),
+        _share_kubernetes_watches(has_loops and len(requests) > 1),
+        cancel_threads_on_signal() as is_interrupted,
+    ):
 
-        def result_for(request: Request) -> dict[str, Any]:
+        def run_request(request: CommandRequest) -> dict[str, Any]:
             if is_interrupted():
                 return _failed_result(request, "interrupted before the run started")
             if restart_loops and _is_loop(request):
                 return supervise_loop(partial(run_command, command), request, is_interrupted)
             return run_command(command, request)
 
-        def work(key: str, request: Request) -> None:
-            send(key, result_for(request))
+        def run_worker(key: str, request: CommandRequest) -> None:
+            send(key, run_request(request))
             with suppress(IndexError):
                 while True:
                     key, request = waiting.popleft()
-                    send(key, result_for(request))
+                    send(key, run_request(request))
 
         threads, without_thread = [], []
         for key, request in first:
-            thread = threading.Thread(target=work, args=(key, request))
+            thread = threading.Thread(target=run_worker, args=(key, request))
             try:
                 thread.start()
                 threads.append(thread)
@@ -110,12 +116,12 @@ def run_in_threads(command: Command, requests: Mapping[str, Request], send: Send
                     without_thread.append((key, request))
         _wait_for_threads(threads)
         for key, request in without_thread:
-            work(key, request)
+            run_worker(key, request)
 
 
-def run_command(command: Command, request: Request) -> dict[str, Any]:
+def run_command(command: Command, request: CommandRequest) -> dict[str, Any]:
     """Run the command, and return what the module would have returned."""
-    done = execute(command, request)
+    done = execute_command(command, request)
     values, warnings = done.returned
     result: dict[str, Any] = request.masked(values)
     if warnings:
@@ -130,7 +136,7 @@ def print_debug_log(result: dict[str, Any]) -> None:
 
 
 @cache
-def can_stand_in_for(interpreter: str) -> bool:
+def is_equivalent_interpreter(interpreter: str) -> bool:
     """Whether the runner behaves as a local module would under this Python interpreter.
 
     The directories are compared too, since two virtual environments can link to the same program.
@@ -147,11 +153,11 @@ def can_stand_in_for(interpreter: str) -> bool:
         return False
 
 
-def _failed_result(request: Request, problem: str) -> dict[str, Any]:
-    return {"failed": True, "msg": request.failure(problem)}
+def _failed_result(request: CommandRequest, problem: str) -> dict[str, Any]:
+    return {"failed": True, "msg": request.format_failure(problem)}
 
 
-def _is_loop(request: Request) -> bool:
+def _is_loop(request: CommandRequest) -> bool:
     return loop_seconds(request.params.get("duration")) > 0 and not request.check_mode
 
 
@@ -168,12 +174,12 @@ def _wait_for_threads(threads: Sequence[threading.Thread]) -> None:
                 os.kill(os.getpid(), signal.SIGTERM)
 
 
-def _shared_watches(is_needed: bool) -> AbstractContextManager[None]:
+def _share_kubernetes_watches(is_needed: bool) -> AbstractContextManager[None]:
     if not is_needed:
         return nullcontext()
-    from ...module_utils._kubernetes.shared_watches import shared_watches
+    from ...module_utils._kubernetes.shared_watches import share_watches
 
-    return shared_watches()
+    return share_watches()
 
 
 def _raise_open_files_limit() -> int:

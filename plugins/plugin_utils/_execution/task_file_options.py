@@ -11,16 +11,16 @@ from ansible.errors import AnsibleActionFail
 from ansible.utils.display import Display
 
 from ...module_utils._config.argument_spec import DEFAULT_DRIVER
-from ...module_utils._config.policy_options import POLICY_SPEC, check_protect, parse_policy, policy_warnings
-from ...module_utils._config.topology import check_supported, parse_paused_until, parse_watch_option
+from ...module_utils._config.policy_options import POLICY_SPEC, check_protect_patterns, parse_policy, policy_warnings
+from ...module_utils._config.topology import check_driver_supports_options, parse_paused_until, parse_watch_option
 from ...module_utils._drivers.tasks import OPTIONS
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._model.options import Topology
-from ...module_utils._results.findings import without_findings
+from ...module_utils._results.findings import drop_warnings_already_in_result
 from ...module_utils._rules.declared import DeclaredFacts, rules_from_facts
-from ...module_utils._strategies.registry import options_of
+from ...module_utils._strategies.registry import get_declared_options
 from .._inventory.cluster_file import FACTS_SPEC
-from .._inventory.source_options import PluginError, validate_options, validate_source, without_tags
+from .._inventory.source_options import PluginError, strip_ansible_tags, validate_options, validate_source
 from .task_file_steps import next_step
 
 _OPTIONS_SPEC: dict[str, dict[str, Any]] = {
@@ -50,9 +50,11 @@ def next_step_from_options(
         source = validate_source(topology, {"strategy": strategy, "config": config or {}})
         validated = validate_options(topology, _OPTIONS_SPEC, options)
         rules = rules_from_facts(DeclaredFacts(**validated.pop("facts")))
-        check_supported("task files", OPTIONS, validated)
-        policy = parse_policy(validated.pop("policy"), source.config, options_of(source.strategy).may_omit_live_members)
-        check_protect(policy.protect)
+        check_driver_supports_options("task files", OPTIONS, validated)
+        policy = parse_policy(
+            validated.pop("policy"), source.config, get_declared_options(source.strategy).may_omit_live_members
+        )
+        check_protect_patterns(policy.protect)
         unused = tuple(policy_warnings(policy, "task files"))
         if parse_watch_option(validated.pop("watch") or False):
             unused += ("watch: has no effect with task files, which do not support loops. Set watch to auto.",)
@@ -65,13 +67,13 @@ def next_step_from_options(
             paused_until=parse_paused_until(validated.pop("paused_until")),
             warnings=unused,
         )
-        step, warnings = next_step(without_tags(log), wanted, rules, **validated)
+        step, warnings = next_step(strip_ansible_tags(log), wanted, rules, **validated)
     except ClusterError as error:
         problem = f"topology {topology!r}: {error}"
     except (PluginError, ValueError) as error:
         problem = str(error)
     else:
-        for warning in without_findings(warnings, step.get("result", {})) if is_reported else warnings:
+        for warning in drop_warnings_already_in_result(warnings, step.get("result", {})) if is_reported else warnings:
             Display().warning(warning)
         return dict(step)
     raise AnsibleActionFail(problem)

@@ -14,7 +14,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
-from ...module_utils._drivers.tasks import TaskDriver, Tasks, parse_observation
+from ...module_utils._drivers.tasks import TaskDriver, TaskFileRunner, parse_observation
 from ...module_utils._model.errors import RoundAborted, RoundError
 from ...module_utils._model.nodes import Discovery, Node
 from ...module_utils._model.observation import Observation
@@ -22,7 +22,7 @@ from ...module_utils._model.options import Topology
 from ...module_utils._model.plan import Action
 from ...module_utils._model.results import ModuleResult
 from ...module_utils._reconcile.reconciler import Reconciler
-from ...module_utils._reconcile.runs import check_rounds, run_to_result, run_with_fail_on
+from ...module_utils._reconcile.runs import check_max_rounds, run_in_new_event_loop, run_with_fail_on
 from ...module_utils._results.discovery_data import discovery_from_result
 from ...module_utils._results.record import EarlierRun, RunRecord
 from ...module_utils._rules.base import Rules
@@ -64,7 +64,7 @@ def next_step(
         warnings instead, and fail also has ``msg``.
     :raises OptionError: ``max_rounds`` is less than 1, or a value of ``fail_on`` is not a verdict.
     """
-    check_rounds(max_rounds)
+    check_max_rounds(max_rounds)
     replay = Replay(learned)
     state = open_state(topology, memory, backend=replay.backend())
     record = RunRecord(topology.name, full, check_mode, EarlierRun(verdict=None if inspect else state.run_log.verdict))
@@ -79,12 +79,12 @@ def next_step(
     try:
         values, warnings = run_with_fail_on(
             fail_on,
-            lambda: run_to_result(
+            lambda: run_in_new_event_loop(
                 reconciler.inspect if inspect else lambda: reconciler.converge(check_mode, max_rounds),
                 lambda: ModuleResult(record.info_result() if inspect else record.membership_result(), record.warnings),
             ),
         )
-    except _StepNeeded as needed:
+    except _NextStepRequired as needed:
         return ModuleResult({**needed.step, "learned": replay.learned})
     except RoundError as error:
         problem = f"topology {topology.name!r}: {error}"
@@ -98,13 +98,13 @@ def _without_timings(result: Mapping[str, Any]) -> dict[str, Any]:
     return {key: value for key, value in result.items() if key != "timings"}
 
 
-class _StepNeeded(Exception):
+class _NextStepRequired(Exception):
     def __init__(self, step: dict[str, Any]) -> None:
         super().__init__(step["step"])
         self.step = step
 
 
-class _LoggedTasks(Tasks):
+class _LoggedTasks(TaskFileRunner):
     """Replays the logged outcomes of task files in order, and keeps the node addresses for later steps.
 
     :param record: lets error messages say whether anything was changed.
@@ -127,15 +127,15 @@ class _LoggedTasks(Tasks):
         self._addresses.update((node.name, node.address) for node in desired)
         entry = self._next_log_entry(LIST, nodes=[node.as_dict() for node in desired], pause=pause)
         if entry.get("problem"):
-            raise RoundAborted(f"list_nodes_tasks failed, {self._record.changed_clause}: {entry['problem']}")
+            raise RoundAborted(f"list_nodes_tasks failed, {self._record.changes_made_text}: {entry['problem']}")
         try:
             return parse_observation(entry.get("views"), entry.get("unreachable"), entry.get("down"), desired)
         except ValueError as error:
             raise RoundAborted(
-                f"list_nodes_tasks set invalid variables, {self._record.changed_clause}: {error}"
+                f"list_nodes_tasks set invalid variables, {self._record.changes_made_text}: {error}"
             ) from error
 
-    def change(self, step: str, actions: Sequence[Action]) -> dict[Action, str | None]:
+    def run_change_tasks(self, step: str, actions: Sequence[Action]) -> dict[Action, str | None]:
         entry = self._next_log_entry(step, actions=[self._describe_action(step, action) for action in actions])
         return dict(zip(actions, entry["problems"], strict=True))
 
@@ -153,13 +153,13 @@ class _LoggedTasks(Tasks):
     def _next_log_entry(self, step: str, **details: Any) -> Mapping[str, Any]:
         """Return the next log entry.
 
-        :raises _StepNeeded: the tasks have not run this step yet.
+        :raises _NextStepRequired: the tasks have not run this step yet.
         """
         if self._position == MAX_STEPS:
             raise RoundAborted(f"the run reached the limit of {MAX_STEPS} steps. Lower max_rounds and run again.")
         if self._position == len(self._log):
-            needed = _StepNeeded({"step": step, **details})
-            self._replay.ends_with(needed)
+            needed = _NextStepRequired({"step": step, **details})
+            self._replay.fail_further_access(needed)
             raise needed
         entry = self._log[self._position]
         if entry.get("step") != step:

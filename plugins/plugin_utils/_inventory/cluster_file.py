@@ -18,14 +18,14 @@ from ansible.plugins.loader import vars_loader
 from ansible.template import trust_as_template
 
 from ...module_utils._config.argument_spec import DEFAULT_DRIVER, TOPOLOGY_SPEC
-from ...module_utils._config.topology import check_supported, parse_fail_on, parse_watch_option
+from ...module_utils._config.topology import check_driver_supports_options, parse_fail_on, parse_watch_option
 from ...module_utils._drivers import registry as drivers
 from ...module_utils._drivers import tasks
 from ...module_utils._model.errors import OptionError
-from ...module_utils._model.options import CALLS, check_known, check_option_names
+from ...module_utils._model.options import CALLS, check_known_choice, check_option_names
 from ...module_utils._model.suggestions import did_you_mean
 from ...module_utils._strategies import registry as strategies
-from .source_options import PluginError, secrets_in
+from .source_options import PluginError, find_secret_options
 
 FACTS_SPEC: dict[str, dict[str, Any]] = {
     key: {"type": "bool", "default": False} for key in ("reversible", "transitive")
@@ -79,7 +79,7 @@ RESERVED_NAMES = ("all", "ungrouped", "topologies", "localhost", "127.0.0.1", ":
 """Names that are reserved in an inventory and cannot be used for a topology."""
 
 
-def check_name(name: Any) -> None:
+def check_topology_name(name: Any) -> None:
     """Check that a topology's name is usable as a host name and in ``--limit``.
 
     :raises PluginError: the name is invalid or reserved.
@@ -129,16 +129,16 @@ def _check_strategy_and_driver(options: Mapping[str, Any], known: Mapping[str, A
     """
     strategy = known["strategy"]
     if strategy is not None:
-        check_known("strategy", strategy, strategies.NAMES)
+        check_known_choice("strategy", strategy, strategies.NAMES)
         check_option_names(
-            "config", strategy, strategies.options_of(strategy), _keys_with_values(options.get("config"))
+            "config", strategy, strategies.get_declared_options(strategy), _keys_with_values(options.get("config"))
         )
     if known.get("watch") is not None:
         parse_watch_option(known["watch"])
     fail_on = known.get("fail_on") or ()
     parse_fail_on([fail_on] if isinstance(fail_on, str) else [word for word in fail_on if word])
     if any(options.get(key) for key in _TASK_FILE_OPTIONS):
-        check_supported("task files", tasks.OPTIONS, known)
+        check_driver_supports_options("task files", tasks.OPTIONS, known)
     elif any(options.get(key) for key in _DRIVER_OPTIONS):
         _check_driver(options, known)
 
@@ -146,10 +146,10 @@ def _check_strategy_and_driver(options: Mapping[str, Any], known: Mapping[str, A
 def _check_driver(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
     driver = DEFAULT_DRIVER if options.get("driver") is None else known["driver"]
     if driver is not None:
-        check_known("driver", driver, drivers.NAMES)
-        chosen = drivers.options_of(driver)
+        check_known_choice("driver", driver, drivers.NAMES)
+        chosen = drivers.get_declared_options(driver)
         check_option_names("driver_config", driver, chosen, _keys_with_values(options.get("driver_config")))
-        check_supported(f"driver {driver!r}", chosen, known)
+        check_driver_supports_options(f"driver {driver!r}", chosen, known)
 
 
 def _keys_with_values(section: Any) -> list[str]:
@@ -181,7 +181,7 @@ def unknown_option_message(key: Any, known: Collection[str], prefix: str = "") -
     return f"{key}: is not an option" + (hint or f" (the options: {', '.join(sorted(known))})")
 
 
-def check_one_file(topology: str, files: Sequence[str]) -> None:
+def check_defined_in_one_file(topology: str, files: Sequence[str]) -> None:
     """Check that only one file defines the topology.
 
     :raises PluginError: ``files`` has more than one entry.
@@ -192,7 +192,7 @@ def check_one_file(topology: str, files: Sequence[str]) -> None:
         )
 
 
-def check_top_level(document: Mapping[str, Any], known: Collection[str]) -> None:
+def check_top_level_keys(document: Mapping[str, Any], known: Collection[str]) -> None:
     """Check the top-level keys of an inventory file.
 
     :raises PluginError: the file has an unknown option or defines no topologies.
@@ -228,7 +228,7 @@ def host_vars(
     """
     set_options = {key: value for key, value in options.items() if value is not None}
     variables = {**_LOCAL_CONNECTION, "topology_directory": os.path.dirname(os.path.abspath(path))}
-    for (option, key), value in secrets_in(TOPOLOGY_SPEC, set_options):
+    for (option, key), value in find_secret_options(TOPOLOGY_SPEC, set_options):
         if isinstance(value, (str, int, float)) and not is_template(value):
             set_options[option] = {**set_options[option], key: trust_as_template(_READ_FROM_FILE % (option, key))}
             variables["topology_file"] = path
@@ -259,6 +259,6 @@ def load_host_vars(loader: Any, path: str, name: str) -> dict[str, Any]:
     return loaded
 
 
-def problem_vars(problem: str) -> dict[str, Any]:
+def invalid_topology_vars(problem: str) -> dict[str, Any]:
     """Return the variables of an invalid topology's host, which make any task that uses them fail with ``problem``."""
     return {**_LOCAL_CONNECTION, "topology_problem": problem, "topology_strategy": trust_as_template(_FAILING_TEMPLATE)}

@@ -25,7 +25,7 @@ def with_controller_paths(params: Mapping[str, Any], directory: str) -> dict[str
     :param directory: where the topology's relative paths start, such as the directory of its cluster file.
     """
     strategy = params.get("strategy")
-    names = strategies.options_of(strategy).names if strategy in strategies.NAMES else frozenset()
+    names = strategies.get_declared_options(strategy).names if strategy in strategies.NAMES else frozenset()
     if "directory" not in names:
         return dict(params)
     try:

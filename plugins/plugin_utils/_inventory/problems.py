@@ -34,7 +34,7 @@ class InventoryProblems:
         self._path = path
         self._texts: dict[str, bool] = {}
 
-    def text(self, problem: Exception, topology: str | None = None) -> str:
+    def format_with_location(self, problem: Exception, topology: str | None = None) -> str:
         """Return the error's message with the file name and line number appended, unless it already names the file."""
         if self._path in str(problem):
             return str(problem)
@@ -60,7 +60,7 @@ class InventoryProblems:
             return
         if any(map(constants.config.get_config_value, _MUST_FAIL)):
             raise AnsibleParserError("; ".join(self._texts))
-        has_final_report = _playbooks_report_problems()
+        has_final_report = _will_playbook_report_problems()
         for text, reported_on_use in self._texts.items():
             if not (reported_on_use and has_final_report):
                 Display().error(text)
@@ -93,7 +93,7 @@ def _find_child(node: yaml.Node | None, key: str) -> tuple[int, yaml.Node] | Non
     return None
 
 
-def _playbooks_report_problems() -> bool:
+def _will_playbook_report_problems() -> bool:
     """Whether this command runs only playbooks of this collection that end with a report on every topology."""
     cli_args = context.CLIARGS
     playbooks = cli_args.get("args") or ()

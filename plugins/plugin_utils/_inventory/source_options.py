@@ -43,7 +43,7 @@ def validate_options(topology: str, spec: Spec, params: Mapping[str, Any]) -> di
 
     :raises PluginError: the options do not fit the spec.
     """
-    untagged = without_tags(params)
+    untagged = strip_ansible_tags(params)
     result = ArgumentSpecValidator(spec).validate(untagged)
     if result.error_messages:
         unknown = list(unknown_options(spec, untagged))
@@ -75,27 +75,27 @@ def run_discovery(source: Source) -> Discovery:
     return discovery
 
 
-def nodes_with_warnings(topology: str, discovery: Discovery) -> list[dict[str, Any]]:
+def export_nodes_and_show_warnings(topology: str, discovery: Discovery) -> list[dict[str, Any]]:
     """Return the nodes as plain data. Show a warning for each note, and if the discovery is not complete."""
     for note in discovery.notes:
         Display().warning(f"topology {topology!r}: {note}")
     if discovery.status != COMPLETE:
         Display().warning(f"topology {topology!r}: the discovery is {discovery.status}: {'; '.join(discovery.reasons)}")
-    return [without_tags(node.as_dict()) for node in discovery.nodes]
+    return [strip_ansible_tags(node.as_dict()) for node in discovery.nodes]
 
 
-def without_tags(value: Any) -> Any:
+def strip_ansible_tags(value: Any) -> Any:
     """Return a copy without Ansible's data tags, so that nothing in it is evaluated as a template later."""
     return json.loads(json.dumps(value, default=str))
 
 
 def masked_error(topology: str, problem: str, params: Mapping[str, Any], option: str = "") -> PluginError:
     """Return an error for the user, with the secrets in ``params`` masked."""
-    secrets = {str(value) for _path, value in secrets_in(DISCOVERY_SPEC, params) if value not in (None, "")}
+    secrets = {str(value) for _path, value in find_secret_options(DISCOVERY_SPEC, params) if value not in (None, "")}
     return PluginError(mask(f"topology {str(topology)!r}: {problem}", secrets), option)
 
 
-def secrets_in(
+def find_secret_options(
     spec: Spec, params: Mapping[str, Any], path: tuple[str, ...] = ()
 ) -> Iterator[tuple[tuple[str, ...], Any]]:
     """Yield the path and value of each option that the spec marks as ``no_log``."""
@@ -104,14 +104,14 @@ def secrets_in(
         if value is not None and option.get("no_log"):
             yield (*path, key), value
         elif isinstance(value, Mapping) and "options" in option:
-            yield from secrets_in(option["options"], value, (*path, key))
+            yield from find_secret_options(option["options"], value, (*path, key))
 
 
 def without_secrets(params: Mapping[str, Any]) -> dict[str, Any]:
     """Return ``strategy`` and ``config`` without the secret options."""
     config = params.get("config")
     if isinstance(config, Mapping):
-        secrets = {path[-1] for path, _value in secrets_in(DISCOVERY_SPEC, params)}
+        secrets = {path[-1] for path, _value in find_secret_options(DISCOVERY_SPEC, params)}
         config = {key: value for key, value in config.items() if key not in secrets}
     return {"strategy": params.get("strategy"), "config": config}
 
@@ -124,7 +124,7 @@ def source_cache_digest(topology: str, params: Mapping[str, Any]) -> str:
     request = [topology, params]
     if params["strategy"] == "kubernetes":
         request.append(_api_server(params["config"] or {}))
-    return sha256(json.dumps(without_tags(request), sort_keys=True).encode()).hexdigest()[:16]
+    return sha256(json.dumps(strip_ansible_tags(request), sort_keys=True).encode()).hexdigest()[:16]
 
 
 def _api_server(config: Mapping[str, Any]) -> Any:

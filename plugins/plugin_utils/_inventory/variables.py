@@ -16,7 +16,7 @@ from typing import Any
 
 from ansible.utils.display import Display
 
-from ...module_utils._config.values import list_of
+from ...module_utils._config.values import split_list_items
 from ...module_utils._model.suggestions import MAX_TYPO_EDITS, closest_name, edit_distance
 from .cluster_file import TOPOLOGY_KEYS
 
@@ -98,7 +98,7 @@ def check_variables(subject: str, variables: Collection[str], own: Callable[[], 
 
 def warn_of_typos(variables: Iterable[str], own: Callable[[], Any] = list) -> list[str]:
     """Warn about each variable that looks like a misspelt role variable, and return their names."""
-    typos = _without_own_variables({name: _typo_of_role(name) for name in variables}, own)
+    typos = _without_own_variables({name: _suggest_role_variable(name) for name in variables}, own)
     for name, suggestion in typos.items():
         Display().warning(
             f"variable {name} is ignored: did you mean {suggestion}? "
@@ -113,7 +113,7 @@ def _without_own_variables(findings: Mapping[str, str | None], own: Callable[[],
     return {name: suspects[name] for name in sorted(suspects) if not any(fnmatchcase(name, glob) for glob in globs)}
 
 
-def _typo_of_role(name: str) -> str | None:
+def _suggest_role_variable(name: str) -> str | None:
     """Return the variable that was probably meant. Only the part after the role's name is compared."""
     word, _underscore, part = name.partition("_")
     if word not in ROLE_VARIABLES or not part or name in ROLE_VARIABLES[word]:
@@ -141,7 +141,7 @@ def _closest_known_word(part: str, known: Iterable[str], max_distance: int = MAX
 def _topology_variable_error(name: str) -> str | None:
     """Return the error for a name that looks like a misspelt topology variable, or None."""
     word = _first_word(name)
-    distance = _distance_to_prefix(word)
+    distance = _edit_distance_to_prefix(word)
     rest = (
         _CAMEL_CASE.sub("_", name[len(word) :]).replace("-", "_").lower().lstrip("._")
         if distance <= MAX_TYPO_EDITS
@@ -179,11 +179,11 @@ def _first_word(name: str) -> str:
 
 
 @lru_cache(maxsize=256)
-def _distance_to_prefix(word: str) -> int:
+def _edit_distance_to_prefix(word: str) -> int:
     """Return the edit distance from the word to ``topology``. It is cached, since many names share a first word."""
     return edit_distance(word, _TOPOLOGY)
 
 
 def _parse_patterns(value: Any) -> list[str]:
     """Return the patterns in a list, or in a comma-separated string from the command line."""
-    return list_of(map(str, value if isinstance(value, (list, tuple)) else [value or ""]))
+    return split_list_items(map(str, value if isinstance(value, (list, tuple)) else [value or ""]))

@@ -9,13 +9,13 @@ import json
 from collections.abc import Collection, Sequence
 from typing import Any
 
-from ...module_utils._io.text import printable
+from ...module_utils._io.text import make_printable
 from ...module_utils._model.reasons import STATE_UNKNOWN, Verdict
 from .findings import reason_findings
 from .markup import truncate
 from .table import TableLine, node_counts
 from .topology_result import TopologyResult, latest_results_by_name
-from .words import BAD, GOOD, WARN, status_of, summarize_cluster
+from .words import BAD, GOOD, WARN, summarize_cluster, topology_status
 
 OK, NOT_WHOLE, UNDETERMINED = 0, 2, 4
 """The exit codes. Ansible exits with 2 if a host failed and with 4 if a host is unreachable, which takes precedence."""
@@ -23,7 +23,7 @@ _LEVELS = {OK: GOOD, NOT_WHOLE: WARN, UNDETERMINED: BAD}
 _MAX_LINE_LENGTH = 500
 
 
-def exit_code_of(result: TopologyResult, allow: Collection[str] = ()) -> int:
+def topology_exit_code(result: TopologyResult, allow: Collection[str] = ()) -> int:
     """Return the exit code for one topology.
 
     :param allow: the verdicts to accept in addition to ``whole``.
@@ -39,27 +39,27 @@ def exit_code_of(result: TopologyResult, allow: Collection[str] = ()) -> int:
 
 def format_check_line(result: TopologyResult) -> str:
     """Return one line with the topology, its verdict, the affected nodes, and the causes if they fit."""
-    start = f"{result.topology}: {status_of(result).label}: "
-    line = printable(start + summarize_cluster(result))
+    start = f"{result.topology}: {topology_status(result).label}: "
+    line = make_printable(start + summarize_cluster(result))
     if len(line) > _MAX_LINE_LENGTH:
-        return truncate(printable(start + summarize_cluster(result, with_causes=False)), _MAX_LINE_LENGTH)
-    why = printable("; ".join(finding.text for finding in reason_findings(result)))
+        return truncate(make_printable(start + summarize_cluster(result, with_causes=False)), _MAX_LINE_LENGTH)
+    why = make_printable("; ".join(finding.text for finding in reason_findings(result)))
     longer = f"{line} Cause: {why}."
     return longer if why and len(longer) <= _MAX_LINE_LENGTH else line
 
 
-def check_lines(results: Sequence[TopologyResult], allow: Collection[str] = ()) -> list[TableLine]:
+def format_check_lines(results: Sequence[TopologyResult], allow: Collection[str] = ()) -> list[TableLine]:
     """Return one line per topology, sorted naturally by name."""
     return [
-        TableLine(format_check_line(result), _LEVELS[exit_code_of(result, allow)])
+        TableLine(format_check_line(result), _LEVELS[topology_exit_code(result, allow)])
         for result in latest_results_by_name(results)
     ]
 
 
-def check_json(results: Sequence[TopologyResult], allow: Collection[str], time: str) -> str:
+def format_check_json(results: Sequence[TopologyResult], allow: Collection[str], time: str) -> str:
     """Return the check's outcome as JSON, with the overall exit ``code`` and the details of each topology."""
     ordered = latest_results_by_name(results)
-    codes = [exit_code_of(result, allow) for result in ordered]
+    codes = [topology_exit_code(result, allow) for result in ordered]
     content = {
         "time": time,
         "code": max(codes, default=OK),
@@ -77,8 +77,8 @@ def _topology_entry(result: TopologyResult, code: int) -> dict[str, Any]:
         "failure": result.failure or None,
         "desired": nodes[1] if nodes else None,
         "joined": nodes[0] if nodes else None,
-        "islands": len(result.islands) if result.was_read else None,
+        "islands": len(result.islands) if result.has_queried_members else None,
         "unreachable": dict(result.unreachable),
-        "refused": len(result.refused) if result.was_read else None,
+        "refused": len(result.refused) if result.has_queried_members else None,
         "read": result.time or None,
     }

@@ -39,10 +39,10 @@ class ReportFile:
             before is None or mode != self.mode or self.without_timestamps(before) != self.without_timestamps(self.text)
         )
         if not check_mode:
-            self._replace(path)
+            self._replace_atomically(path)
         return changed, _file_diff(str(self.path), before or "", self.text) if changed else {}
 
-    def _replace(self, path: Path) -> None:
+    def _replace_atomically(self, path: Path) -> None:
         # The suffix must not be .prom: the collector reads each file with that suffix, even a hidden one.
         descriptor, name = tempfile.mkstemp(prefix=f".{path.name}.", suffix=".tmp", dir=path.parent)
         try:

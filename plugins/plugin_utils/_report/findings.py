@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from ...module_utils._io.text import printable
+from ...module_utils._io.text import make_printable
 from ...module_utils._model.reasons import Reason
 from ...module_utils._results.causes import group_by_cause
 from ...module_utils._results.findings import PARTIAL_DISCOVERY
@@ -27,7 +27,7 @@ class Finding(NamedTuple):
 def unreachable_findings(result: TopologyResult) -> Iterator[Finding]:
     for names, cause in group_by_cause(result.unreachable):
         tried = "" if result.failed_connects.isdisjoint(names) else " (a member also failed to connect)"
-        yield Finding(f"no answer from {result.abbreviate(names)}: {cause}{tried}", cause)
+        yield Finding(f"no answer from {result.abbreviate_display_names(names)}: {cause}{tried}", cause)
 
 
 def refusal_findings(result: TopologyResult) -> Iterator[Finding]:
@@ -41,13 +41,13 @@ def refusal_findings(result: TopologyResult) -> Iterator[Finding]:
     for (row, is_again), names in sorted(groups.items(), key=lambda group: group[0]):
         why = explain_action(row, result)
         if row.reason == Reason.AWAITING_START:
-            yield Finding(f"waiting for {result.abbreviate(names)} to start: {why}", why)
+            yield Finding(f"waiting for {result.abbreviate_display_names(names)} to start: {why}", why)
             continue
         since = min((result.missing_since[name] for name in names if name in result.missing_since), default="")
         missing = f" (missing since {format_time(since)})" if since and row.action == "prune" else ""
-        subject = f"further changes to {result.abbreviate(names)} are held back"
+        subject = f"further changes to {result.abbreviate_display_names(names)} are held back"
         if not is_again:
-            subject = f"refused to {row.verb.infinitive} {result.abbreviate(names)}"
+            subject = f"refused to {row.verb.infinitive} {result.abbreviate_display_names(names)}"
         yield Finding(f"{subject}: {why}{missing}", why)
 
 
@@ -69,7 +69,7 @@ def omitted_findings(result: TopologyResult, shown: str) -> Iterator[str]:
     words = " ".join(shown.split())
 
     def missing_from_output(findings: Iterator[Finding]) -> list[str]:
-        return [one.text for one in findings if " ".join(printable(one.fact).split()) not in words]
+        return [one.text for one in findings if " ".join(make_printable(one.fact).split()) not in words]
 
     for text in (
         "; ".join(missing_from_output(reason_findings(result))),
@@ -77,4 +77,4 @@ def omitted_findings(result: TopologyResult, shown: str) -> Iterator[str]:
         *missing_from_output(unreachable_findings(result)),
     ):
         if text:
-            yield printable(f"topology {result.topology!r}: {text}")
+            yield make_printable(f"topology {result.topology!r}: {text}")

@@ -9,9 +9,9 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 from .._inventory.escaping import escape_templates
-from .check import OK, UNDETERMINED, exit_code_of
+from .check import OK, UNDETERMINED, topology_exit_code
 from .topology_result import TopologyResult, latest_results_by_name, parse_result
-from .words import RUN_FAILED, status_of
+from .words import RUN_FAILED, topology_status
 
 
 def host_results(hosts: Iterable[str], hostvars: Any) -> list[TopologyResult]:
@@ -35,12 +35,12 @@ def failed_task_result(one: TopologyResult, allow: Collection[str] | None) -> di
 
     :param allow: for a check, the verdicts to accept in addition to ``whole``. With None, only failed runs fail.
     """
-    status = status_of(one)
+    status = topology_status(one)
     if allow is None:
         fails, is_unknown = bool(one.failure), one.host_unreachable
         message = f"topology {one.topology!r}: {'' if status == RUN_FAILED else f'{status.label}, and '}the run failed"
     else:
-        fails, is_unknown = exit_code_of(one, allow) != OK, exit_code_of(one, allow) == UNDETERMINED
+        fails, is_unknown = topology_exit_code(one, allow) != OK, topology_exit_code(one, allow) == UNDETERMINED
         message = f"{one.topology}: {status.label}"
     # "shown" tells the callback summary that the cause is already printed.
     return {"unreachable" if is_unknown else "failed": True, "shown": True, "msg": message} if fails else {}

@@ -64,7 +64,7 @@ def lay_out_graph(sizes: Sequence[int], apart: int) -> GraphLayout:
     top = _MARGIN
     for row, row_width in zip(rows, widths):
         islands += _place_row(row, (width - row_width) / 2, top)
-        top += 2 * max(_hull_radius(ring) for ring in row) + _LABEL_HEIGHT + _GAP
+        top += 2 * max(_island_outline_radius(ring) for ring in row) + _LABEL_HEIGHT + _GAP
     points = tuple(_grid_points(apart, columns, (width - apart_width) / 2 + _MARGIN, top + _LABEL_HEIGHT + _MARGIN))
     bottom = points[-1].y + NODE_RADIUS + _MARGIN if points else top - _GAP
     return GraphLayout(width, bottom + _MARGIN, tuple(islands), points, top)
@@ -84,12 +84,12 @@ def _ring_for_island(size: int) -> _NodeRing:
     return _NodeRing(size, max(neighbours, min(22.0 + 6.0 * size, 80.0)))
 
 
-def _hull_radius(ring: _NodeRing) -> float:
+def _island_outline_radius(ring: _NodeRing) -> float:
     return max(ring.radius + NODE_RADIUS + _HULL_PADDING, _MIN_HULL_RADIUS)
 
 
 def _row_width(row: Sequence[_NodeRing]) -> float:
-    return sum(2 * _hull_radius(ring) for ring in row) + _GAP * (len(row) - 1)
+    return sum(2 * _island_outline_radius(ring) for ring in row) + _GAP * (len(row) - 1)
 
 
 def _split_into_rows(rings: Sequence[_NodeRing]) -> Iterator[list[_NodeRing]]:
@@ -104,9 +104,9 @@ def _split_into_rows(rings: Sequence[_NodeRing]) -> Iterator[list[_NodeRing]]:
 
 
 def _place_row(row: Sequence[_NodeRing], left: float, top: float) -> Iterator[IslandShape]:
-    middle = top + max(_hull_radius(ring) for ring in row)
+    middle = top + max(_island_outline_radius(ring) for ring in row)
     for ring in row:
-        hull = _hull_radius(ring)
+        hull = _island_outline_radius(ring)
         centre = Point(left + hull, middle)
         nodes = tuple(_point_on_ring(centre, ring, place) for place in range(ring.size))
         yield IslandShape(centre, hull, nodes, Point(centre.x, middle + hull + _LABEL_HEIGHT - 4))

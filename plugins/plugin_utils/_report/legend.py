@@ -11,7 +11,7 @@ from typing import NamedTuple
 from markupsafe import Markup
 
 from . import mesh_drawing as graph
-from .markup import element
+from .markup import build_element
 from .topology_result import BOTH, NONE, ONE_END, UNKNOWN, TopologyResult
 
 _LINK_LABELS = {
@@ -39,13 +39,15 @@ def _graph_legend(result: TopologyResult) -> Iterator[LegendItem]:
     kinds = graph.link_states_in_islands(result)
     for kind in (BOTH, ONE_END, NONE):
         if kind in kinds and (kind != NONE or graph.can_draw_missing_links(result)):
-            yield LegendItem(_LINK_LABELS[kind], element("path", d="M1 7H27", class_=f"link {kind}"), 28)
+            yield LegendItem(_LINK_LABELS[kind], build_element("path", d="M1 7H27", class_=f"link {kind}"), 28)
     if any(line.action == "connect" for line in result.plan or ()):
-        yield LegendItem("would be connected", element("path", d="M1 7H27", class_=f"link {graph.PLANNED_LINK}"), 28)
+        yield LegendItem(
+            "would be connected", build_element("path", d="M1 7H27", class_=f"link {graph.PLANNED_LINK}"), 28
+        )
     if result.undesired:
-        yield LegendItem("not desired", element("path", d="M7 1l6 6l-6 6l-6 -6z", class_="node i"), 14)
-    if result.unreachable or result.outside_islands:
-        yield LegendItem("unreachable", element("circle", cx="7", cy="7", r="5.5", class_="node i dark"), 14)
+        yield LegendItem("not desired", build_element("path", d="M7 1l6 6l-6 6l-6 -6z", class_="node i"), 14)
+    if result.unreachable or result.nodes_in_no_island:
+        yield LegendItem("unreachable", build_element("circle", cx="7", cy="7", r="5.5", class_="node i dark"), 14)
     if not graph.can_draw_missing_links(result):
         yield LegendItem("too many links are missing inside islands to draw; see the count above")
 
@@ -53,6 +55,6 @@ def _graph_legend(result: TopologyResult) -> Iterator[LegendItem]:
 def _matrix_legend() -> Iterator[LegendItem]:
     for kind, (top, height) in _CELL_TOPS.items():
         yield LegendItem(
-            _LINK_LABELS[kind], element("path", d=f"M1 {top}h12v{height}h-12z", class_=f"cell {kind} i0"), 14
+            _LINK_LABELS[kind], build_element("path", d=f"M1 {top}h12v{height}h-12z", class_=f"cell {kind} i0"), 14
         )
     yield LegendItem("each frame is an island; rows and columns are in the same order")

@@ -12,7 +12,7 @@ from markupsafe import Markup, escape
 _INVISIBLE = frozenset({"Cc", "Cf", "Cs", "Co", "Cn", "Zl", "Zp"})
 
 
-def element(name: str, /, *children: object, **attributes: object) -> Markup:
+def build_element(name: str, /, *children: object, **attributes: object) -> Markup:
     """Return an element with escaped content, for example ``element("text", "a < b", class_="x")``.
 
     ``class_`` becomes ``class`` and ``aria_label`` becomes ``aria-label``. An attribute that is None is omitted. Plain

@@ -10,7 +10,7 @@ from itertools import groupby
 
 from markupsafe import Markup
 
-from .markup import element
+from .markup import build_element
 from .mesh_drawing import graph_alt_text, island_colour_class
 from .topology_result import BOTH, NONE, ONE_END, UNKNOWN, TopologyResult
 
@@ -33,15 +33,15 @@ def draw_matrix(result: TopologyResult) -> Markup | None:
     runs: list[_CellRun] = []
     if len(names) > MAX_NODES:
         return None
-    for run in _cell_runs(result):
+    for run in _group_adjacent_cells(result):
         runs.append(run)
         if len(runs) > _MAX_RUNS:
             return None
     side = next(side for most, side in _CELL_SIZES if len(names) <= most)
     width = _LEFT_MARGIN + side * len(names) + 2
-    return element(
+    return build_element(
         "svg",
-        element("title", graph_alt_text(result)),
+        build_element("title", graph_alt_text(result)),
         *_draw_island_frames(result, side),
         *_draw_cells(result, runs, side),
         *_draw_axis_numbers(names, side),
@@ -54,7 +54,7 @@ def draw_matrix(result: TopologyResult) -> Markup | None:
     )
 
 
-def _cell_runs(result: TopologyResult) -> Iterator[_CellRun]:
+def _group_adjacent_cells(result: TopologyResult) -> Iterator[_CellRun]:
     """Yield ``(row, column, length, state)`` for each run of adjacent cells with the same link state."""
     island_of = {name: place for place, island in enumerate(result.islands) for name in island}
     for row, one in enumerate(result.ordered_nodes):
@@ -93,7 +93,7 @@ def _row_link_states(result: TopologyResult, one: str, expected_peers: frozenset
 
 def _draw_cells(result: TopologyResult, runs: list[_CellRun], side: float) -> Iterator[Markup]:
     colours = [island_colour_class(number) for number, island in enumerate(result.islands, start=1) for _node in island]
-    colours += [island_colour_class(0)] * len(result.outside_islands)
+    colours += [island_colour_class(0)] * len(result.nodes_in_no_island)
     paths: dict[str, list[str]] = {}
     for row, column, length, mark in runs:
         share, width = _CELL_HEIGHTS[mark], _svg_number(length * side)
@@ -101,7 +101,7 @@ def _draw_cells(result: TopologyResult, runs: list[_CellRun], side: float) -> It
         d = f"M{_svg_number(_LEFT_MARGIN + column * side)} {top}h{width}v{_svg_number(side * share)}h-{width}z"
         paths.setdefault(f"cell {mark} {colours[row]}", []).append(d)
     for classes, drawn in paths.items():
-        yield element("path", d="".join(drawn), class_=classes)
+        yield build_element("path", d="".join(drawn), class_=classes)
 
 
 def _draw_island_frames(result: TopologyResult, side: float) -> Iterator[Markup]:
@@ -114,8 +114,8 @@ def _draw_island_frames(result: TopologyResult, side: float) -> Iterator[Markup]
             "width": _svg_number(size),
             "height": _svg_number(size),
         }
-        yield element(
-            "rect", element("title", f"island {number}"), class_=f"block {island_colour_class(number)}", **place
+        yield build_element(
+            "rect", build_element("title", f"island {number}"), class_=f"block {island_colour_class(number)}", **place
         )
         start += len(island)
 
@@ -126,8 +126,8 @@ def _draw_axis_numbers(names: tuple[str, ...], side: float) -> Iterator[Markup]:
     for number, name in enumerate(names, start=1):
         at = _LEFT_MARGIN + (number - 0.5) * side
         if number == 1 or number % down == 0:
-            title = element("title", f"{number} {name}")
-            yield element(
+            title = build_element("title", f"{number} {name}")
+            yield build_element(
                 "text",
                 title,
                 number,
@@ -136,7 +136,7 @@ def _draw_axis_numbers(names: tuple[str, ...], side: float) -> Iterator[Markup]:
                 class_="row",
             )
         if number == 1 or number % across == 0:
-            yield element("text", number, x=_svg_number(at), y=_svg_number(_LEFT_MARGIN - 6), class_="column")
+            yield build_element("text", number, x=_svg_number(at), y=_svg_number(_LEFT_MARGIN - 6), class_="column")
 
 
 def _label_interval(side: float, label_size: float) -> int:

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from ...module_utils._model.member_table import RUNS, SILENT, UNSTARTED
 from ...module_utils._model.reasons import Role
-from ...module_utils._model.shards import slots_text
+from ...module_utils._model.shards import describe_slots
 from ...module_utils._results.diagram import STATE_WORDS
 from .markup import format_time
 from .slot_bar import shard_letter
@@ -49,9 +49,9 @@ class MemberRow(NamedTuple):
 def member_rows(result: TopologyResult, table: MemberList) -> list[MemberRow]:
     """Return a row for each member, and then for each desired node that is not a member."""
     rows = [_member_row(member, result, table) for member in table.members]
-    for name in result.outsiders:
+    for name in result.desired_nodes_outside_cluster:
         note = "unreachable" if name in result.unreachable else ""
-        rows.append(MemberRow(_known_cells({NAME: name, STATE: "not a member", NOTE: note}), WARN))
+        rows.append(MemberRow(_drop_unknown_cells({NAME: name, STATE: "not a member", NOTE: note}), WARN))
     return rows
 
 
@@ -71,7 +71,7 @@ def _state_label(member: Member, result: TopologyResult) -> tuple[str, str]:
 
 def _member_row(member: Member, result: TopologyResult, table: MemberList) -> MemberRow:
     state, level = _state_label(member, result)
-    number = table.shard_of(member)
+    number = table.shard_index(member)
     shard = None if number is None else table.shards[number]
     if shard and member.state == RUNS and member.name not in (shard.primary, *shard.synced_replicas):
         state, level = "not in sync", NOTICE
@@ -81,7 +81,7 @@ def _member_row(member: Member, result: TopologyResult, table: MemberList) -> Me
         member.id[: _SHORT_ID if table.is_sharded else None] if member.id != member.name else "",
         None if number is None else shard_letter(number),
         member.role if member.role != Role.MEMBER else "",
-        slots_text(shard.slots).partition(" ")[2] if shard and shard.primary == member.name else "",
+        describe_slots(shard.slots).partition(" ")[2] if shard and shard.primary == member.name else "",
         state,
         member.version,
         member.endpoint,
@@ -93,10 +93,10 @@ def _member_row(member: Member, result: TopologyResult, table: MemberList) -> Me
         stop and ("yes" if stop.ok else f"no: {stop.reason}"),
         ", ".join(_member_notes(member, result)),
     )
-    return MemberRow(_known_cells(dict(zip(_HEADINGS, values))), level)
+    return MemberRow(_drop_unknown_cells(dict(zip(_HEADINGS, values))), level)
 
 
-def _known_cells(cells: dict[str, object]) -> dict[str, str]:
+def _drop_unknown_cells(cells: dict[str, object]) -> dict[str, str]:
     return {heading: str(value) for heading, value in cells.items() if value not in (None, "")}
 
 

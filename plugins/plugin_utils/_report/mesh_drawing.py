@@ -11,7 +11,7 @@ from itertools import combinations
 from markupsafe import Markup
 
 from .layout import NODE_RADIUS, GraphLayout, Point, lay_out_graph
-from .markup import element
+from .markup import build_element
 from .topology_result import BOTH, NONE, ONE_END, TopologyResult
 from .words import format_count
 
@@ -29,11 +29,11 @@ _ZOOM = 1.25
 
 def draw_graph(result: TopologyResult) -> Markup:
     """Return an SVG graph of the numbered nodes, their links and islands, and the planned connects."""
-    plan = lay_out_graph([len(island) for island in result.islands], len(result.outside_islands))
+    plan = lay_out_graph([len(island) for island in result.islands], len(result.nodes_in_no_island))
     points = _node_positions(result, plan)
-    return element(
+    return build_element(
         "svg",
-        element("title", graph_alt_text(result)),
+        build_element("title", graph_alt_text(result)),
         _draw_island_outlines(plan),
         *_draw_links(result, points),
         _draw_island_labels(plan),
@@ -51,8 +51,8 @@ def graph_alt_text(result: TopologyResult) -> str:
     parts = [
         f"island {number}: {format_count(island, 'node')}" for number, island in enumerate(result.islands, start=1)
     ]
-    if result.outside_islands:
-        parts.append(f"{format_count(result.outside_islands, 'node')} in no island")
+    if result.nodes_in_no_island:
+        parts.append(f"{format_count(result.nodes_in_no_island, 'node')} in no island")
     return f"The mesh of {format_count(result.ordered_nodes, 'node')}. {'; '.join(parts)}."
 
 
@@ -70,7 +70,7 @@ def _node_positions(result: TopologyResult, plan: GraphLayout) -> dict[str, Poin
     points = {
         name: point for names, island in zip(result.islands, plan.islands) for name, point in zip(names, island.nodes)
     }
-    return {**points, **dict(zip(result.outside_islands, plan.apart))}
+    return {**points, **dict(zip(result.nodes_in_no_island, plan.apart))}
 
 
 def _draw_island_outlines(plan: GraphLayout) -> Markup:
@@ -78,9 +78,11 @@ def _draw_island_outlines(plan: GraphLayout) -> Markup:
     for number, island in enumerate(plan.islands, start=1):
         x, y = _svg_number(island.centre.x), _svg_number(island.centre.y)
         hulls.append(
-            element("circle", cx=x, cy=y, r=_svg_number(island.radius), class_=f"hull {island_colour_class(number)}")
+            build_element(
+                "circle", cx=x, cy=y, r=_svg_number(island.radius), class_=f"hull {island_colour_class(number)}"
+            )
         )
-    return element("g", *hulls)
+    return build_element("g", *hulls)
 
 
 def _draw_island_labels(plan: GraphLayout) -> Markup:
@@ -88,8 +90,10 @@ def _draw_island_labels(plan: GraphLayout) -> Markup:
     labels = [(f"island {number}", island.label) for number, island in enumerate(plan.islands, start=1)]
     if plan.apart:
         labels.append(("in no island", Point(plan.width / 2, plan.apart_top + 11)))
-    texts = (element("text", text, x=_svg_number(at.x), y=_svg_number(at.y), class_="label") for text, at in labels)
-    return element("g", *texts)
+    texts = (
+        build_element("text", text, x=_svg_number(at.x), y=_svg_number(at.y), class_="label") for text, at in labels
+    )
+    return build_element("g", *texts)
 
 
 def _links_by_state(result: TopologyResult) -> dict[str, list[tuple[str, str]]]:
@@ -111,7 +115,7 @@ def _draw_links(result: TopologyResult, points: dict[str, Point]) -> Iterator[Ma
     for kind in (BOTH, NONE, ONE_END, PLANNED_LINK):
         if pairs[kind]:
             d = "".join(_svg_line_path(points[one], points[other]) for one, other in pairs[kind])
-            yield element("path", d=d, class_=f"link {kind}{_line_width_class(len(pairs[kind]))}")
+            yield build_element("path", d=d, class_=f"link {kind}{_line_width_class(len(pairs[kind]))}")
 
 
 def _line_width_class(lines: int) -> str:
@@ -129,16 +133,16 @@ def _draw_node(result: TopologyResult, number: int, name: str, point: Point) -> 
     place = next((at for at, island in enumerate(result.islands, start=1) if name in island), 0)
     classes = f"node {island_colour_class(place)}{' dark' if name in result.unreachable or not place else ''}"
     if name not in result.undesired:
-        shape = element("circle", cx=x, cy=y, r=_svg_number(NODE_RADIUS), class_=classes)
+        shape = build_element("circle", cx=x, cy=y, r=_svg_number(NODE_RADIUS), class_=classes)
     else:
         side = NODE_RADIUS - 0.4
         d = f"M{x} {_svg_number(point.y - side)}l{side} {side}l-{side} {side}l-{side} -{side}z"
-        shape = element("path", d=d, class_=classes)
-    return element(
+        shape = build_element("path", d=d, class_=classes)
+    return build_element(
         "g",
-        element("title", f"{number} {name}"),
+        build_element("title", f"{number} {name}"),
         shape,
-        element("text", number, x=x, y=_svg_number(point.y + 4), class_="number"),
+        build_element("text", number, x=x, y=_svg_number(point.y + 4), class_="number"),
     )
 
 

@@ -95,7 +95,7 @@ def _topology_samples(result: TopologyResult) -> Iterator[_Sample]:
         yield sample("desired_nodes", len(result.desired))
     if result.missing_links is not None:
         yield sample("missing_links", result.missing_links)
-    if result.was_read:
+    if result.has_queried_members:
         yield sample("actual_nodes", len(result.members))
         yield sample("islands", len(result.islands))
         if result.table:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Iterator, Sequence
 
-from ...module_utils._io.text import printable
+from ...module_utils._io.text import make_printable
 from ...module_utils._results.node_explanation import unknown_node_message
 from .markup import truncate
 from .table import TableLine
@@ -31,11 +31,13 @@ def node_explanations(query: str, results: Sequence[TopologyResult], width: int 
     for result in ordered:
         if result.knows_node:
             head, *rows = result.story
-            lines.append(TableLine(printable(f"{result.topology}: {head.text}"), WARN if head.good is False else GOOD))
+            lines.append(
+                TableLine(make_printable(f"{result.topology}: {head.text}"), WARN if head.good is False else GOOD)
+            )
             lines += [line for row in rows for line in _wrap_line(row, width)]
     if not lines and any(result.story for result in ordered):
         names = frozenset[str]().union(*(result.desired | result.members for result in ordered))
-        lines.append(TableLine(printable(unknown_node_message(query, names)), WARN))
+        lines.append(TableLine(make_printable(unknown_node_message(query, names)), WARN))
         advice = next(result.story for result in ordered if result.story)[1:]
         lines += [line for row in advice for line in _wrap_line(row, width)]
     return [*lines, *_unexplained_topologies(query, ordered)]
@@ -45,15 +47,15 @@ def _unexplained_topologies(query: str, results: Sequence[TopologyResult]) -> It
     """Yield a line for each topology that failed, or that contains the node but uses task files."""
     for result in results:
         if result.failure:
-            yield TableLine(printable(f"{result.topology}: {truncate(result.failure, _MAX_TEXT_LENGTH)}"), BAD)
+            yield TableLine(make_printable(f"{result.topology}: {truncate(result.failure, _MAX_TEXT_LENGTH)}"), BAD)
         elif not result.story and query in result.desired | result.members:
             text = "contains the node, but task files give no details about it. Run with -v to see the cluster."
-            yield TableLine(f"{printable(result.topology)}: {text}", WARN)
+            yield TableLine(f"{make_printable(result.topology)}: {text}", WARN)
 
 
 def _wrap_line(row: ExplanationRow, width: int) -> Iterator[TableLine]:
     label = f"  {row.part.ljust(_LABEL_WIDTH)}"
-    text = printable(truncate(row.text, _MAX_TEXT_LENGTH))
+    text = make_printable(truncate(row.text, _MAX_TEXT_LENGTH))
     level = WARN if row.good is False else GOOD
     if not width:
         yield TableLine(f"{label}{text}", level)

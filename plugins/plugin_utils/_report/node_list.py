@@ -51,7 +51,7 @@ def node_groups(result: TopologyResult) -> Iterator[NodeGroup]:
         is_folded = len(names) > max_expanded
         yield NodeGroup(title, [remarks.row(name, bare=is_folded) for name in names], is_folded)
         collapsed += names if is_folded else ()
-    with_remarks = [name for name in collapsed if remarks.of(name)]
+    with_remarks = [name for name in collapsed if remarks.remarks_for_node(name)]
     if with_remarks:
         title = f"With remarks · {format_count(with_remarks, 'node')}"
         shown = [remarks.row(name) for name in with_remarks[:_MAX_WITH_REMARKS]]
@@ -68,8 +68,8 @@ def _island_groups(result: TopologyResult) -> Iterator[tuple[str, Sequence[str]]
         yield f"Island {len(result.islands)} · 1 node", alone
     elif alone:
         yield f"Islands {len(large) + 1} to {len(result.islands)} · 1 node each", alone
-    if result.outside_islands:
-        yield f"In no island · {format_count(result.outside_islands, 'node')}", result.outside_islands
+    if result.nodes_in_no_island:
+        yield f"In no island · {format_count(result.nodes_in_no_island, 'node')}", result.nodes_in_no_island
 
 
 class _NodeRemarks:
@@ -87,9 +87,9 @@ class _NodeRemarks:
         dark = name in self._result.unreachable or not island
         undesired = name in self._result.undesired
         classes = f"chip {graph.island_colour_class(island)}{' stray' if undesired else ''}{' dark' if dark else ''}"
-        return NodeRow(self._number[name], name, classes, [] if bare else self.of(name))
+        return NodeRow(self._number[name], name, classes, [] if bare else self.remarks_for_node(name))
 
-    def of(self, name: str) -> list[str]:
+    def remarks_for_node(self, name: str) -> list[str]:
         result = self._result
         texts = []
         if name in result.undesired:
@@ -97,7 +97,7 @@ class _NodeRemarks:
             texts.append(f"not desired since {format_time(since)}" if since else "not desired")
         if name in result.unreachable:
             texts.append(f"unreachable: {truncate(result.unreachable[name], 400)}")
-        elif result.was_read and name in result.desired and name not in result.members:
+        elif result.has_queried_members and name in result.desired and name not in result.members:
             texts.append("not read")
         missing, one_sided = self._partners.get(name, ([], []))
         texts += [f"missing link to {self._format_node_numbers(missing)}"] if missing else []

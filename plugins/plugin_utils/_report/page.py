@@ -17,7 +17,7 @@ from .section import build_section
 from .style import STYLE, STYLE_HASH
 from .templates import render_template
 from .topology_result import TopologyResult, latest_results_by_name
-from .words import BAD, GOOD, NOTICE, STATUSES, WARN, Status, status_of
+from .words import BAD, GOOD, NOTICE, STATUSES, WARN, Status, topology_status
 
 _CONTENT_SECURITY_POLICY = (
     f"default-src 'none'; style-src '{STYLE_HASH}'; img-src data:; base-uri 'none'; form-action 'none'"
@@ -39,8 +39,8 @@ def render_page(
     :param refresh: the browser's reload interval in seconds, or 0 for no reloading.
     :param commands: the command that converges each topology, keyed by topology name.
     """
-    ranked = worst_first(results)
-    level = min((status_of(result) for result in ranked), default=STATUSES[Verdict.WHOLE]).level
+    ranked = sort_worst_first(results)
+    level = min((topology_status(result) for result in ranked), default=STATUSES[Verdict.WHOLE]).level
     return render_template(
         "page.html.j2",
         title=title,
@@ -62,8 +62,8 @@ def without_timestamps(text: str) -> str:
     return _TIMESTAMP_ELEMENT.sub("", text)
 
 
-def worst_first(results: Sequence[TopologyResult]) -> list[TopologyResult]:
-    return sorted(latest_results_by_name(results), key=lambda result: status_of(result).rank)
+def sort_worst_first(results: Sequence[TopologyResult]) -> list[TopologyResult]:
+    return sorted(latest_results_by_name(results), key=lambda result: topology_status(result).rank)
 
 
 def _favicon_url(colour: str) -> str:
@@ -73,7 +73,7 @@ def _favicon_url(colour: str) -> str:
 
 def _headline(results: Sequence[TopologyResult]) -> Status:
     """Return the overall status of several topologies."""
-    unhealthy = [status for status in map(status_of, results) if status.level in (BAD, WARN)]
+    unhealthy = [status for status in map(topology_status, results) if status.level in (BAD, WARN)]
     if not unhealthy:
         return STATUSES[Verdict.WHOLE]._replace(label=f"all {len(results)} topologies are healthy")
     return Status(0, min(unhealthy).level, f"{len(unhealthy)} of {len(results):,} topologies need attention")

@@ -12,7 +12,7 @@ from markupsafe import Markup
 
 from ...module_utils._model.reasons import Reason
 from ...module_utils._results.causes import group_by_cause
-from ...module_utils._results.operations import event_word
+from ...module_utils._results.operations import event_display_name
 from . import mesh_drawing as graph
 from .findings import explain_action
 from .legend import LegendItem, legend_items
@@ -20,9 +20,17 @@ from .markup import format_time, truncate
 from .matrix import draw_matrix
 from .members import MemberRow, member_rows, used_headings
 from .node_list import NodeGroup, node_groups
-from .slot_bar import shard_letter, slot_runs
+from .slot_bar import shard_letter, slot_ranges_by_shard
 from .topology_result import ActionRow, EventRow, MemberList, TopologyResult
-from .words import Status, describe_quorum, describe_reason, format_count, past_tense_verb, status_of, summarize_cluster
+from .words import (
+    Status,
+    describe_quorum,
+    describe_reason,
+    format_count,
+    past_tense_verb,
+    summarize_cluster,
+    topology_status,
+)
 
 _COLOURS = 6
 _MAX_ROWS = 100
@@ -115,7 +123,7 @@ def build_section(result: TopologyResult, anchor: str, command: str) -> Section:
     return Section(
         anchor=anchor,
         topology=result.topology,
-        status=status_of(result),
+        status=topology_status(result),
         sentence=summarize_cluster(result, with_causes=not result.views),
         facts=list(_headline_figures(result)),
         mesh=_build_mesh_drawing(result) if result.ordered_nodes and not result.keeps_table else None,
@@ -126,7 +134,7 @@ def build_section(result: TopologyResult, anchor: str, command: str) -> Section:
 
 def _headline_figures(result: TopologyResult) -> Iterator[HeadlineFigure]:
     """Yield the headline figures. Unknown figures are omitted, because 0 would be misleading."""
-    known = result.was_read
+    known = result.has_queried_members
     if result.has_desired_nodes:
         yield _numeric_figure("desired", len(result.desired))
     if result.table:
@@ -173,7 +181,7 @@ def _build_member_table(result: TopologyResult, table: MemberList) -> MemberTabl
 
 
 def _slot_segments(result: TopologyResult, table: MemberList) -> Iterator[SlotSegment]:
-    for first, size, shard in slot_runs(table) if table.shards else ():
+    for first, size, shard in slot_ranges_by_shard(table) if table.shards else ():
         slots = f"slots {first}-{first + size - 1}"
         if shard is None:
             yield SlotSegment(first, size, "unserved", "!", f"{slots}: not served")
@@ -192,12 +200,17 @@ def _titled_lists(result: TopologyResult, command: str) -> Iterator[TitledList]:
         causes = group_by_cause(result.unreachable)
         yield _build_titled_list(
             "Unreachable",
-            (ListRow(node=result.abbreviate(names), why=truncate(why, _MAX_REASON_LENGTH)) for names, why in causes),
+            (
+                ListRow(node=result.abbreviate_display_names(names), why=truncate(why, _MAX_REASON_LENGTH))
+                for names, why in causes
+            ),
         )
     if result.plan is not None:
         planned = [row for row in result.plan if row.action in ("connect", "prune")]
         part = _build_titled_list(
-            "Planned changes", (_action_row(row, result) for row in planned), "None." if result.was_read else ""
+            "Planned changes",
+            (_action_row(row, result) for row in planned),
+            "None." if result.has_queried_members else "",
         )
         yield part._replace(command=command if planned else "")
     if result.connected is not None or result.pruned is not None:
@@ -255,5 +268,5 @@ def _event_row(event: EventRow, result: TopologyResult) -> ListRow:
     why = describe_reason(truncate(event.reason, _MAX_REASON_LENGTH))
     if event.run:
         why = f"{why}, by the run {event.run}"
-    word = event_word(event.event, event.operation).replace("_", " ")
+    word = event_display_name(event.event, event.operation).replace("_", " ")
     return ListRow(word=word, node=result.display_name(event.node), time=event.time, why=why)

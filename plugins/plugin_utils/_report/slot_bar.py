@@ -16,7 +16,7 @@ _LETTERS = ascii_uppercase + ascii_lowercase
 _UNSERVED = "!"
 
 
-class SlotRun(NamedTuple):
+class SlotRange(NamedTuple):
     """Consecutive slots. ``shard`` is the position of their shard in the table, or None if nothing serves them."""
 
     first: int
@@ -33,10 +33,10 @@ def unserved_slots(table: MemberList) -> int:
     return unserved
 
 
-def slot_runs(table: MemberList) -> list[SlotRun]:
+def slot_ranges_by_shard(table: MemberList) -> list[SlotRange]:
     unserved = unserved_slots(table)
     sets = [(unserved, None), *((shard.slots & ~unserved, number) for number, shard in enumerate(table.shards))]
-    runs = [SlotRun(first, last - first + 1, shard) for slots, shard in sets for first, last in slot_ranges(slots)]
+    runs = [SlotRange(first, last - first + 1, shard) for slots, shard in sets for first, last in slot_ranges(slots)]
     return sorted(runs, key=lambda run: run.first)
 
 
@@ -44,17 +44,17 @@ def shard_letter(number: int) -> str:
     return _LETTERS[number % len(_LETTERS)]
 
 
-def text_bar(table: MemberList, width: int = 64) -> str:
+def draw_text_bar(table: MemberList, width: int = 64) -> str:
     """Draw the slots as the letters of their shards. A single unserved slot is enough to mark its part of the bar."""
     unserved, size = unserved_slots(table), SLOT_COUNT // width
 
-    def letter(part: int) -> str:
+    def letter_for_slots(part: int) -> str:
         if unserved & part:
             return _UNSERVED
         return shard_letter(max(range(len(table.shards)), key=lambda one: slot_count(table.shards[one].slots & part)))
 
-    return "".join(letter((1 << size) - 1 << first) for first in range(0, SLOT_COUNT, size))
+    return "".join(letter_for_slots((1 << size) - 1 << first) for first in range(0, SLOT_COUNT, size))
 
 
-def coverage(table: MemberList) -> str:
+def describe_slot_coverage(table: MemberList) -> str:
     return f"{SLOT_COUNT - slot_count(unserved_slots(table))} of {SLOT_COUNT} slots served"

@@ -9,14 +9,14 @@ import textwrap
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from ...module_utils._io.text import printable
+from ...module_utils._io.text import make_printable
 from ...module_utils._model.member_table import RUNS
 from ...module_utils._model.reasons import Operation, Reason, Verdict
 from . import findings, members
 from .markup import format_time, truncate
-from .slot_bar import text_bar
+from .slot_bar import draw_text_bar
 from .topology_result import ActionRow, MemberList, TopologyResult, latest_results_by_name
-from .words import GOOD, describe_quorum, past_tense_verb, status_of
+from .words import GOOD, describe_quorum, past_tense_verb, topology_status
 
 _HEADINGS = ("TOPOLOGY", "VERDICT", "NODES", "ISLANDS", "UNREACHABLE", "REFUSED", "DONE")
 _NUMERIC_COLUMNS = ("NODES", "ISLANDS", "UNREACHABLE", "REFUSED")
@@ -38,7 +38,7 @@ class TableLine(NamedTuple):
     level: str = GOOD
 
 
-def table(
+def format_report_table(
     results: Sequence[TopologyResult], would: bool = False, width: int = 0, is_limited: bool = False
 ) -> list[TableLine]:
     """Return the member lists, the table of topologies, and the details on each topology.
@@ -55,12 +55,12 @@ def table(
         if result.table and result.plan is not None and is_wanted:  # only an inspection returns a plan
             lines += _member_list_lines(result, result.table, width)
             listed.add(result.topology)
-    kinds = {result.keeps_table for result in ordered if result.was_read}
+    kinds = {result.keeps_table for result in ordered if result.has_queried_members}
     headings = [heading for heading in _HEADINGS if heading != "ISLANDS" or kinds != {True}]
     rows = _align_columns(headings, [dict(zip(_HEADINGS, _topology_cells(result, would))) for result in ordered])
-    lines += map(TableLine, rows, (GOOD, *(status_of(result).level for result in ordered)))
+    lines += map(TableLine, rows, (GOOD, *(topology_status(result).level for result in ordered)))
     for result in ordered:
-        level = status_of(result).level
+        level = topology_status(result).level
         texts = detail_lines(result, would, with_quorum=result.topology not in listed)
         lines += [TableLine(line, level) for text in texts for line in _wrap_text(text, width)]
     return lines
@@ -68,23 +68,25 @@ def table(
 
 def detail_lines(result: TopologyResult, would: bool = False, with_quorum: bool = False) -> list[str]:
     """Return the lines that are shown below the table for one topology."""
-    return [printable(f"{result.topology}: {text}") for text in _change_and_problem_lines(result, would, with_quorum)]
+    return [
+        make_printable(f"{result.topology}: {text}") for text in _change_and_problem_lines(result, would, with_quorum)
+    ]
 
 
 def _member_list_lines(result: TopologyResult, listed: MemberList, width: int) -> Iterator[TableLine]:
     rows = members.member_rows(result, listed)
-    cells = [{heading.upper(): printable(text) for heading, text in row.cells.items()} for row in rows]
+    cells = [{heading.upper(): make_printable(text) for heading, text in row.cells.items()} for row in rows]
     headings = members.used_headings(rows)
     for dropped in range(len(_OPTIONAL_COLUMNS) + 1):
         texts = _align_columns([one.upper() for one in headings if one not in _OPTIONAL_COLUMNS[:dropped]], cells)
         if not width or max(map(len, texts)) + 2 <= width:
             break
-    yield TableLine(printable(f"{result.topology}: {listed.system} members"))
+    yield TableLine(make_printable(f"{result.topology}: {listed.system} members"))
     yield from map(TableLine, (f"  {text}" for text in texts), (GOOD, *(row.level for row in rows)))
     if listed.shards:
-        yield TableLine(f"  slots [{text_bar(listed)}]")
+        yield TableLine(f"  slots [{draw_text_bar(listed)}]")
     quorum = describe_quorum(result, listed)
-    yield from (TableLine(line, quorum.level) for line in _wrap_text(printable(quorum.label), width))
+    yield from (TableLine(line, quorum.level) for line in _wrap_text(make_printable(quorum.label), width))
     yield TableLine("")
 
 
@@ -103,9 +105,9 @@ def diagram_lines(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
             actions.append(f"{row.verb.infinitive} {result.display_name(row.node)} {when}")
         if result.diagram:
             nothing = ["Nothing to do."] if result.converged and result.plan is not None else []
-            stops = (f"may not stop: {text}" for text in _blocked_stops(result))
+            stops = (f"may not stop: {text}" for text in _describe_members_that_may_not_stop(result))
             lines = (*result.diagram, "", *result.reasons, *(actions or nothing), *stops, "")
-            yield from (TableLine(printable(line)) for line in lines)
+            yield from (TableLine(make_printable(line)) for line in lines)
 
 
 def node_counts(result: TopologyResult) -> tuple[int, int] | None:
@@ -124,11 +126,11 @@ def _change_and_problem_lines(result: TopologyResult, would: bool, with_quorum: 
     for verb, rows in _group_by_verb(result.done, would).items():
         # A joining node loses its own data, so name the cluster that it joins.
         hosts = {row.observer for row in rows if row.operation == Operation.JOIN}
-        to = f" to {result.abbreviate(hosts)}" if len(hosts) == 1 else ""
-        yield f"{verb} {result.abbreviate({row.node for row in rows})}{to}"
+        to = f" to {result.abbreviate_display_names(hosts)}" if len(hosts) == 1 else ""
+        yield f"{verb} {result.abbreviate_display_names({row.node for row in rows})}{to}"
     planned = (row for row in result.plan or () if row.action in ("connect", "prune"))
     for verb, rows in _group_by_verb(planned, would=True).items():
-        yield f"{verb} {result.abbreviate({row.node for row in rows})}"
+        yield f"{verb} {result.abbreviate_display_names({row.node for row in rows})}"
     yield from (
         truncate(one.text, _MAX_TEXT_LENGTH) for one in findings.unreachable_findings(result) if one.fact not in failure
     )
@@ -141,7 +143,7 @@ def _change_and_problem_lines(result: TopologyResult, would: bool, with_quorum: 
             yield f"{result.display_name(name)} is in maintenance until {format_time(answer.maintenance_until)}"
     # A member list has its own column. For a mesh that is not whole, the other lines already show the cause.
     if not result.table and result.verdict == Verdict.WHOLE and len(result.ok_to_stop) > 1:
-        yield from (f"may not stop: {text}" for text in _blocked_stops(result))
+        yield from (f"may not stop: {text}" for text in _describe_members_that_may_not_stop(result))
     if result.changing:
         yield f"being changed by {truncate(result.changing, _MAX_TEXT_LENGTH)}"
     yield from (finding.text for finding in findings.refusal_findings(result))
@@ -151,11 +153,11 @@ def _change_and_problem_lines(result: TopologyResult, would: bool, with_quorum: 
         yield f"and {len(reasons) - _MAX_REASONS} more reasons"
 
 
-def _blocked_stops(result: TopologyResult) -> Iterator[str]:
+def _describe_members_that_may_not_stop(result: TopologyResult) -> Iterator[str]:
     """Yield the members that may not stop, grouped by their reason code."""
     blocked = {name: answer.reason for name, answer in result.ok_to_stop.items() if not answer.ok}
     for reason in sorted(set(blocked.values())):
-        yield f"{result.abbreviate(name for name in blocked if blocked[name] == reason)} ({reason})"
+        yield f"{result.abbreviate_display_names(name for name in blocked if blocked[name] == reason)} ({reason})"
 
 
 def _group_by_verb(rows: Iterable[ActionRow], would: bool) -> dict[str, list[ActionRow]]:
@@ -170,16 +172,16 @@ def _topology_cells(result: TopologyResult, would: bool) -> tuple[str, ...]:
     if nodes and result.table:
         counted = result.table.members if result.table.is_sharded else result.table.voters
         nodes = sum(one.state == RUNS and one.name in result.desired for one in counted), nodes[1]
-    known = result.was_read
+    known = result.has_queried_members
     counts = (f"{verb} {len({row.node for row in rows})}" for verb, rows in _group_by_verb(result.done, would).items())
     return (
-        printable(result.topology),
-        status_of(result).label,
+        make_printable(result.topology),
+        topology_status(result).label,
         f"{nodes[0]}/{nodes[1]}" if nodes else _UNKNOWN,
         str(len(result.islands)) if known and not result.keeps_table else _UNKNOWN,
         str(len(result.unreachable)) if known else _UNKNOWN,
         str(len(result.refused)) if known else _UNKNOWN,
-        printable(", ".join(counts)) or _UNKNOWN,
+        make_printable(", ".join(counts)) or _UNKNOWN,
     )
 
 

@@ -16,11 +16,11 @@ from ansible.utils.color import ANSIBLE_COLOR, stringc
 from ansible.utils.display import Display
 
 from ...module_utils._results.events import utc_now
-from .check import check_json, check_lines, format_check_line
+from .check import format_check_json, format_check_line, format_check_lines
 from .files import ReportFile
 from .findings import omitted_findings
 from .node_explanation import node_explanations
-from .table import TableLine, detail_lines, diagram_lines, table
+from .table import TableLine, detail_lines, diagram_lines, format_report_table
 from .topology_result import TopologyResult
 from .words import BAD, GOOD, NOTICE, WARN
 from .writing import absolute_path, write_files
@@ -45,7 +45,9 @@ def show_table(
             topology_results, lambda one: " ".join(line.text for line in node_explanations(node, [one]))
         )
     else:
-        lines = table(topology_results, check_mode, width, is_limited=bool(variables.get("ansible_limit")))
+        lines = format_report_table(
+            topology_results, check_mode, width, is_limited=bool(variables.get("ansible_limit"))
+        )
         _warn_of_omitted_findings(topology_results, lambda one: " ".join(detail_lines(one)))
     print_lines([*diagram_lines(topology_results), *lines] if Display().verbosity else lines)
     return write_files(topology_results, options, variables, check_mode)
@@ -54,11 +56,11 @@ def show_table(
 def show_check(topology_results: Sequence[TopologyResult], allow: Sequence[str], output: str | None) -> None:
     """Print one line for each topology, and write the same facts as JSON to ``output``."""
     _warn_of_omitted_findings(topology_results, format_check_line)
-    print_lines(check_lines(topology_results, allow))
+    print_lines(format_check_lines(topology_results, allow))
     if output:
         path = absolute_path(output)
         try:
-            ReportFile(path, check_json(topology_results, allow, utc_now()), 0o644, str).write(check_mode=False)
+            ReportFile(path, format_check_json(topology_results, allow, utc_now()), 0o644, str).write(check_mode=False)
         except OSError as error:
             raise AnsibleActionFail(f"check_output: {path} cannot be written: {error.strerror}") from error
 

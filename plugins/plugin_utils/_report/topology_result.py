@@ -11,10 +11,10 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 from ...module_utils._model.member_table import RUNS, UNSTARTED
+from ...module_utils._model.names import abbreviate_names, natural_sorted
 from ...module_utils._model.reasons import Operation, Role
 from ...module_utils._model.shards import SLOT_COUNT, slot_set
-from ...module_utils._results.causes import abbreviate_names, natural_sorted
-from ...module_utils._results.operations import Verb, verb_of
+from ...module_utils._results.operations import Verb, verb_for_action
 
 BOTH, ONE_END, NONE, UNKNOWN = "both", "one", "none", "unknown"
 UNDER_WAY = "under way"
@@ -33,7 +33,7 @@ class ActionRow(NamedTuple):
 
     @property
     def verb(self) -> Verb:
-        return verb_of(self.action, self.operation)
+        return verb_for_action(self.action, self.operation)
 
 
 @dataclass(frozen=True)
@@ -76,7 +76,7 @@ class Member:
     holds: Mapping[str, int] | None
 
 
-class StopAnswer(NamedTuple):
+class OkToStopEntry(NamedTuple):
     """One member in ``ok_to_stop``. ``reason`` and ``detail`` describe the first obstacle, if there is one."""
 
     ok: bool
@@ -110,7 +110,7 @@ class MemberList:
     def is_sharded(self) -> bool:
         return any(member.role in (Role.PRIMARY, Role.REPLICA) for member in self.members)
 
-    def shard_of(self, member: Member) -> int | None:
+    def shard_index(self, member: Member) -> int | None:
         """Return the position of a member's shard, or None if it is in no shard that has slots."""
         return next((n for n, one in enumerate(self.shards) if member.name in (one.primary, *one.replicas)), None)
 
@@ -171,7 +171,7 @@ class TopologyResult:
     table: MemberList | None = None
     done: tuple[ActionRow, ...] = ()
     failed_connects: frozenset[str] = frozenset()
-    ok_to_stop: Mapping[str, StopAnswer] = field(default_factory=dict)
+    ok_to_stop: Mapping[str, OkToStopEntry] = field(default_factory=dict)
 
     @cached_property
     def _display_names(self) -> Mapping[str, str]:
@@ -180,18 +180,18 @@ class TopologyResult:
     def display_name(self, name: str) -> str:
         return self._display_names.get(name, name)
 
-    def abbreviate(self, names: Iterable[str]) -> str:
+    def abbreviate_display_names(self, names: Iterable[str]) -> str:
         """List the first display names, and count the others."""
         return abbreviate_names(map(self.display_name, names))
 
     @cached_property
-    def outsiders(self) -> tuple[str, ...]:
+    def desired_nodes_outside_cluster(self) -> tuple[str, ...]:
         """The desired nodes that are not in the member table, or not in the largest island."""
         inside = self._display_names if self.table else self.islands[0] if self.islands else ()
         return natural_sorted(self.desired.difference(inside))
 
     @cached_property
-    def outside_islands(self) -> tuple[str, ...]:
+    def nodes_in_no_island(self) -> tuple[str, ...]:
         """The nodes that are in no island, because they did not respond and no responding member lists them."""
         placed = frozenset(name for island in self.islands for name in island)
         return natural_sorted((self.desired | self.members) - placed)
@@ -199,7 +199,7 @@ class TopologyResult:
     @cached_property
     def ordered_nodes(self) -> tuple[str, ...]:
         """All nodes, island by island. A node's position, counted from 1, is its number on the page."""
-        return (*(name for island in self.islands for name in island), *self.outside_islands)
+        return (*(name for island in self.islands for name in island), *self.nodes_in_no_island)
 
     @cached_property
     def missing_peers(self) -> Mapping[str, frozenset[str]]:
@@ -239,7 +239,7 @@ class TopologyResult:
         return self.status in ("complete", "partial")
 
     @property
-    def was_read(self) -> bool:
+    def has_queried_members(self) -> bool:
         """Whether the run queried the members."""
         return bool(self.members or self.unreachable)
 
@@ -274,7 +274,7 @@ def parse_result(topology: str, result: Any, failure: str = "") -> TopologyResul
         islands=tuple(
             sorted(
                 (natural_sorted(_as_string_list(island)) for island in _as_list(raw.get("islands")) if island),
-                key=_largest_first,
+                key=_largest_island_sort_key,
             )
         ),
         unreachable=unreachable,
@@ -299,14 +299,16 @@ def parse_result(topology: str, result: Any, failure: str = "") -> TopologyResul
         ),
         diagram=tuple(map(_as_string, _as_list(raw.get("picture")))),
         knows_node=bool(_as_dict(raw.get("story")).get("nodes")),
-        ok_to_stop={name: _stop_answer(_as_dict(one)) for name, one in _as_dict(raw.get("ok_to_stop")).items()},
+        ok_to_stop={
+            name: _parse_ok_to_stop_entry(_as_dict(one)) for name, one in _as_dict(raw.get("ok_to_stop")).items()
+        },
     )
 
 
-def _stop_answer(raw: Mapping[str, Any]) -> StopAnswer:
+def _parse_ok_to_stop_entry(raw: Mapping[str, Any]) -> OkToStopEntry:
     first = _as_dict(next(iter(_as_list(raw.get("reasons"))), None))
     texts = (first.get("reason"), first.get("detail"), raw.get("maintenance_until"))
-    return StopAnswer(raw.get("ok") is True, *map(_as_string, texts))
+    return OkToStopEntry(raw.get("ok") is True, *map(_as_string, texts))
 
 
 def latest_results_by_name(results: Sequence[TopologyResult]) -> list[TopologyResult]:
@@ -315,7 +317,7 @@ def latest_results_by_name(results: Sequence[TopologyResult]) -> list[TopologyRe
     return [latest[name] for name in natural_sorted(latest)]
 
 
-def _largest_first(island: Sequence[str]) -> int:
+def _largest_island_sort_key(island: Sequence[str]) -> int:
     return -len(island)
 
 

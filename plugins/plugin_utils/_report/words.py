@@ -11,7 +11,7 @@ from typing import NamedTuple
 from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.reasons import STATE_UNKNOWN, Operation, Reason, Role, Verdict
 from ...module_utils._results.causes import group_by_cause
-from .slot_bar import coverage, unserved_slots
+from .slot_bar import describe_slot_coverage, unserved_slots
 from .topology_result import UNDER_WAY, ActionRow, MemberList, TopologyResult
 
 BAD, WARN, NOTICE, GOOD = "bad", "warn", "notice", "good"
@@ -42,7 +42,7 @@ STATUSES: dict[str, Status] = {
 """The status of each verdict."""
 
 
-def status_of(result: TopologyResult) -> Status:
+def topology_status(result: TopologyResult) -> Status:
     """Return the status for the verdict, raised to BAD if the run failed for an unrelated reason."""
     if result.host_unreachable:
         return HOST_UNREACHABLE
@@ -57,10 +57,12 @@ def summarize_cluster(result: TopologyResult, with_causes: bool = True) -> str:
 
     :param with_causes: whether to add why nodes are unreachable.
     """
-    status = status_of(result)
+    status = topology_status(result)
     if status == HOST_UNREACHABLE:
         return f"Ansible could not reach this topology's host, so the cluster's state is unknown: {result.failure}"
-    if not result.was_read and (result.failure or status in (STATUSES[Verdict.DISCOVERY_FAILED], RUN_FAILED)):
+    if not result.has_queried_members and (
+        result.failure or status in (STATUSES[Verdict.DISCOVERY_FAILED], RUN_FAILED)
+    ):
         return f"The cluster's state is unknown: {result.failure or '; '.join(result.reasons)}"
     if status == STATUSES[Verdict.NO_NODE_ANSWERS]:
         return f"No node answers ({len(result.desired)} desired). {_describe_unreachable(result, with_causes)}".rstrip()
@@ -68,7 +70,9 @@ def summarize_cluster(result: TopologyResult, with_causes: bool = True) -> str:
         known = f"{format_count(result.members, 'member')} known" if result.members else "no member could be queried"
         return f"The source lists no nodes; {known}."
     shape = describe_quorum(result, result.table).label if result.table else _membership_summary(result)
-    faults = (f"{label}: {result.abbreviate(names)}." for label, names in _describe_faults(result) if names)
+    faults = (
+        f"{label}: {result.abbreviate_display_names(names)}." for label, names in _describe_faults(result) if names
+    )
     text = " ".join(filter(None, (f"{shape}.", *faults, _describe_unreachable(result, with_causes))))
     return f"{text} The run failed: {result.failure}" if result.failure and not result.failed_on else text
 
@@ -78,7 +82,7 @@ def describe_quorum(result: TopologyResult, table: MemberList) -> Status:
     has_leader = not table.is_sharded and all(member.role != Role.MEMBER for member in table.members)
     running = f"{table.running} of {format_count(table.voters, 'voter' if has_leader else 'member')} running"
     if table.is_sharded:
-        running = f"{coverage(table)}, {table.running} of {len(table.voters)} primaries running"
+        running = f"{describe_slot_coverage(table)}, {table.running} of {len(table.voters)} primaries running"
     if table.is_sharded and not table.shards:
         level, outlook = BAD, "there is no cluster yet"
     elif table.tolerance < 0:
@@ -97,11 +101,11 @@ def describe_quorum(result: TopologyResult, table: MemberList) -> Status:
 
 def _describe_faults(result: TopologyResult) -> Iterator[tuple[str, Iterable[str]]]:
     """Yield each kind of fault with its nodes, apart from unreachable ones."""
-    outsiders = set(result.outsiders) - result.unreachable.keys()
+    outsiders = set(result.desired_nodes_outside_cluster) - result.unreachable.keys()
     if result.table:
         members = result.table.members
         stopped = {one.name for one in members if one.state not in (RUNS, UNSTARTED)} - result.unreachable.keys()
-        yield "Not a member", result.outsiders
+        yield "Not a member", result.desired_nodes_outside_cluster
         yield "Not started", {one.name for one in members if one.state == UNSTARTED}
         yield "Not yet promoted", {one.name for one in members if one.state == RUNS and one.role == Role.LEARNER}
         yield "Cut off", stopped & result.views.keys()
@@ -124,8 +128,8 @@ def _describe_unreachable(result: TopologyResult, with_causes: bool) -> str:
         return ""
     causes = sorted(group_by_cause(problems), key=lambda cause: -len(cause[0]))
     if not with_causes or len(causes) > _MAX_CAUSES:
-        return f"Unreachable: {result.abbreviate(problems)}."
-    groups = ((result.abbreviate(names), cause) for names, cause in causes)
+        return f"Unreachable: {result.abbreviate_display_names(problems)}."
+    groups = ((result.abbreviate_display_names(names), cause) for names, cause in causes)
     texts = (cause if cause.startswith(f"{names} ") else f"{names} ({cause})" for names, cause in groups)
     return f"Unreachable: {'; '.join(texts)}."
 

@@ -13,7 +13,7 @@ from typing import Any
 
 from ansible.errors import AnsibleActionFail
 
-from ...module_utils._config.values import duration_of
+from ...module_utils._config.values import parse_duration
 from ...module_utils._model.errors import OptionError
 from ...module_utils._results.events import utc_now
 from . import metrics, page
@@ -85,7 +85,7 @@ def _write_or_fail(file: ReportFile, check_mode: bool) -> tuple[bool, dict[str, 
 def _parse_refresh_seconds(text: str) -> int:
     """Return the whole seconds after which a browser reloads the page."""
     try:
-        return math.ceil(duration_of("refresh", text))
+        return math.ceil(parse_duration("refresh", text))
     except OptionError as error:
         problem = str(error)
     raise AnsibleActionFail(problem)

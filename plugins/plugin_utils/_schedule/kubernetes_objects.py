@@ -15,13 +15,13 @@ import yaml
 
 from ...module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ...module_utils._config.topology import AUTO, parse_watch_option
-from ...module_utils._config.values import list_of
+from ...module_utils._config.values import split_list_items
 from ...module_utils._kubernetes.resources import RESOURCES, is_dns_label
 from ...module_utils._model.errors import OptionError
 from ...module_utils._strategies import registry as strategies
-from .._inventory.cluster_file import check_keys, check_name
+from .._inventory.cluster_file import check_keys, check_topology_name
 from .._inventory.raw_text import TagLoader, VaultEncrypted
-from .._inventory.source_options import PluginError, secrets_in
+from .._inventory.source_options import PluginError, find_secret_options
 
 Roles = dict[str, list[dict[str, list[str]]]]
 
@@ -130,7 +130,7 @@ def _parse_inventory_file(file: str, text: str) -> Iterator[tuple[str, Any]]:
         raise PluginError(f"{file}: topologies: is required and must map each topology name to its options")
     for topology, options in topologies.items():
         try:
-            check_name(topology)
+            check_topology_name(topology)
             check_keys(topology, options)
         except PluginError as error:
             raise PluginError(f"{file}: {error}") from None
@@ -139,7 +139,7 @@ def _parse_inventory_file(file: str, text: str) -> Iterator[tuple[str, Any]]:
 
 
 def _check_secrets(subject: str, options: Mapping[str, Any]) -> None:
-    for path, value in secrets_in(TOPOLOGY_SPEC, options):
+    for path, value in find_secret_options(TOPOLOGY_SPEC, options):
         if not isinstance(value, VaultEncrypted) and not _is_template(value):
             raise PluginError(
                 f"{subject}: {'.'.join(path)}: is a plain-text secret and would be stored in a ConfigMap. Pass it in"
@@ -150,16 +150,16 @@ def _check_secrets(subject: str, options: Mapping[str, Any]) -> None:
 
 def _service_account_namespaces(subject: str, options: Mapping[str, Any], own: str) -> list[str]:
     """Return the namespaces in which the topology uses the pod's service account."""
-    if not strategies.options_of(_literal_string(subject, "strategy", options)).uses_kubernetes_api:
+    if not strategies.get_declared_options(_require_literal_string(subject, "strategy", options)).uses_kubernetes_api:
         return []
-    config = _literal_dictionary(subject, options, "config")
+    config = _require_literal_dictionary(subject, options, "config")
     if any(config.get(key) for key in ("host", "kubeconfig", "context")):
         return []
     option = "namespaces" if config.get("namespaces") else "namespace"
     configured = config.get(option) or own
     if _is_template(configured):
         raise _template_error(subject, f"config.{option}")
-    names = list_of([configured]) if isinstance(configured, str) else configured
+    names = split_list_items([configured]) if isinstance(configured, str) else configured
     if not isinstance(names, list):
         raise PluginError(f"{subject}: config.{option}: {configured!r} is not a valid namespace name")
     for namespace in names:
@@ -173,24 +173,24 @@ def _service_account_namespaces(subject: str, options: Mapping[str, Any], own: s
 def _required_permissions(
     subject: str, options: Mapping[str, Any], loops: bool, watch: bool | str
 ) -> Iterator[tuple[tuple[str, str], tuple[str, ...]]]:
-    config = _literal_dictionary(subject, options, "config")
-    lookups = strategies.options_of(options["strategy"]).options["lookup"]
-    lookup = _literal_string(subject, "config.lookup", config) or lookups.default
+    config = _require_literal_dictionary(subject, options, "config")
+    lookups = strategies.get_declared_options(options["strategy"]).options["lookup"]
+    lookup = _require_literal_string(subject, "config.lookup", config) or lookups.default
     if lookup not in lookups.choices:
         raise PluginError(f"{subject}: config.lookup: {lookup!r} is not one of {', '.join(lookups.choices)}")
     resource = RESOURCES[lookup]
-    watching = loops and _may_watch(subject, watch, options.get("watch"))
+    watching = loops and _may_watch_source(subject, watch, options.get("watch"))
     yield (resource.group, resource.plural), ("list", "watch") if watching else ("list",)
     # Pods are listed to check before a prune whether a member still runs, and to forward ports to unlisted members.
     yield ("", "pods"), ("list",)
     if lookup != "pods":
         yield ("", "services"), ("list",)
-    driver_config = _literal_dictionary(subject, options, "driver_config")
-    if _literal_string(subject, "driver_config.transport", driver_config) == "port_forward":
+    driver_config = _require_literal_dictionary(subject, options, "driver_config")
+    if _require_literal_string(subject, "driver_config.transport", driver_config) == "port_forward":
         yield ("", "pods/portforward"), ("create", "get")
 
 
-def _may_watch(subject: str, for_all: bool | str, own: Any) -> bool:
+def _may_watch_source(subject: str, for_all: bool | str, own: Any) -> bool:
     """Whether a topology may watch its source, given the schedule's setting ``for_all`` and its ``own``."""
     try:
         watch = parse_watch_option(for_all)
@@ -201,7 +201,7 @@ def _may_watch(subject: str, for_all: bool | str, own: Any) -> bool:
     return watch is not False
 
 
-def _literal_dictionary(subject: str, options: Mapping[str, Any], option: str) -> Mapping[str, Any]:
+def _require_literal_dictionary(subject: str, options: Mapping[str, Any], option: str) -> Mapping[str, Any]:
     value = options.get(option) or {}
     if _is_template(value):
         raise _template_error(subject, option)
@@ -210,7 +210,7 @@ def _literal_dictionary(subject: str, options: Mapping[str, Any], option: str) -
     return value
 
 
-def _literal_string(subject: str, option: str, options: Mapping[str, Any]) -> Any:
+def _require_literal_string(subject: str, option: str, options: Mapping[str, Any]) -> Any:
     value = options.get(option.rpartition(".")[2])
     if _is_template(value):
         raise _template_error(subject, option)

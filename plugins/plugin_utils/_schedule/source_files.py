@@ -16,7 +16,7 @@ from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ...module_utils._config.values import list_of
+from ...module_utils._config.values import split_list_items
 from .._inventory.raw_text import VaultEncrypted, is_cluster_file, parse_inventory_text
 from .._inventory.source_options import PluginError
 
@@ -97,7 +97,7 @@ def _needed_files(directory: Path, strategy: str, config: Mapping[str, Any]) -> 
     given = config.get("sources" if strategy == "inventory" else "argv") or []
     words = given if isinstance(given, list) else [given]
     if strategy == "inventory" and not any(map(_is_template, words)):
-        words = list_of(words, at_blanks=False)
+        words = split_list_items(words, at_blanks=False)
     for index, word in enumerate(words):
         option = f"config.{'sources' if strategy == 'inventory' else 'argv'}[{index}]"
         is_path = strategy == "inventory" or (index == 0 and "/" in str(word))

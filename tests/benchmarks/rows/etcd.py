@@ -13,8 +13,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect_cluster
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.benchmarks.findings import Finding, time_alternately
@@ -48,7 +48,7 @@ def _send_bare_requests(member: Member, with_metrics: bool) -> None:
 
 def _replace(members: Members, state_directory: Path) -> None:
     newcomer = members.newcomer()
-    topology = topology_of(_topology([*members[:-1], newcomer]))
+    topology = parse_topology(_topology([*members[:-1], newcomer]))
     converge(topology, False, 5, state=open_state(topology, str(state_directory)))
     _start(newcomer, members)
     converge(topology, False, 5, state=open_state(topology, str(state_directory)))
@@ -90,11 +90,11 @@ def _start(newcomer: Member, members: Members) -> None:
 
 def findings(quick: bool) -> Iterator[Finding]:
     with etcds(5) as members, ThreadPoolExecutor(5) as pool:
-        topology = topology_of(_topology(members))
+        topology = parse_topology(_topology(members))
         lowest_ids = sorted(members, key=lambda member: int(member.id, 16))[:2]
         with_metrics = [member in lowest_ids for member in members]
         contenders = {
-            "membership_info": lambda: inspect(topology),
+            "membership_info": lambda: inspect_cluster(topology),
             "as many bare requests, side by side": lambda: list(pool.map(_send_bare_requests, members, with_metrics)),
         }
         read = time_alternately(contenders, 1 if quick else 20)

@@ -10,9 +10,9 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect_cluster
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.benchmarks.findings import Finding, time_alternately
@@ -21,7 +21,7 @@ from tests.harness.erlang.rabbitmq import Rabbit, cluster, rabbits
 
 
 def _topology(nodes: Sequence[Beam], driver: str) -> Topology:
-    return topology_of(
+    return parse_topology(
         {
             "topology": driver,
             "strategy": "static",
@@ -50,7 +50,7 @@ def findings(quick: bool) -> Iterator[Finding]:
         ours, theirs = _topology(members, "rabbitmq"), _topology(plain, "erlang")
         runs = 1 if quick else 20
         read = time_alternately(
-            {"rabbitmq": lambda: inspect(ours), "erlang, on plain nodes": lambda: inspect(theirs)}, runs
+            {"rabbitmq": lambda: inspect_cluster(ours), "erlang, on plain nodes": lambda: inspect_cluster(theirs)}, runs
         )
         known = [open_state(topology, memory) for topology in (ours, theirs)]
         healthy = time_alternately(

@@ -19,9 +19,11 @@ from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from functools import partial
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.connection import client_class
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.connection import (
+    build_client_class,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect_cluster
 
 from tests.benchmarks.findings import Finding, time_alternately
 from tests.harness.erlang.clusters import run_once
@@ -42,13 +44,13 @@ def _run(topology: str, state: str, is_traced: bool = False) -> float:
     """Drain in a process that does not share the client's interpreter lock. Return the peak of memory in MB."""
     if is_traced:
         tracemalloc.start()
-    result = run_once(topology_of(json.loads(topology)), memory=state)
+    result = run_once(parse_topology(json.loads(topology)), memory=state)
     assert result["pruned"], result["warnings"]
     return tracemalloc.get_traced_memory()[1] / 1e6
 
 
 def _load_library() -> None:
-    client_class()
+    build_client_class()
 
 
 def _drain(controller: ProcessPoolExecutor, cluster: Cluster, is_traced: bool = False) -> float:
@@ -109,9 +111,9 @@ def _default_node_timeout(node: Any) -> None:
 def findings(quick: bool) -> Iterator[Finding]:
     primaries = 3 if quick else 15
     with redis_cluster(primaries, configure=_default_node_timeout) as cluster, ThreadPoolExecutor(30) as pool:
-        topology = topology_of(cluster.topology(cluster))
+        topology = parse_topology(cluster.topology(cluster))
         rivals = {
-            "membership_info": lambda: inspect(topology),
+            "membership_info": lambda: inspect_cluster(topology),
             _BARE: lambda: list(pool.map(lambda node: node.pipeline(_READS), cluster)),
         }
         read = time_alternately(rivals, 1 if quick else 20)

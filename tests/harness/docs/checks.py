@@ -12,7 +12,7 @@ from typing import Any
 
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, parse_topology
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import TOPOLOGY_KEYS, check_keys
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import validate_options
 
@@ -37,7 +37,7 @@ def check_topology(name: str, options: Mapping[str, Any]) -> None:
     if isinstance(known.get("config", {}).get("nodes"), str):
         params["config"]["nodes"] = []  # a template, which Ansible has split at its commas
     # Task files replace the driver, so the driver's rules for node names do not apply.
-    parse_source(params) if set(options) & set(_TASK_FILES) else topology_of(params)
+    parse_source(params) if set(options) & set(_TASK_FILES) else parse_topology(params)
 
 
 def check_role_variables(role: str, variables: Mapping[str, Any]) -> None:

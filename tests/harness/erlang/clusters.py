@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect_cluster
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam
@@ -36,7 +36,7 @@ def topology(
     :param options: the topology's other options; ``driver_config`` is added to the cookie and the port.
     """
     driver_config = {"cookie": COOKIE, "port": port, **options.pop("driver_config", {})}
-    return topology_of(
+    return parse_topology(
         {
             "topology": "chat",
             "strategy": "static",
@@ -60,7 +60,9 @@ def run_once(wanted: Topology, *, inspects: bool = False, memory: str = "false")
     """
     state = open_state(wanted, memory)
     try:
-        return with_warnings(inspect(wanted, state=state) if inspects else converge(wanted, False, 5, state=state))
+        return with_warnings(
+            inspect_cluster(wanted, state=state) if inspects else converge(wanted, False, 5, state=state)
+        )
     except RoundError as error:
         return {"failed": True, "msg": str(error), **with_warnings(ModuleResult(error.result, error.warnings))}
 

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
@@ -36,7 +36,7 @@ def params(nodes: Sequence[Rabbit], **options: Any) -> dict[str, Any]:
 
 def heal(nodes: Sequence[Rabbit], memory: Path, *, check: bool = False, **options: Any) -> dict[str, Any]:
     """Run the reconciler once with ``memory`` as the state directory, and return the result."""
-    topology = topology_of(params(nodes, **options))
+    topology = parse_topology(params(nodes, **options))
     return with_warnings(converge(topology, check, 5, state=open_state(topology, str(memory))))
 
 

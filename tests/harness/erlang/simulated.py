@@ -22,10 +22,10 @@ from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.decoder import (
     VERSION,
-    decode_at,
-    decode_part_at,
+    decode_nested_term_at,
+    decode_term_at,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.encoder import encode_part
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.encoder import encode_nested_term
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
 
 from tests.harness.erlang.beam import COOKIE
@@ -40,7 +40,7 @@ _STARTED = (Atom("started"), Atom("started"))
 # rejoined, no member table, and synchronised with all peers.
 _KERNEL = ((Atom("ok"), True), Atom("undefined"), Atom("undefined"))
 _WHOLE: tuple[Any, ...] = ([], [], [], _STARTED, Atom("error"), *_KERNEL, 10**9, False, [])
-_ANSWER = encode_part(_WHOLE)
+_ANSWER = encode_nested_term(_WHOLE)
 
 
 def address(number: int) -> str:
@@ -100,11 +100,11 @@ class _Member(asyncio.Protocol):
 
 def _answer_to(frame: bytes) -> bytes:
     """Build the reply to ``{'$gen_call', {Pid, Ref}, Call}``. It is the same healthy state for every call."""
-    _control, position = decode_at(frame, 1)
-    _kind, position = decode_part_at(frame, position + 3)
-    _pid, after_pid = decode_part_at(frame, position + 2)
-    _ref, after_ref = decode_part_at(frame, after_pid)
-    to = bytes((112, VERSION, 104, 3, 97, 2)) + encode_part(Atom("")) + frame[position + 2 : after_pid]
+    _control, position = decode_term_at(frame, 1)
+    _kind, position = decode_nested_term_at(frame, position + 3)
+    _pid, after_pid = decode_nested_term_at(frame, position + 2)
+    _ref, after_ref = decode_nested_term_at(frame, after_pid)
+    to = bytes((112, VERSION, 104, 3, 97, 2)) + encode_nested_term(Atom("")) + frame[position + 2 : after_pid]
     return to + bytes((VERSION, 104, 2)) + frame[after_pid:after_ref] + _ANSWER
 
 

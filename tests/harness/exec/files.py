@@ -10,8 +10,8 @@ import shlex
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect_cluster
 
 from tests.harness.erlang.clusters import with_warnings
 
@@ -44,7 +44,7 @@ class FileCluster:
         return [f"{self.directory}/{{observer}}/{{node}}", f"{self.directory}/{{node}}/{{observer}}"]
 
     def heal(self, nodes: list[str] | None = None, *, check: bool = False, **options: Any) -> dict[str, Any]:
-        return with_warnings(converge(topology_of(self.topology(nodes, **options)), check, 5))
+        return with_warnings(converge(parse_topology(self.topology(nodes, **options)), check, 5))
 
     def peers(self, name: str) -> set[str]:
         return set(os.listdir(self.directory / name))
@@ -63,7 +63,7 @@ def unreachable_reason(files: FileCluster, script: str, **options: Any) -> str:
     """Run ``script`` as the first member's ``list_nodes``, and return why that member is unreachable."""
     one = files.names[0]
     test = f'if [ "$1" = {one} ]; then {script}\nelse ls {shlex.quote(str(files.directory))}/"$1"; fi'
-    result = inspect(topology_of(files.topology(list_nodes=shell(test, "{observer}"), **options))).values
+    result = inspect_cluster(parse_topology(files.topology(list_nodes=shell(test, "{observer}"), **options))).values
     assert set(result["views"]) == set(files.names[1:])
     assert set(result["unreachable_nodes"]) == {one}
     return str(result["unreachable_nodes"][one])

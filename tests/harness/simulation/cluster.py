@@ -16,7 +16,7 @@ from functools import partial
 from types import MappingProxyType
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver, OutcomeCallback
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import atomic
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import run_uninterrupted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed, Outcome, Unknown
@@ -128,7 +128,7 @@ class SimulatedDriver(Driver):
         self.failing_connects -= fails
         for action in stage:
             if not self._has_unknown_outcome:
-                await atomic(partial(self._perform_action, action, fails, report))
+                await run_uninterrupted(partial(self._perform_action, action, fails, report))
 
     async def _perform_action(self, action: Action, fails: bool, report: OutcomeCallback) -> None:
         self.started_actions.append(action)

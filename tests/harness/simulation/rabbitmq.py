@@ -66,7 +66,7 @@ class SimulatedRabbitMQ(SimulatedTable):
             broker.members = self.members
         self.history.append(f"{len(self.listed)} members, grow {self.driver_config['grow']}")
         monkeypatch.setattr(driver, "ClusterQueries", lambda *_arguments: self)
-        monkeypatch.setattr(driver, "Changes", lambda *_arguments: self)
+        monkeypatch.setattr(driver, "MembershipChanger", lambda *_arguments: self)
         monkeypatch.setattr(driver.BeamMembers, "read", lambda _members, node: self.read(node))
 
     def listed_nodes(self) -> list[Node]:
@@ -201,7 +201,7 @@ class SimulatedRabbitMQ(SimulatedTable):
     async def definitions(self, _member: RabbitView) -> frozenset[Definition]:
         return frozenset({Definition("queue", "orders", 0)})
 
-    async def at_risk(
+    async def find_queues_at_risk(
         self, _member: RabbitView, _running: AbstractSet[str], node: str, is_emptied: bool = False
     ) -> tuple[str, ...]:
         remaining = self.replicas - {node} if node in self._active() else self.replicas
@@ -218,10 +218,10 @@ class SimulatedRabbitMQ(SimulatedTable):
         lacking = frozenset(nodes) - self.replicas if self.replicas and self.driver_config["grow"] else frozenset()
         return ReplicaStatus(lacking, tuple(problems))
 
-    async def is_gone(self, _member: RabbitView, node: str) -> bool:
+    async def is_node_gone(self, _member: RabbitView, node: str) -> bool:
         return not self.brokers[node].is_running and not self.brokers[node].is_gone
 
-    async def make(self, action: Action, _layout: ClusterGrouping) -> Outcome:
+    async def perform_action(self, action: Action, _layout: ClusterGrouping) -> Outcome:
         broker, had_quorum = self.brokers[action.node], self.has_quorum()
         if self.brokers[str(action.observer)].members is not self.members:
             raise AssertionError(f"a second cluster was created on {action.observer}")

@@ -15,7 +15,7 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import InfoResult, MembershipResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
@@ -58,7 +58,7 @@ class Runs:
         self.clock = clock or Clock()
         self.warnings: list[str] = []
         policy = {"scope": ["app@*"], "confirmation_interval": 0, **options.pop("policy", {})}
-        self.topology = topology_of(
+        self.topology = parse_topology(
             {"topology": "chat", "strategy": "static", "config": {"nodes": []}, **options, "policy": policy}
         )
         self.folder = Path(topology_directory(str(place / "memory"), self.topology) or "")

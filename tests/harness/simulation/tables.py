@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
@@ -96,7 +96,7 @@ class SimulatedTable(ABC):
     def run(self) -> Result:
         """Run the real reconciler once, a minute after the run before."""
         options = {"driver": self.driver_name, "driver_config": self.driver_config, "policy": self.policy}
-        topology = topology_of({"topology": "table", "strategy": "static", "config": {"nodes": []}, **options})
+        topology = parse_topology({"topology": "table", "strategy": "static", "config": {"nodes": []}, **options})
         state = TopologyState(topology, str(self._state_directory), backend=StateBackend(clock=self._clock))
         record = RunRecord(topology.name, False)
         self._clock.advance(_RUN_INTERVAL)

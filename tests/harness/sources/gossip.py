@@ -25,7 +25,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
@@ -274,7 +274,7 @@ def _main() -> None:
         _flood(*json.loads(sys.stdin.readline()))
         return
     params = json.load(sys.stdin)
-    result = discovery_result(params) if sys.argv[1] == "discover" else run_once(topology_of(params))
+    result = discovery_result(params) if sys.argv[1] == "discover" else run_once(parse_topology(params))
     json.dump(result, sys.stdout)
 
 

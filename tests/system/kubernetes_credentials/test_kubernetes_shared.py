@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 from aiohttp import web
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import sharing
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import share_instances
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import credential_plugin, list_connection
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import list_requests as listing
 
@@ -55,7 +55,7 @@ def connections(api: KubeDouble) -> Connections:
 
 @pytest.fixture
 def shared_process() -> Iterator[None]:
-    with sharing():
+    with share_instances():
         yield
 
 
@@ -70,7 +70,7 @@ def long_waits(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.usefixtures("long_waits")
 def test_lists_share_one_connection_which_is_closed_at_the_end(api: KubeDouble, connections: Connections) -> None:
     requested = ["prod", "team", "default"] * 7
-    with sharing(), ThreadPoolExecutor(len(requested)) as pool:
+    with share_instances(), ThreadPoolExecutor(len(requested)) as pool:
         found = list(pool.map(lambda one: namespaces(discover_pods(**api.auth, namespace=one)), requested))
     assert found == [{one} for one in requested]
     (only,) = connections

@@ -15,8 +15,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import create_driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
     MissingLibraryError,
     UnreachableError,
@@ -114,7 +114,7 @@ def test_credentials_are_reloaded_each_round(api: KubeDouble, tmp_path: Path) ->
             reasons.append(raised.value.reason)
             if len(reasons) == 2:
                 api.kubeconfig(tmp_path / "config")
-                transport.renew()
+                transport.clear_cache()
         await transport.close()
         return reasons
 
@@ -197,4 +197,4 @@ def test_missing_websockets_library_is_reported(api: KubeDouble, monkeypatch: py
         "driver_config": {"cookie": COOKIE, "transport": "port_forward"},
     }
     with pytest.raises(MissingLibraryError, match="websockets>=15"):
-        driver_for(topology_of(params))
+        create_driver(parse_topology(params))

@@ -10,7 +10,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import decode_state, encode_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import StateBackend, open_state
@@ -49,12 +49,16 @@ def test_topologies_load_their_state_from_a_version_1_directory(tmp_path, monkey
     monkeypatch.setattr("time.time", lambda: NOW.wall)
     shutil.copytree(STATE, tmp_path / "state")
     chat, kv = (
-        open_state(topology_of(params), str(tmp_path / "state"), backend=StateBackend(clock=lambda: NOW))
+        open_state(parse_topology(params), str(tmp_path / "state"), backend=StateBackend(clock=lambda: NOW))
         for params in (CHAT, KV)
     )
     assert (chat.problems, kv.problems) == ([], [])
     assert str(chat.pause.reason()).endswith("until 2027-01-15 09:00 UTC (upgrade, ops)")
-    assert chat.absence.evidence({}).missing.keys() == {"app@10.0.0.3"}
-    assert (chat.prune_budget.spent(), chat.run_log.verdict) == ({"app@10.0.0.4"}, "not_whole")
+    assert chat.absence.absence_evidence({}).missing.keys() == {"app@10.0.0.3"}
+    assert (chat.prune_budget.recently_pruned_nodes(), chat.run_log.verdict) == ({"app@10.0.0.4"}, "not_whole")
     assert [(change["event"], change["node"]) for change in chat.run_log.changes()] == [("left", "app@10.0.0.4")]
-    assert (kv.table.has_intent, kv.table.added_members, kv.table.known) == (True, {"b2"}, {"a1": "10.0.0.1"})
+    assert (kv.table.has_intent, kv.table.added_members, kv.table.source_names_by_member_id) == (
+        True,
+        {"b2"},
+        {"a1": "10.0.0.1"},
+    )

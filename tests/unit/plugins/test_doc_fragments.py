@@ -16,8 +16,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.options im
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
 
 SUPPORTED: Mapping[str, Mapping[str, Options]] = {
-    "config": {name: strategies.options_of(name) for name in strategies.NAMES},
-    "driver_config": {name: drivers.options_of(name) for name in drivers.NAMES},
+    "config": {name: strategies.get_declared_options(name) for name in strategies.NAMES},
+    "driver_config": {name: drivers.get_declared_options(name) for name in drivers.NAMES},
 }
 
 

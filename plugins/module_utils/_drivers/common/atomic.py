@@ -19,7 +19,7 @@ from ..base import OutcomeCallback
 T = TypeVar("T")
 
 
-async def atomic(part: Callable[[], Awaitable[T]]) -> T:
+async def run_uninterrupted(part: Callable[[], Awaitable[T]]) -> T:
     """Run a coroutine to completion, and only then raise an interruption that arrived meanwhile."""
     task = asyncio.ensure_future(part())
     try:
@@ -32,10 +32,10 @@ async def atomic(part: Callable[[], Awaitable[T]]) -> T:
 async def apply_and_report(action: Action, change: Callable[[], Awaitable[Outcome]], report: OutcomeCallback) -> None:
     """Perform and report one action as an atomic part."""
 
-    async def change_then_report() -> None:
+    async def apply_change_and_report() -> None:
         report(action, await change())
 
-    await atomic(change_then_report)
+    await run_uninterrupted(apply_change_and_report)
 
 
 async def run_concurrently(parts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
@@ -63,4 +63,4 @@ async def run_with_final_step(begin: Callable[[], Awaitable[None]], finish: Call
     except asyncio.CancelledError:
         await finish()
         raise
-    await atomic(finish)
+    await run_uninterrupted(finish)

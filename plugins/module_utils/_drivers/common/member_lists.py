@@ -13,9 +13,9 @@ from dataclasses import dataclass, field
 from functools import cached_property, lru_cache, partial
 from typing import AbstractSet, Generic, Iterable, Mapping, NamedTuple, Optional, Sequence, TypeVar
 
-from ..._model.addresses import canonical, normalize_host
+from ..._model.addresses import canonical_ip, normalize_host
 from ..._model.endpoints import try_parse_endpoint
-from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, Details, Entry, MemberTable
+from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberDetails, MemberEntry, MemberTable
 from ..._model.nodes import Node
 from ..._model.observation import View
 
@@ -36,10 +36,10 @@ class Member(NamedTuple):
 
     @property
     def hosts(self) -> tuple[str, ...]:
-        return hosts_in((*self.peers, *self.clients))
+        return hosts_in_urls((*self.peers, *self.clients))
 
     @property
-    def own_name(self) -> str:
+    def name_or_host(self) -> str:
         return self.name or next(iter(self.hosts), self.id)
 
 
@@ -60,7 +60,7 @@ class MemberReport:
     leader: Optional[str] = None
     connected: Optional[AbstractSet[str]] = None
     blank: bool = False
-    details: Details = Details()  # noqa: RUF009 - it is immutable
+    details: MemberDetails = MemberDetails()  # noqa: RUF009 - it is immutable
 
     @cached_property
     def ids(self) -> frozenset[str]:
@@ -118,7 +118,7 @@ class ClusterSnapshot(Generic[R]):
     listed_as: Mapping[str, str] = field(default_factory=dict)
 
     @cached_property
-    def responding(self) -> Mapping[str, R]:
+    def responding_reports(self) -> Mapping[str, R]:
         """The report of each member that responded, by id."""
         return {report.id: report for report in (*self.reports.values(), *self.others.values())}
 
@@ -127,11 +127,11 @@ class ClusterSnapshot(Generic[R]):
         """Each member's name in a plan, by id. It is the name of the member's desired node if it has one."""
         members = self.main.members
         names = {report.id: name for name, report in sorted(self.reports.items(), reverse=True)}
-        unnamed = [one for one in members if one.id not in self.responding and one.id not in self.lost]
+        unnamed = [one for one in members if one.id not in self.responding_reports and one.id not in self.lost]
         for fits in (_has_client_port, _has_peer_port, partial(_is_alone_on_host, members)):
             for member in (one for one in unnamed if one.id not in names):
                 node = next(
-                    (name for name in self._unresponsive_on_hosts(member.hosts) if fits(member, self.ports_of(name))),
+                    (name for name in self._unresponsive_on_hosts(member.hosts) if fits(member, self.node_ports(name))),
                     None,
                 )
                 if node and node not in names.values():
@@ -139,7 +139,7 @@ class ClusterSnapshot(Generic[R]):
         taken = {*self.reports, *self.silent, *names.values()}
         for member in members:
             if member.id not in names:
-                own = member.own_name
+                own = member.name_or_host
                 names[member.id] = f"{own} ({member.id})" if own in taken else own
                 taken.add(names[member.id])
         return names
@@ -152,30 +152,30 @@ class ClusterSnapshot(Generic[R]):
         """
         member_names = {node: self.names[report.id] for node, report in self.reports.items()}
         for member in self.main.members if self.silent else ():
-            if member.id not in self.lost or member.id in self.responding:
+            if member.id not in self.lost or member.id in self.responding_reports:
                 # Members may share the URL for clients, such as that of a proxy.
-                for node in self._unresponsive_on_hosts(hosts_in(member.peers)):
-                    if node not in self.foreign_nodes and _has_client_port(member, self.ports_of(node)):
+                for node in self._unresponsive_on_hosts(hosts_in_urls(member.peers)):
+                    if node not in self.foreign_nodes and _has_client_port(member, self.node_ports(node)):
                         member_names[node] = self.names[member.id]
         return {node: name for node, name in member_names.items() if node not in self.names.values()}
 
     @cached_property
-    def cut_off_ids(self) -> frozenset[str]:
+    def isolated_member_ids(self) -> frozenset[str]:
         """The ids of the members that responded, but that have no quorum or that no other voter is connected to.
 
         A member with a stale peer URL still votes, over the connections that it opens itself. It cannot be sent a
         snapshot, so it falls behind for good once it needs one.
         """
-        proven = {member_id for member_id, report in self.responding.items() if report.proven}
+        proven = {member_id for member_id, report in self.responding_reports.items() if report.proven}
         member_ids = set()
         for member in self.main.members if proven else ():
             reporters = (proven & self.connected.keys()) - {member.id}
             is_lost = bool(reporters) and all(member.id not in self.connected[one] for one in reporters)
-            if member.id in self.responding and (is_lost or (member.voter and member.id not in proven)):
+            if member.id in self.responding_reports and (is_lost or (member.voter and member.id not in proven)):
                 member_ids.add(member.id)
         return frozenset(member_ids)
 
-    def ports_of(self, node: str) -> NodePorts:
+    def node_ports(self, node: str) -> NodePorts:
         return self.ports.get(node, _NO_PORTS)
 
     def table(self, system: str, desired: AbstractSet[str], needs_leader: bool = True) -> MemberTable:
@@ -184,7 +184,7 @@ class ClusterSnapshot(Generic[R]):
         :param desired: the nodes that are to be members.
         """
         entries = tuple(self._table_entry(member, desired) for member in self.main.members)
-        leader = next((report.leader for report in self.responding.values() if report.proven), None)
+        leader = next((report.leader for report in self.responding_reports.values() if report.proven), None)
         foreign_nodes = {
             name: "it is not a member, and it has data or belongs to another cluster"
             for name, report in self.foreign_nodes.items()
@@ -206,16 +206,16 @@ class ClusterSnapshot(Generic[R]):
         learners = {entry.name for entry in table.entries if not entry.voter and not table.shards}
         down = frozenset(entry.name for entry in table.entries if entry.state in (DEAD, UNSTARTED)) | learners
         views = {}
-        for report in self.responding.values():
+        for report in self.responding_reports.values():
             name = self.names[report.id]
             peers = frozenset(self.names.get(member_id, member_id) for member_id in report.ids) - {name}
             if report.members:
                 views[name] = View(name, peers, down=peers & down)
         return views
 
-    def _table_entry(self, member: Member, desired: AbstractSet[str]) -> Entry:
+    def _table_entry(self, member: Member, desired: AbstractSet[str]) -> MemberEntry:
         endpoints = (url.rpartition("://")[2] for url in (*member.peers, *member.clients))
-        return Entry(
+        return MemberEntry(
             self.names[member.id],
             member.id,
             self._member_state(member),
@@ -223,20 +223,20 @@ class ClusterSnapshot(Generic[R]):
             member.voter,
             self._possible_desired_node(member, desired),
             lost=member.id in self.lost,
-            peer_problem="the other members cannot reach it" if member.id in self.cut_off_ids else "",
+            peer_problem="the other members cannot reach it" if member.id in self.isolated_member_ids else "",
         )
 
     def _member_state(self, member: Member) -> str:
-        report = self.responding.get(member.id)
+        report = self.responding_reports.get(member.id)
         if report:
             # A voter that cannot reach a quorum, while others can, is partitioned: its vote does not count.
-            is_cut_off = not report.proven and any(one.proven for one in self.responding.values())
+            is_cut_off = not report.proven and any(one.proven for one in self.responding_reports.values())
             return SILENT if is_cut_off and member.voter else RUNS
         if not member.started and member.id not in self.lost:
             return UNSTARTED
         voters = {one.id for one in self.main.members if one.voter}
         # A voter without any connection may itself be cut off, unless it has a quorum, as the only voter does.
-        proven = {member_id for member_id, one in self.responding.items() if one.proven}
+        proven = {member_id for member_id, one in self.responding_reports.items() if one.proven}
         credible = {
             member_id for member_id, peers in self.connected.items() if peers - {member_id} or member_id in proven
         }
@@ -250,7 +250,7 @@ class ClusterSnapshot(Generic[R]):
         """
         if self.names[member.id] in desired or member.id in self.lost:
             return None
-        places = hosts_and_ports_in((*member.clients, *member.peers))
+        places = hosts_and_ports_in_urls((*member.clients, *member.peers))
         places |= {(address, port) for host, port in places for address in self.addresses.get(host, ())}
         for node, ports in sorted(self.ports.items()):
             if node in desired and places & ports.unqueried:
@@ -259,7 +259,7 @@ class ClusterSnapshot(Generic[R]):
         identified = {
             self.names[one.id]
             for one in self.main.members
-            if self.ports_of(self.names[one.id]).client in ports_in(one.clients) - ports_in(member.clients)
+            if self.node_ports(self.names[one.id]).client in ports_in_urls(one.clients) - ports_in_urls(member.clients)
         }
         on_its_host = set(self._unresponsive_on_hosts(member.hosts)) - identified
         is_unknown = not member.hosts or not all(self.addresses.get(host) for host in member.hosts)
@@ -269,7 +269,7 @@ class ClusterSnapshot(Generic[R]):
             is_unmatched = node not in self.names.values() and not (
                 node in self.foreign_nodes and self.foreign_nodes[node].blank
             )
-            lacks_address = is_unknown or not any(map(canonical, addresses))
+            lacks_address = is_unknown or not any(map(canonical_ip, addresses))
             if is_unmatched and lacks_address and not self._is_another_server(node, member):
                 return node
         return None
@@ -302,22 +302,24 @@ class ClusterSnapshot(Generic[R]):
             node for node, addresses in self.silent.items() if not places.isdisjoint(map(normalize_host, addresses))
         ]
 
-    def _member_details(self, member: Member, leader: Optional[str]) -> Details:
-        report = self.responding.get(member.id)
-        details = report.details if report else Details()
-        newest = self.responding[leader].details.raft_index if leader and leader in self.responding else None
+    def _member_details(self, member: Member, leader: Optional[str]) -> MemberDetails:
+        report = self.responding_reports.get(member.id)
+        details = report.details if report else MemberDetails()
+        newest = (
+            self.responding_reports[leader].details.raft_index if leader and leader in self.responding_reports else None
+        )
         if newest is not None and details.raft_index is not None:
             # The members are not read at the same instant, so a follower can seem to be ahead.
             details = details._replace(lag=max(0, newest - details.raft_index))
-        name = member.own_name
-        is_unique = sum(one.own_name == name for one in self.main.members) == 1
+        name = member.name_or_host
+        is_unique = sum(one.name_or_host == name for one in self.main.members) == 1
         return details._replace(
             display_name=name if is_unique else f"{name} ({member.id})", endpoint=next(iter(member.clients), None)
         )
 
-    def _why_list_may_be_stale(self, entries: Sequence[Entry]) -> str:
+    def _why_list_may_be_stale(self, entries: Sequence[MemberEntry]) -> str:
         """Return why the list may be stale: no member proves a quorum, or two members have different lists."""
-        listing = [report for report in self.responding.values() if report.members]
+        listing = [report for report in self.responding_reports.values() if report.members]
         if not any(report.proven for report in listing):
             return f"no member can prove a quorum: {describe_responding_voters(entries)}"
         for report in listing:
@@ -340,41 +342,41 @@ def authoritative_report(reports: Iterable[R]) -> Optional[R]:
     return max(inside, key=lambda one: (one.proven, one.leader == one.id, len(one.id), one.id))
 
 
-def is_foreign(report: MemberReport, main: MemberReport) -> bool:
+def is_foreign_node(report: MemberReport, main: MemberReport) -> bool:
     """Return True if a node is not a member of the main cluster. Members of two clusters can have the same id."""
     return report.blank or report.cluster != main.cluster or report.id not in main.ids
 
 
-def describe_responding_voters(entries: Sequence[Entry]) -> str:
+def describe_responding_voters(entries: Sequence[MemberEntry]) -> str:
     """Describe how many voters respond, for a message about a missing quorum."""
     voters = [entry for entry in entries if entry.voter]
     return f"{sum(entry.state == RUNS for entry in voters)} of {len(voters)} voters respond, and a majority is needed"
 
 
-def host_of(node: Node) -> str:
+def node_host(node: Node) -> str:
     """Return the node's address, or the part of its name after the last ``@``."""
     return node.address or node.name.rpartition("@")[2]
 
 
-def hosts_in(urls: Iterable[str]) -> tuple[str, ...]:
+def hosts_in_urls(urls: Iterable[str]) -> tuple[str, ...]:
     """Return the hosts of URLs, each once."""
     return tuple(dict.fromkeys(one.host for one in map(_endpoint, urls) if one))
 
 
-def hosts_and_ports_in(urls: Iterable[str]) -> frozenset[tuple[str, int]]:
+def hosts_and_ports_in_urls(urls: Iterable[str]) -> frozenset[tuple[str, int]]:
     """Return the normalised host and the port of each URL."""
     return frozenset((normalize_host(one.host), one.port) for one in map(_endpoint, urls) if one and one.port)
 
 
-def ports_in(urls: Iterable[str]) -> frozenset[int]:
+def ports_in_urls(urls: Iterable[str]) -> frozenset[int]:
     """Return the ports of URLs."""
-    return frozenset(port for _host, port in hosts_and_ports_in(urls))
+    return frozenset(port for _host, port in hosts_and_ports_in_urls(urls))
 
 
 def _first_dns_labels(names: Iterable[str]) -> set[str]:
     """Return the first label of each name that is not an IP address, such as ``kv1`` for ``kv1.example.net:2379``."""
     endpoints = (try_parse_endpoint(name.rpartition("@")[2]) for name in names)
-    return {one.host.lower().partition(".")[0] for one in endpoints if one and not canonical(one.host)}
+    return {one.host.lower().partition(".")[0] for one in endpoints if one and not canonical_ip(one.host)}
 
 
 def _has_client_port(member: Member, ports: NodePorts) -> bool:
@@ -382,11 +384,11 @@ def _has_client_port(member: Member, ports: NodePorts) -> bool:
 
     Peer URLs count too, because users sometimes list a peer port by mistake.
     """
-    return not ports.client or ports.client in ports_in((*member.clients, *member.peers))
+    return not ports.client or ports.client in ports_in_urls((*member.clients, *member.peers))
 
 
 def _has_peer_port(member: Member, ports: NodePorts) -> bool:
-    return ports.peer in ports_in(member.peers)
+    return ports.peer in ports_in_urls(member.peers)
 
 
 def _is_alone_on_host(members: Sequence[Member], member: Member, _ports: NodePorts) -> bool:

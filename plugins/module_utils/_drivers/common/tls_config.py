@@ -8,7 +8,7 @@ from __future__ import annotations
 import ssl
 from typing import Any, Mapping, NoReturn, Optional
 
-from ..._erldist.tls_session import Tls
+from ..._erldist.tls_session import TlsSettings
 from ..._model.errors import OptionError
 from ..._model.options import Option, Spec
 
@@ -26,7 +26,7 @@ _MAX_BYTES = 4 * 1024 * 1024
 _PRIVATE_KEY = "PRIVATE KEY-----"
 
 
-def load_tls(driver_config: Mapping[str, Any]) -> Optional[Tls]:
+def load_tls(driver_config: Mapping[str, Any]) -> Optional[TlsSettings]:
     """Build the TLS settings of a driver, or return None if ``tls`` is unset.
 
     :raises OptionError: a file is missing, unreadable or invalid, or the key does not match the certificate.
@@ -50,7 +50,9 @@ def load_tls(driver_config: Mapping[str, Any]) -> Optional[Tls]:
         _load_client_certificate(options, context)
     elif options["client_key"] is not None:
         raise _tls_option_error("client_cert", "is required by client_key")
-    return Tls(context, options["check_hostname"] and options["validate_certs"], options["client_cert"] is not None)
+    return TlsSettings(
+        context, options["check_hostname"] and options["validate_certs"], options["client_cert"] is not None
+    )
 
 
 class _EncryptedKeyError(Exception):

@@ -19,21 +19,21 @@ from ..._model.errors import UnreachableError
 from ..._model.nodes import Node
 from ..._model.observation import Observation, View
 from ..._model.plan import Action
-from ..base import OutcomeCallback, Problems, report_problems
-from ..common.atomic import atomic, run_with_final_step
+from ..base import OutcomeCallback, Problems, report_action_outcomes
+from ..common.atomic import run_uninterrupted, run_with_final_step
 from ..common.beam.forms import (
     EMPTY,
-    atom,
-    block,
-    call,
+    atom_form,
+    block_form,
+    call_form,
     eval_call,
-    fun,
-    if_true,
-    integer,
-    list_of,
-    operation,
-    tuple_of,
-    variable,
+    fun_form,
+    if_form,
+    integer_form,
+    list_form,
+    operator_form,
+    tuple_form,
+    variable_form,
 )
 from ..common.beam.members import BeamMembers, watch_removal
 from ..common.polling import poll_until
@@ -49,15 +49,15 @@ _FORGET_TIMEOUT = 10.0
 _NOT_ALONE = "not_alone"
 _ALONE = "alone"
 _LOCKED = "aborted"
-_ONLY_SELF = list_of(call("erlang", "node"))
-_IS_EMPTY = operation("=:=", tuple_of(KNOWN_NODES, TABLES_WITH_RECORDS), tuple_of(_ONLY_SELF, EMPTY))
-_JOIN_IF_EMPTY = if_true(
-    operation("andalso", IS_LOADED, _IS_EMPTY),
-    call("ejabberd_cluster", "join", variable("Member")),
-    atom(_NOT_ALONE),
+_ONLY_SELF = list_form(call_form("erlang", "node"))
+_IS_EMPTY = operator_form("=:=", tuple_form(KNOWN_NODES, TABLES_WITH_RECORDS), tuple_form(_ONLY_SELF, EMPTY))
+_JOIN_IF_EMPTY = if_form(
+    operator_form("andalso", IS_LOADED, _IS_EMPTY),
+    call_form("ejabberd_cluster", "join", variable_form("Member")),
+    atom_form(_NOT_ALONE),
 )
-_LOCK = tuple_of(atom("selfheal_cluster_join"), call("erlang", "self"))
-_JOIN_UNDER_LOCK = call("global", "trans", _LOCK, fun(_JOIN_IF_EMPTY), _ONLY_SELF, integer(0))
+_LOCK = tuple_form(atom_form("selfheal_cluster_join"), call_form("erlang", "self"))
+_JOIN_UNDER_LOCK = call_form("global", "trans", _LOCK, fun_form(_JOIN_IF_EMPTY), _ONLY_SELF, integer_form(0))
 """Erlang code that joins a node only if it is empty and has no peers, in one step.
 
 It takes a lock without waiting, so that two concurrent runs cannot both delete the node's database.
@@ -65,18 +65,18 @@ It takes a lock without waiting, so that two concurrent runs cannot both delete 
 
 # The node deletes its database and halts, so it sends no reply. ejabberd_cluster:leave is not used: in 26.07 it deletes
 # the database while Mnesia runs, which fails, so the node would be a member again after a restart.
-_LEAVE = if_true(
-    operation("=/=", RUNNING_NODES, _ONLY_SELF),
-    block(
-        call("application", "stop", atom("mnesia")),
-        call("mnesia", "delete_schema", _ONLY_SELF),
-        call("erlang", "halt", integer(0)),
+_LEAVE = if_form(
+    operator_form("=/=", RUNNING_NODES, _ONLY_SELF),
+    block_form(
+        call_form("application", "stop", atom_form("mnesia")),
+        call_form("mnesia", "delete_schema", _ONLY_SELF),
+        call_form("erlang", "halt", integer_form(0)),
     ),
-    atom(_ALONE),
+    atom_form(_ALONE),
 )
 
 
-class Joiner:
+class NodeJoiner:
     def __init__(self, members: BeamMembers) -> None:
         self._members = members
 
@@ -87,10 +87,10 @@ class Joiner:
         """
         nodes = {node.name: node for node in desired}
         for number, action in enumerate(actions):
-            has_ended = await atomic(partial(self._join_and_report, action, nodes, report))
+            has_ended = await run_uninterrupted(partial(self._join_and_report, action, nodes, report))
             if not has_ended:
                 not_tried = f"the join was skipped because {action.node} is still joining"
-                report_problems(dict.fromkeys(actions[number + 1 :], not_tried), report)
+                report_action_outcomes(dict.fromkeys(actions[number + 1 :], not_tried), report)
                 return
 
     async def _join_and_report(self, action: Action, nodes: Mapping[str, Node], report: OutcomeCallback) -> bool:
@@ -103,7 +103,7 @@ class Joiner:
             has_ended, problem = False, error.reason
         except (UnreachableError, BadRpc) as error:
             problem = error.reason
-        report_problems({action: problem}, report)
+        report_action_outcomes({action: problem}, report)
         return has_ended
 
     async def _join_node(self, node: Node, member: Node) -> Optional[str]:
@@ -111,21 +111,21 @@ class Joiner:
         answer = await self._members.call(
             node.name, eval_call(_JOIN_UNDER_LOCK, {"Member": Atom(member.name)}), _JOIN_TIMEOUT
         )
-        problem = join_problem(answer)
+        problem = parse_join_error(answer)
         if problem:
             return problem
-        await poll_until(partial(self._both_respond, node, member), _JOIN_TIMEOUT)
-        if await poll_until(partial(self._list_each_other, node, member), _LISTED_TIMEOUT):
+        await poll_until(partial(self._do_both_nodes_respond, node, member), _JOIN_TIMEOUT)
+        if await poll_until(partial(self._do_nodes_list_each_other, node, member), _LISTED_TIMEOUT):
             return None
         return (
             f"the join reported success, but after {_LISTED_TIMEOUT:g} s the node and {member.name} do not list "
             "each other"
         )
 
-    async def _both_respond(self, one: Node, other: Node) -> bool:
+    async def _do_both_nodes_respond(self, one: Node, other: Node) -> bool:
         return bool(await self._views_if_all_respond(one, other))
 
-    async def _list_each_other(self, one: Node, other: Node) -> bool:
+    async def _do_nodes_list_each_other(self, one: Node, other: Node) -> bool:
         views = await self._views_if_all_respond(one, other)
         return bool(views) and other.name in views[0].linked and one.name in views[1].linked
 
@@ -137,7 +137,7 @@ class Joiner:
             return []
 
 
-class Leaver:
+class NodeRemover:
     def __init__(self, members: BeamMembers) -> None:
         self._members = members
 
@@ -147,10 +147,10 @@ class Leaver:
         A node that leaves halts before it responds, so the members' lists decide, read before and after. An
         interruption takes effect between two nodes.
         """
-        staying = [node for node in desired if self._members.answers(node.name)]
+        staying = [node for node in desired if self._members.is_responding(node.name)]
         current = Observation(await self._members.views(staying, frozenset(node.name for node in staying)))
         if current.disagreement:
-            report_problems(
+            report_action_outcomes(
                 dict.fromkeys(
                     actions, f"nothing was done, because the cluster changed after planning: {current.disagreement}"
                 ),
@@ -159,17 +159,17 @@ class Leaver:
             return
         reasons: dict[Action, Optional[str]] = {}
 
-        async def call_for_action(action: Action) -> None:
+        async def remove_node(action: Action) -> None:
             reasons[action] = await self._call_leave_or_forget(action)
 
-        async def call_each() -> None:
+        async def remove_nodes() -> None:
             for action in actions:
-                await atomic(partial(call_for_action, action))
+                await run_uninterrupted(partial(remove_node, action))
 
-        async def verify() -> None:
-            report_problems(await self._verify_removals(reasons, staying), report)
+        async def verify_and_report() -> None:
+            report_action_outcomes(await self._verify_removals(reasons, staying), report)
 
-        await run_with_final_step(call_each, verify)
+        await run_with_final_step(remove_nodes, verify_and_report)
 
     async def _verify_removals(self, reasons: Mapping[Action, Optional[str]], staying: Sequence[Node]) -> Problems:
         """Verify the removals on the remaining members.
@@ -179,7 +179,7 @@ class Leaver:
         if not reasons:
             return {}
         left = frozenset(action.node for action, reason in reasons.items() if reason is None)
-        await self._forget_departed(left, staying)
+        await self._forget_departed_nodes(left, staying)
         removal = await watch_removal(self._members, frozenset(action.node for action in reasons), staying)
         still_listed = removal.problem(_STILL_LISTED)
         return {
@@ -187,33 +187,33 @@ class Leaver:
             for action, reason in reasons.items()
         }
 
-    async def _forget_departed(self, left: frozenset[str], staying: Sequence[Node]) -> None:
+    async def _forget_departed_nodes(self, left: frozenset[str], staying: Sequence[Node]) -> None:
         """Make the members forget the nodes that left. Mnesia refuses until it has noticed that they halted."""
         names = frozenset(node.name for node in staying)
 
-        async def all_are_forgotten() -> bool:
+        async def are_all_nodes_forgotten() -> bool:
             views = await self._members.views(staying, names)
             listed = [(name, node) for name, view in views.items() for node in sorted(left & view.peers)]
             for observer, node in listed:
                 with suppress(UnreachableError, BadRpc):
-                    await self._members.call(observer, forget_call(node))
+                    await self._members.call(observer, build_forget_node_call(node))
             return not listed
 
-        await poll_until(all_are_forgotten, _FORGET_TIMEOUT)
+        await poll_until(are_all_nodes_forgotten, _FORGET_TIMEOUT)
 
     async def _call_leave_or_forget(self, action: Action) -> Optional[str]:
         try:
             if action.observer == action.node:
-                return leave_problem(await self._members.call(action.node, eval_call(_LEAVE, {})))
-            answer = await self._members.call(str(action.observer), forget_call(action.node))
-            return forget_problem(answer)
+                return parse_leave_error(await self._members.call(action.node, eval_call(_LEAVE, {})))
+            answer = await self._members.call(str(action.observer), build_forget_node_call(action.node))
+            return parse_forget_error(answer)
         except ConnectionLost as error:
             return None if action.observer == action.node else error.reason
         except (UnreachableError, BadRpc) as error:
             return error.reason
 
 
-def join_problem(answer: Any) -> Optional[str]:
+def parse_join_error(answer: Any) -> Optional[str]:
     """Return why the node did not join, or None."""
     if answer == _NOT_ALONE:
         return "nothing was done: the node now has other members, has data, or is loading its tables"
@@ -224,14 +224,14 @@ def join_problem(answer: Any) -> Optional[str]:
     return f"ejabberd_cluster:join returned {_leading_atoms(answer)}; check that ejabberd is still running on the node"
 
 
-def leave_problem(answer: Any) -> str:
+def parse_leave_error(answer: Any) -> str:
     """Return why a node that responded did not leave."""
     if answer == _ALONE:
         return "nothing was done: the node is no longer connected to the other members"
     return f"the call to leave returned {_leading_atoms(answer)}"
 
 
-def forget_call(node: str) -> RemoteCall:
+def build_forget_node_call(node: str) -> RemoteCall:
     """Build the call in which any member removes a node that is down.
 
     Mnesia refuses this for a running node, whereas ejabberd's own function would stop that node and delete its data.
@@ -239,7 +239,7 @@ def forget_call(node: str) -> RemoteCall:
     return RemoteCall("mnesia", "del_table_copy", [Atom("schema"), Atom(node)])
 
 
-def forget_problem(answer: Any) -> Optional[str]:
+def parse_forget_error(answer: Any) -> Optional[str]:
     return None if answer == ("atomic", "ok") else f"mnesia:del_table_copy returned {_leading_atoms(answer)}"
 
 

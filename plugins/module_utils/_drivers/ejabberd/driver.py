@@ -13,22 +13,26 @@ from typing import Sequence
 from ..._model.nodes import Node
 from ..._model.options import DriverOptions, Topology
 from ..._model.plan import PRUNE, Stage
-from ..._rules.links.joins_alone import JoinsAloneRules
+from ..._rules.links.joins_alone import SingleNodeJoinRules
 from ..base import OutcomeCallback
-from ..common.beam.driver import BEAM_OPTIONS, BeamDriver, check_nodes, check_source
+from ..common.beam.driver import BEAM_OPTIONS, BeamDriver, check_transport_fits_strategy, warn_of_overridden_ports
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
-from .changes import Joiner, Leaver
+from .changes import NodeJoiner, NodeRemover
 from .view import EjabberdQuery
 
 OPTIONS = DriverOptions(
-    BEAM_OPTIONS, erlang_names=True, policy=("accept_loss",), check_source=check_source, check_nodes=check_nodes
+    BEAM_OPTIONS,
+    erlang_names=True,
+    policy=("accept_loss",),
+    check_source=check_transport_fits_strategy,
+    check_nodes=warn_of_overridden_ports,
 )
 
 
 class EjabberdDriver(BeamDriver):
     def __init__(self, topology: Topology) -> None:
-        self._rules = JoinsAloneRules(
+        self._rules = SingleNodeJoinRules(
             reversible=False,
             leaves_itself=True,
             spreads=True,
@@ -39,6 +43,6 @@ class EjabberdDriver(BeamDriver):
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         if stage[0].kind == PRUNE:
-            await Leaver(self._members).prune(stage, desired, report)
+            await NodeRemover(self._members).prune(stage, desired, report)
         else:
-            await Joiner(self._members).connect(stage, desired, report)
+            await NodeJoiner(self._members).connect(stage, desired, report)

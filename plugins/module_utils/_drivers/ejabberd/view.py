@@ -14,58 +14,60 @@ from ..._model.errors import UnreachableError
 from ..._model.observation import View
 from ..common.beam.forms import (
     Form,
-    atom,
-    call,
+    atom_form,
+    call_form,
     eval_call,
-    for_each,
-    if_true,
-    integer,
-    length,
+    if_form,
+    integer_form,
+    length_form,
+    list_comprehension,
     list_filter,
-    operation,
-    tuple_of,
-    variable,
+    operator_form,
+    tuple_form,
+    variable_form,
 )
 from ..common.beam.query import ViewQuery, result_or_raise
 
 _NOT_RUNNING = "not_running"
-_TABLE = variable("Table")
+_TABLE = variable_form("Table")
 
 
-def _table_info(item: str) -> Form:
-    return call("mnesia", "table_info", _TABLE, atom(item))
+def _mnesia_table_info_call(item: str) -> Form:
+    return call_form("mnesia", "table_info", _TABLE, atom_form(item))
 
 
 # Every other storage type keeps its records over a restart, also an external one such as leveldb.
-_SURVIVES_RESTART = operation("=/=", _table_info("storage_type"), atom("ram_copies"))
-_LOCAL_TABLES = call("mnesia", "system_info", atom("local_tables"))
+_SURVIVES_RESTART = operator_form("=/=", _mnesia_table_info_call("storage_type"), atom_form("ram_copies"))
+_LOCAL_TABLES = call_form("mnesia", "system_info", atom_form("local_tables"))
 TABLES_WITH_RECORDS = list_filter(
     "Table",
     _LOCAL_TABLES,
-    operation("=/=", _TABLE, atom("schema")),
+    operator_form("=/=", _TABLE, atom_form("schema")),
     _SURVIVES_RESTART,
-    operation(">", _table_info("size"), integer(0)),
+    operator_form(">", _mnesia_table_info_call("size"), integer_form(0)),
 )
 """The Mnesia tables that have records on the node's disk."""
 # While a table is being loaded, it looks empty.
-IS_LOADED = operation("=:=", call("mnesia", "wait_for_tables", _LOCAL_TABLES, integer(0)), atom("ok"))
-KNOWN_NODES = call("ejabberd_cluster", "get_known_nodes")
+IS_LOADED = operator_form(
+    "=:=", call_form("mnesia", "wait_for_tables", _LOCAL_TABLES, integer_form(0)), atom_form("ok")
+)
+KNOWN_NODES = call_form("ejabberd_cluster", "get_known_nodes")
 """All members, including the node itself and members that are down."""
-RUNNING_NODES = call("ejabberd_cluster", "get_nodes")
+RUNNING_NODES = call_form("ejabberd_cluster", "get_nodes")
 """The node itself and the members that it is connected to."""
 
-_REPLICA_HOLDERS = call("mnesia_lib", "copy_holders", _table_info("cstruct"))
+_REPLICA_HOLDERS = call_form("mnesia_lib", "copy_holders", _mnesia_table_info_call("cstruct"))
 _UNREADABLE_TABLES = list_filter(
     "Table",
-    call("mnesia", "system_info", atom("tables")),
-    operation("=:=", _table_info("where_to_read"), atom("nowhere")),
-    operation("=/=", _table_info("ram_copies"), _REPLICA_HOLDERS),
+    call_form("mnesia", "system_info", atom_form("tables")),
+    operator_form("=:=", _mnesia_table_info_call("where_to_read"), atom_form("nowhere")),
+    operator_form("=/=", _mnesia_table_info_call("ram_copies"), _REPLICA_HOLDERS),
 )
 _PARTLY_REPLICATED_TABLES = list_filter(
-    "Table", TABLES_WITH_RECORDS, operation("<", length(_REPLICA_HOLDERS), length(KNOWN_NODES))
+    "Table", TABLES_WITH_RECORDS, operator_form("<", length_form(_REPLICA_HOLDERS), length_form(KNOWN_NODES))
 )
-_UNDER_REPLICATED_TABLES = for_each(
-    _TABLE, operation("++", _UNREADABLE_TABLES, _PARTLY_REPLICATED_TABLES), tuple_of(_TABLE, _REPLICA_HOLDERS)
+_UNDER_REPLICATED_TABLES = list_comprehension(
+    _TABLE, operator_form("++", _UNREADABLE_TABLES, _PARTLY_REPLICATED_TABLES), tuple_form(_TABLE, _REPLICA_HOLDERS)
 )
 """The disk tables that are not replicated to every member, each with the nodes that hold a replica.
 
@@ -73,11 +75,15 @@ These are the tables that the member cannot read (for example, of a module that 
 non-empty tables that some member lacks. The number of records on other nodes is unknown.
 """
 
-_IS_RUNNING = call("lists", "keymember", atom("ejabberd"), integer(1), call("application", "which_applications"))
-_VIEW_FIELDS = tuple_of(
-    KNOWN_NODES, RUNNING_NODES, TABLES_WITH_RECORDS, call("init", "get_status"), _UNDER_REPLICATED_TABLES
+_IS_RUNNING = call_form(
+    "lists", "keymember", atom_form("ejabberd"), integer_form(1), call_form("application", "which_applications")
 )
-_VIEW_CALL = eval_call(if_true(operation("andalso", _IS_RUNNING, IS_LOADED), _VIEW_FIELDS, atom(_NOT_RUNNING)), {})
+_VIEW_FIELDS = tuple_form(
+    KNOWN_NODES, RUNNING_NODES, TABLES_WITH_RECORDS, call_form("init", "get_status"), _UNDER_REPLICATED_TABLES
+)
+_VIEW_CALL = eval_call(
+    if_form(operator_form("andalso", _IS_RUNNING, IS_LOADED), _VIEW_FIELDS, atom_form(_NOT_RUNNING)), {}
+)
 """The call that returns the members and the non-empty tables, or ``not_running`` while ejabberd is starting."""
 
 

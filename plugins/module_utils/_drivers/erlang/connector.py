@@ -13,33 +13,33 @@ from ..._erldist.calls import RemoteCall
 from ..._erldist.errors import BadRpc
 from ..._erldist.terms import Atom, ExportFun
 from ..._model.errors import UnreachableError
-from ..._model.graph import missing_inside_islands
+from ..._model.graph import missing_links_inside_islands
 from ..._model.nodes import Node
 from ..._model.plan import Action
-from ..base import OutcomeCallback, Problems, report_problems
-from ..common.atomic import atomic, run_with_final_step
-from ..common.beam.forms import atom, block, call, eval_call, list_of, match, variable
+from ..base import OutcomeCallback, Problems, report_action_outcomes
+from ..common.atomic import run_uninterrupted, run_with_final_step
+from ..common.beam.forms import atom_form, block_form, call_form, eval_call, list_form, match_form, variable_form
 from ..common.polling import poll_until
-from .fence import LEAVE, FencedOpener, needs_leave_call
+from .fence import LEAVE, FencedNodeOpener, needs_fallback_leave_call
 from .members import ErlangMembers
-from .mfa import Mfa
+from .mfa import CustomFunction
 from .pruner import ErlangPruner, group_by_observer
 from .view import MARK_REJOIN
 
 _CONNECT_NODE = ExportFun(Atom("net_kernel"), Atom("connect_node"), 1)
 
-_PEERS, _LEFT = variable("Peers"), variable("Left")
-_LEAVE_AND_RECONNECT = block(
+_PEERS, _LEFT = variable_form("Peers"), variable_form("Left")
+_LEAVE_AND_RECONNECT = block_form(
     MARK_REJOIN,
-    match(_PEERS, call("erlang", "nodes")),
-    match(_LEFT, LEAVE),
-    call(
+    match_form(_PEERS, call_form("erlang", "nodes")),
+    match_form(_LEFT, LEAVE),
+    call_form(
         "timer",
         "apply_after",
-        variable("Milliseconds"),
-        atom("lists"),
-        atom("any"),
-        list_of(variable("Connect"), _PEERS),
+        variable_form("Milliseconds"),
+        atom_form("lists"),
+        atom_form("any"),
+        list_form(variable_form("Connect"), _PEERS),
     ),
     _LEFT,
 )
@@ -57,7 +57,7 @@ _RECONNECT_DELAY = 15.0
 
 
 class ErlangConnector:
-    def __init__(self, members: ErlangMembers, pruner: ErlangPruner, connect: Optional[Mfa]) -> None:
+    def __init__(self, members: ErlangMembers, pruner: ErlangPruner, connect: Optional[CustomFunction]) -> None:
         self._members = members
         self._pruner = pruner
         self._connect = connect
@@ -68,25 +68,25 @@ class ErlangConnector:
         An interruption takes effect between two nodes that leave. Only the nodes that have left are then connected.
         """
         names = {name for action in actions for name in (action.node, str(action.observer))}
-        unfenced = await atomic(partial(self._unfence, names))
+        unfenced = await run_uninterrupted(partial(self._unfence, names))
         problems: dict[Action, Optional[str]] = {}
 
-        async def leave(action: Action) -> None:
+        async def leave_mesh(action: Action) -> None:
             problems[action] = await self._leave_if_links_missing(action.node, desired)
 
-        async def prepare() -> None:
+        async def prepare_nodes() -> None:
             refused = {a: unfenced.get(a.node) or unfenced.get(str(a.observer)) for a in actions}
             for action in actions:
                 if action.rejoin and not refused[action]:
-                    await atomic(partial(leave, action))
+                    await run_uninterrupted(partial(leave_mesh, action))
             problems.update((action, problem) for action, problem in refused.items() if problem or not action.rejoin)
 
-        async def connect_prepared() -> None:
+        async def connect_and_report() -> None:
             prepared = [action for action in actions if action in problems and problems[action] is None]
             tried = await self._connect_with_retry(prepared, unfenced)
-            report_problems({**problems, **tried}, report)
+            report_action_outcomes({**problems, **tried}, report)
 
-        await run_with_final_step(prepare, connect_prepared)
+        await run_with_final_step(prepare_nodes, connect_and_report)
 
     async def _connect_with_retry(self, actions: Sequence[Action], unfenced: Collection[str]) -> Problems:
         tried = await self._connect_all(actions)
@@ -97,7 +97,7 @@ class ErlangConnector:
 
     async def _connect_all(self, actions: Sequence[Action]) -> Problems:
         outcomes = await asyncio.gather(
-            *(self._connect_from(observer, batch) for observer, batch in group_by_observer(actions))
+            *(self._connect_from_observer(observer, batch) for observer, batch in group_by_observer(actions))
         )
         return {action: problem for outcome in outcomes for action, problem in outcome.items()}
 
@@ -107,9 +107,9 @@ class ErlangConnector:
         if not fencing:
             return {}
         fenced = sorted(fencing.fenced.intersection(names))
-        return dict(zip(fenced, await asyncio.gather(*(self._unfence_one(fencing, name) for name in fenced))))
+        return dict(zip(fenced, await asyncio.gather(*(self._unfence_node(fencing, name) for name in fenced))))
 
-    async def _unfence_one(self, fencing: FencedOpener, name: str) -> Optional[str]:
+    async def _unfence_node(self, fencing: FencedNodeOpener, name: str) -> Optional[str]:
         try:
             answer = await self._members.call(name, fencing.fence.unfence_call(name))
         except (UnreachableError, BadRpc) as error:
@@ -123,7 +123,7 @@ class ErlangConnector:
         """Make a node leave the mesh, unless an earlier rejoin of another node has already restored its links."""
         names = frozenset(node.name for node in desired)
         views = await self._members.views(desired, names)
-        if name not in missing_inside_islands(views, names):
+        if name not in missing_links_inside_islands(views, names):
             return None
         self._members.mesh.rejoined.add(name)
         bindings = {"Milliseconds": int(_RECONNECT_DELAY * 1000), "Connect": _CONNECT_NODE}
@@ -131,24 +131,24 @@ class ErlangConnector:
             answer = await self._members.call(name, eval_call(_LEAVE_AND_RECONNECT, bindings))
         except (UnreachableError, BadRpc) as error:
             return error.reason
-        problem = await self._pruner.leave(name) if needs_leave_call(answer) else None
+        problem = await self._pruner.leave(name) if needs_fallback_leave_call(answer) else None
         if problem:
             return problem
-        await poll_until(partial(self._is_dropped_by_all, name, desired, names), _LEAVE_TIMEOUT)
+        await poll_until(partial(self._is_dropped_by_all_peers, name, desired, names), _LEAVE_TIMEOUT)
         return None
 
-    async def _is_dropped_by_all(self, name: str, desired: Sequence[Node], names: frozenset[str]) -> bool:
+    async def _is_dropped_by_all_peers(self, name: str, desired: Sequence[Node], names: frozenset[str]) -> bool:
         views = await self._members.views(desired, names)
         return not any(name in view.peers for view in views.values())
 
-    async def _connect_from(self, observer: str, actions: Sequence[Action]) -> Problems:
+    async def _connect_from_observer(self, observer: str, actions: Sequence[Action]) -> Problems:
         """Connect reachable nodes in one call, and each unreachable node in its own call, since it may fail slowly."""
         if self._connect:
-            return await self._connect_each(observer, actions)
-        reachable = [action for action in actions if self._members.answers(action.node)]
-        unreachable = [action for action in actions if not self._members.answers(action.node)]
+            return await self._connect_nodes_separately(observer, actions)
+        reachable = [action for action in actions if self._members.is_responding(action.node)]
+        unreachable = [action for action in actions if not self._members.is_responding(action.node)]
         results = await asyncio.gather(
-            self._connect_batch(observer, reachable), self._connect_each(observer, unreachable)
+            self._connect_batch(observer, reachable), self._connect_nodes_separately(observer, unreachable)
         )
         return {**results[0], **results[1]}
 
@@ -166,18 +166,18 @@ class ErlangConnector:
             )
         return {action: self._connect_error(answer, observer, action.node) for action, answer in zip(actions, answers)}
 
-    async def _connect_each(self, observer: str, actions: Sequence[Action]) -> Problems:
-        results = await asyncio.gather(*(self._connect_one(observer, action.node) for action in actions))
+    async def _connect_nodes_separately(self, observer: str, actions: Sequence[Action]) -> Problems:
+        results = await asyncio.gather(*(self._connect_node(observer, action.node) for action in actions))
         return dict(zip(actions, results))
 
-    async def _connect_one(self, observer: str, name: str) -> Optional[str]:
+    async def _connect_node(self, observer: str, name: str) -> Optional[str]:
         call = self._connect.call(name) if self._connect else RemoteCall("net_kernel", "connect_node", [Atom(name)])
         try:
             return self._connect_error(await self._members.call(observer, call, _CONNECT_TIMEOUT), observer, name)
         except UnreachableError as error:
             return error.reason
         except BadRpc as error:
-            return self._connect.problem(observer, call, error) if self._connect else error.reason
+            return self._connect.describe_failure(observer, call, error) if self._connect else error.reason
 
     def _connect_error(self, answer: Any, observer: str, name: str) -> Optional[str]:
         """Return why a connect failed, or None, given its return value.

@@ -18,7 +18,7 @@ from ..._rules.links.exclusive import ExclusiveRules
 from ..._rules.links.pairwise import PairwiseRules
 from ..._rules.links.transitive import TransitiveRules
 from ..base import OutcomeCallback
-from ..common.beam.driver import BEAM_OPTIONS, BeamDriver, check_nodes, check_source
+from ..common.beam.driver import BEAM_OPTIONS, BeamDriver, check_transport_fits_strategy, warn_of_overridden_ports
 from .connector import ErlangConnector
 from .members import ErlangMembers
 from .mfa import parse_mfa
@@ -36,8 +36,8 @@ OPTIONS = DriverOptions(
         "disconnect": ["erlang", "disconnect_node", []],
         "list_nodes": ["erlang", "nodes", ["connected"]],
     },
-    check_source=check_source,
-    check_nodes=check_nodes,
+    check_source=check_transport_fits_strategy,
+    check_nodes=warn_of_overridden_ports,
 )
 
 

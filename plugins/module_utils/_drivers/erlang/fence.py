@@ -26,20 +26,20 @@ from ..._model.nodes import Node
 from ..._model.options import Topology
 from ..common.beam.forms import (
     EMPTY,
-    atom,
-    block,
-    call,
+    atom_form,
+    block_form,
+    call_form,
     eval_call,
-    for_each,
-    if_true,
-    integer,
+    if_form,
+    integer_form,
+    list_comprehension,
     list_filter,
-    list_of,
-    match,
-    operation,
+    list_form,
+    match_form,
+    operator_form,
     try_catch,
-    tuple_of,
-    variable,
+    tuple_form,
+    variable_form,
 )
 from ..common.beam.opener import ConnectionOpener
 
@@ -48,50 +48,52 @@ _NOT_FENCED = "not_fenced"
 _MUST_LEAVE = "must_leave"
 
 _ALL, _NEW, _NODE, _OLD, _BEFORE, _OTHERS = (
-    variable(name) for name in ("All", "New", "Node", "Old", "Before", "Others")
+    variable_form(name) for name in ("All", "New", "Node", "Old", "Before", "Others")
 )
-_SELF = call("erlang", "node")
-_FENCE_STORAGE_KEY = atom("selfheal_cluster_fence")
-_SAVED_COOKIES = call("persistent_term", "get", _FENCE_STORAGE_KEY, EMPTY)
-_COOKIE = call("erlang", "get_cookie", _NODE)
+_SELF = call_form("erlang", "node")
+_FENCE_STORAGE_KEY = atom_form("selfheal_cluster_fence")
+_SAVED_COOKIES = call_form("persistent_term", "get", _FENCE_STORAGE_KEY, EMPTY)
+_COOKIE = call_form("erlang", "get_cookie", _NODE)
 # nodes(known) always includes nonode@nohost, the name before distribution started. It cannot have a cookie.
-_KNOWN_NODES = operation("++", variable("Members"), call("erlang", "nodes", atom("known")))
-_ALL_PEERS = operation("--", call("lists", "usort", _KNOWN_NODES), list_of(atom("nonode@nohost"), _SELF))
-_RESTORE_COOKIES = block(
-    for_each(tuple_of(_NODE, _OLD), _SAVED_COOKIES, call("erlang", "set_cookie", _NODE, _OLD)),
-    call("persistent_term", "erase", _FENCE_STORAGE_KEY),
+_KNOWN_NODES = operator_form("++", variable_form("Members"), call_form("erlang", "nodes", atom_form("known")))
+_ALL_PEERS = operator_form(
+    "--", call_form("lists", "usort", _KNOWN_NODES), list_form(atom_form("nonode@nohost"), _SELF)
 )
-_PEERS_WITH_OLD_COOKIE = list_filter("Node", _ALL, operation("=/=", _COOKIE, _NEW))
-LEAVE = if_true(
-    call("erlang", "function_exported", atom("global"), atom("disconnect"), integer(0)),
-    call("global", "disconnect"),
-    atom(_MUST_LEAVE),
+_RESTORE_COOKIES = block_form(
+    list_comprehension(tuple_form(_NODE, _OLD), _SAVED_COOKIES, call_form("erlang", "set_cookie", _NODE, _OLD)),
+    call_form("persistent_term", "erase", _FENCE_STORAGE_KEY),
 )
-"""Erlang code that makes a member drop all its links; see :func:`needs_leave_call`."""
-_CHANGE_COOKIES_AND_LEAVE = block(
-    match(
+_PEERS_WITH_OLD_COOKIE = list_filter("Node", _ALL, operator_form("=/=", _COOKIE, _NEW))
+LEAVE = if_form(
+    call_form("erlang", "function_exported", atom_form("global"), atom_form("disconnect"), integer_form(0)),
+    call_form("global", "disconnect"),
+    atom_form(_MUST_LEAVE),
+)
+"""Erlang code that makes a member drop all its links; see :func:`needs_fallback_leave_call`."""
+_CHANGE_COOKIES_AND_LEAVE = block_form(
+    match_form(
         _BEFORE,
-        if_true(
-            operation("=:=", _SAVED_COOKIES, EMPTY),
-            list_of(tuple_of(_SELF, call("erlang", "get_cookie"))),
+        if_form(
+            operator_form("=:=", _SAVED_COOKIES, EMPTY),
+            list_form(tuple_form(_SELF, call_form("erlang", "get_cookie"))),
             _SAVED_COOKIES,
         ),
     ),
-    call("persistent_term", "put", _FENCE_STORAGE_KEY, _BEFORE),
-    call("erlang", "set_cookie", _SELF, _NEW),
+    call_form("persistent_term", "put", _FENCE_STORAGE_KEY, _BEFORE),
+    call_form("erlang", "set_cookie", _SELF, _NEW),
     # A node uses its own cookie for every other node for which no other cookie was set.
-    match(_ALL, _ALL_PEERS),
-    match(_OTHERS, for_each(_NODE, _PEERS_WITH_OLD_COOKIE, tuple_of(_NODE, _COOKIE))),
-    call("persistent_term", "put", _FENCE_STORAGE_KEY, operation("++", _OTHERS, _BEFORE)),
-    for_each(tuple_of(_NODE, _OLD), _OTHERS, call("erlang", "set_cookie", _NODE, _NEW)),
-    match(EMPTY, _PEERS_WITH_OLD_COOKIE),
+    match_form(_ALL, _ALL_PEERS),
+    match_form(_OTHERS, list_comprehension(_NODE, _PEERS_WITH_OLD_COOKIE, tuple_form(_NODE, _COOKIE))),
+    call_form("persistent_term", "put", _FENCE_STORAGE_KEY, operator_form("++", _OTHERS, _BEFORE)),
+    list_comprehension(tuple_form(_NODE, _OLD), _OTHERS, call_form("erlang", "set_cookie", _NODE, _NEW)),
+    match_form(EMPTY, _PEERS_WITH_OLD_COOKIE),
     LEAVE,
 )
-_FENCE = try_catch(_CHANGE_COOKIES_AND_LEAVE, block(_RESTORE_COOKIES, atom(_NOT_FENCED)))
-_UNFENCE = block(_RESTORE_COOKIES, operation("=/=", call("erlang", "get_cookie"), _NEW))
+_FENCE = try_catch(_CHANGE_COOKIES_AND_LEAVE, block_form(_RESTORE_COOKIES, atom_form(_NOT_FENCED)))
+_UNFENCE = block_form(_RESTORE_COOKIES, operator_form("=/=", call_form("erlang", "get_cookie"), _NEW))
 
 
-def needs_leave_call(answer: Any) -> bool:
+def needs_fallback_leave_call(answer: Any) -> bool:
     """Return True if the member could not evaluate ``LEAVE``: before OTP 25.1 there is no ``global:disconnect/0``."""
     return bool(answer == _MUST_LEAVE)
 
@@ -105,7 +107,7 @@ class Fence:
     def __init__(self, cookie: str) -> None:
         self._cookie = cookie.encode("latin-1")
 
-    def cookie_of(self, name: str) -> str:
+    def fence_cookie(self, name: str) -> str:
         """Return the cookie of a fenced node: HMAC-SHA-256 (RFC 2104) in hexadecimal."""
         return hmac.new(self._cookie, _HMAC_PREFIX + name.encode(), hashlib.sha256).hexdigest()
 
@@ -116,7 +118,7 @@ class Fence:
         split the cluster. A node that is already fenced keeps its saved cookies.
         """
         names = [Atom(member) for member in members if member != name]
-        return eval_call(_FENCE, {"Members": names, "New": Atom(self.cookie_of(name))})
+        return eval_call(_FENCE, {"Members": names, "New": Atom(self.fence_cookie(name))})
 
     @staticmethod
     def leave_problem(answer: Any) -> Optional[str]:
@@ -128,10 +130,10 @@ class Fence:
 
     def unfence_call(self, name: str) -> RemoteCall:
         """Build the call in which a node restores its cookies. It returns true if they are restored, now or earlier."""
-        return eval_call(_UNFENCE, {"New": Atom(self.cookie_of(name))})
+        return eval_call(_UNFENCE, {"New": Atom(self.fence_cookie(name))})
 
 
-class FencedOpener(ConnectionOpener):
+class FencedNodeOpener(ConnectionOpener):
     """An opener that also reaches fenced nodes. ``fenced``: the nodes that accepted the cookie of their fence."""
 
     def __init__(self, topology: Topology) -> None:
@@ -147,7 +149,7 @@ class FencedOpener(ConnectionOpener):
         except CookieRejected as error:
             rejected = error
         try:
-            connection = await self._open_with_cookie(self.fence.cookie_of(node.name), node, calls)
+            connection = await self._open_with_cookie(self.fence.fence_cookie(node.name), node, calls)
         except CookieRejected:
             with contextlib.suppress(CookieRejected):
                 return await super().open(node, calls)

@@ -20,9 +20,9 @@ from ..._model.options import Topology
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
 from ..common.beam.query import ViewQuery, result_or_raise
-from .fence import FencedOpener
-from .mfa import Mfa
-from .table_probe import parse_table, table_call
+from .fence import FencedNodeOpener
+from .mfa import CustomFunction
+from .table_probe import build_table_probe_call, parse_table_report
 from .view import MemberState, StateQuery, view_from_state
 
 _SERVER_TIMEOUT = 2.0
@@ -49,8 +49,8 @@ class ErlangMembers(BeamMembers):
     :param list_nodes: the custom function that lists peers, if any.
     """
 
-    def __init__(self, topology: Topology, list_nodes: Optional[Mfa]) -> None:
-        self.fencing = FencedOpener(topology) if topology.policy.fence else None
+    def __init__(self, topology: Topology, list_nodes: Optional[CustomFunction]) -> None:
+        self.fencing = FencedNodeOpener(topology) if topology.policy.fence else None
         self.mesh = MeshSettings()
         query = partial(_MeshQuery, self.mesh, topology.driver_config, list_nodes)
         super().__init__(topology.driver_config, self.fencing or ConnectionOpener(topology), query)
@@ -60,7 +60,11 @@ class _MeshQuery(ViewQuery):
     """The query for a member's state and peers. The peers are its links, or the result of a custom ``list_nodes``."""
 
     def __init__(
-        self, mesh: MeshSettings, config: Mapping[str, Any], list_nodes: Optional[Mfa], desired: frozenset[str]
+        self,
+        mesh: MeshSettings,
+        config: Mapping[str, Any],
+        list_nodes: Optional[CustomFunction],
+        desired: frozenset[str],
     ) -> None:
         self.desired = desired
         self._mesh = mesh
@@ -83,11 +87,11 @@ class _MeshQuery(ViewQuery):
         return view_from_state(connection.name, state, self.desired, connection.own_name, table, busy)
 
     async def _custom_view(
-        self, connection: NodeConnection, list_nodes: Mfa, answer: CallResult, listing: CallResult
+        self, connection: NodeConnection, list_nodes: CustomFunction, answer: CallResult, listing: CallResult
     ) -> View:
         state = self._record_state(answer)
         if isinstance(listing, BadRpc):
-            raise UnreachableError(list_nodes.problem(connection.name, list_nodes.call(), listing))
+            raise UnreachableError(list_nodes.describe_failure(connection.name, list_nodes.call(), listing))
         peers = parse_node_names(listing, "list_nodes") - {connection.own_name, connection.name}
         return View(connection.name, peers, stopping=state.stopping, table=await self._read_table(connection, state))
 
@@ -101,5 +105,5 @@ class _MeshQuery(ViewQuery):
     async def _read_table(self, connection: NodeConnection, state: MemberState) -> Optional[TableReport]:
         if not state.may_have_table:
             return None
-        (answer,) = await connection.call_all([table_call(self._server_timeout)], self._timeout)
-        return parse_table(result_or_raise(answer))
+        (answer,) = await connection.call_all([build_table_probe_call(self._server_timeout)], self._timeout)
+        return parse_table_report(result_or_raise(answer))

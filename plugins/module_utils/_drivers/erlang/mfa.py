@@ -15,7 +15,7 @@ from ..._model.errors import OptionError
 
 
 @dataclass(frozen=True)
-class Mfa:
+class CustomFunction:
     """A custom Erlang function with its leading arguments. ``option`` names the option that set it, for messages."""
 
     option: str
@@ -27,14 +27,14 @@ class Mfa:
         """Build the remote call, appending the node names as atoms to the configured arguments."""
         return RemoteCall(self.module, self.function, [*self.args, *(Atom(node) for node in nodes)])
 
-    def problem(self, observer: str, call: RemoteCall, error: BadRpc) -> str:
+    def describe_failure(self, observer: str, call: RemoteCall, error: BadRpc) -> str:
         """Return the error message for a failed call of this function."""
         if error.missing == call.text:
             return f"{observer} has no function {call.text} (topology option `{self.option}`)"
         return error.reason
 
 
-def parse_mfa(option: str, value: Optional[Sequence[Any]]) -> Optional[Mfa]:
+def parse_mfa(option: str, value: Optional[Sequence[Any]]) -> Optional[CustomFunction]:
     """Parse the custom function in an option, or return None if the option is not set.
 
     :raises OptionError: the value is not ``[module, function, args]``, or an argument cannot be converted.
@@ -43,8 +43,8 @@ def parse_mfa(option: str, value: Optional[Sequence[Any]]) -> Optional[Mfa]:
         return None
     if not _is_mfa(value):
         raise OptionError(option, f"{value!r} is not [module, function, [args]]")
-    args = tuple(_to_term(f"{option}[2][{index}]", arg) for index, arg in enumerate(value[2]))
-    mfa = Mfa(option, value[0], value[1], args)
+    args = tuple(_to_erlang_term(f"{option}[2][{index}]", arg) for index, arg in enumerate(value[2]))
+    mfa = CustomFunction(option, value[0], value[1], args)
     try:
         mfa.call()
     except TermError as error:
@@ -60,7 +60,7 @@ def _is_mfa(value: Sequence[Any]) -> bool:
     )
 
 
-def _to_term(option: str, value: Any) -> Any:
+def _to_erlang_term(option: str, value: Any) -> Any:
     if isinstance(value, bool):
         return Atom("true" if value else "false")
     if isinstance(value, str):
@@ -68,7 +68,7 @@ def _to_term(option: str, value: Any) -> Any:
     if isinstance(value, (int, float)):
         return value
     if isinstance(value, (list, tuple)):
-        return [_to_term(f"{option}[{index}]", item) for index, item in enumerate(value)]
+        return [_to_erlang_term(f"{option}[{index}]", item) for index, item in enumerate(value)]
     if isinstance(value, dict) and len(value) == 1:
         ((kind, inner),) = value.items()
         if kind == "binary" and isinstance(inner, str):

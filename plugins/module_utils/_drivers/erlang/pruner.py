@@ -19,16 +19,16 @@ from ..._erldist.calls import RemoteCall
 from ..._erldist.errors import BadRpc
 from ..._erldist.terms import Atom, ExportFun
 from ..._model.errors import UnreachableError
-from ..._model.graph import missing_inside_islands
+from ..._model.graph import missing_links_inside_islands
 from ..._model.nodes import Node
 from ..._model.plan import Action
-from ..base import OutcomeCallback, Problems, report_problems
-from ..common.atomic import atomic
+from ..base import OutcomeCallback, Problems, report_action_outcomes
+from ..common.atomic import run_uninterrupted
 from ..common.beam.members import WATCH_SECONDS, watch_removal
 from ..common.polling import poll_until
-from .fence import FencedOpener, needs_leave_call
+from .fence import FencedNodeOpener, needs_fallback_leave_call
 from .members import ErlangMembers
-from .mfa import Mfa
+from .mfa import CustomFunction
 
 _SYNC_TIMEOUT = 10.0
 """Seconds to wait for ``global`` to synchronise on all members before the prune is abandoned."""
@@ -47,7 +47,7 @@ _DISCONNECT_NODE = ExportFun(Atom("erlang"), Atom("disconnect_node"), 1)
 
 
 class ErlangPruner:
-    def __init__(self, members: ErlangMembers, disconnect: Optional[Mfa]) -> None:
+    def __init__(self, members: ErlangMembers, disconnect: Optional[CustomFunction]) -> None:
         self._members = members
         self._disconnect = disconnect
 
@@ -61,19 +61,19 @@ class ErlangPruner:
         :param leave: make each node leave by a call on itself, after the mesh is steady if the members prevent
             overlapping partitions. Otherwise its observers drop it.
         """
-        staying = [node for node in desired if self._members.answers(node.name)]
+        staying = [node for node in desired if self._members.is_responding(node.name)]
         needs_sync = self._members.mesh.exclusive and leave
         pending = actions
         for _attempt in range(_MAX_ATTEMPTS):
             all_nodes = [*staying, *(Node(name) for name in sorted({action.node for action in pending}))]
-            if needs_sync and not await poll_until(partial(self._is_synchronised, all_nodes), _SYNC_TIMEOUT):
+            if needs_sync and not await poll_until(partial(self._is_global_synchronised, all_nodes), _SYNC_TIMEOUT):
                 not_synchronised = (
                     f"`global` did not synchronise on all members within {_SYNC_TIMEOUT:g} s, so nothing was "
                     "disconnected"
                 )
-                report_problems(dict.fromkeys(pending, not_synchronised), report)
+                report_action_outcomes(dict.fromkeys(pending, not_synchronised), report)
                 return
-            pending = await atomic(partial(self._attempt_prune, pending, staying, leave, report))
+            pending = await run_uninterrupted(partial(self._attempt_prune, pending, staying, leave, report))
             if not pending:
                 return
 
@@ -91,7 +91,7 @@ class ErlangPruner:
             else None
             for action in actions
         }
-        report_problems(problems, report)
+        report_action_outcomes(problems, report)
         pending = [action for action in actions if problems[action]]
         refused = not leave and all(reasons.get(action.node) for action in pending)
         return pending if removal.answered and not refused else ()
@@ -104,7 +104,7 @@ class ErlangPruner:
             calls = [self.leave(name) for name in names]
         return dict(zip(names, await asyncio.gather(*calls)))
 
-    async def _fence_and_leave(self, fencing: FencedOpener, name: str, members: Sequence[str]) -> Optional[str]:
+    async def _fence_and_leave(self, fencing: FencedNodeOpener, name: str, members: Sequence[str]) -> Optional[str]:
         fence = fencing.fence
         try:
             answer = await self._members.call(name, fence.leave_call(name, members))
@@ -113,7 +113,7 @@ class ErlangPruner:
         problem = fence.leave_problem(answer)
         if not problem:
             fencing.fenced.add(name)
-        return await self.leave(name) if needs_leave_call(answer) else problem
+        return await self.leave(name) if needs_fallback_leave_call(answer) else problem
 
     async def leave(self, name: str) -> Optional[str]:
         """Make a node drop all its links at once. Return an error message, or None on success."""
@@ -134,14 +134,14 @@ class ErlangPruner:
                 await self._members.call(name, _SUSPEND)
                 peers = await self._members.call(name, _NODES)
                 await self._members.call(name, RemoteCall("lists", "foreach", [_DISCONNECT_NODE, peers]))
-                await poll_until(partial(self._is_alone, name), _DISCONNECT_TIMEOUT)
+                await poll_until(partial(self._has_no_peers, name), _DISCONNECT_TIMEOUT)
             finally:
                 await self._members.call(name, _RESUME)
         except (UnreachableError, BadRpc) as error:
             return error.reason
         return None
 
-    async def _is_alone(self, name: str) -> bool:
+    async def _has_no_peers(self, name: str) -> bool:
         return not await self._members.call(name, _NODES)
 
     async def _disconnect_on_observers(self, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
@@ -165,13 +165,13 @@ class ErlangPruner:
         except UnreachableError as error:
             return error.reason
         except BadRpc as error:
-            return self._disconnect.problem(observer, call, error) if self._disconnect else error.reason
+            return self._disconnect.describe_failure(observer, call, error) if self._disconnect else error.reason
         return None
 
-    async def _is_synchronised(self, nodes: Sequence[Node]) -> bool:
+    async def _is_global_synchronised(self, nodes: Sequence[Node]) -> bool:
         """Return True if ``global`` on every member has synchronised with all listed peers."""
         names = frozenset(node.name for node in nodes)
-        return not missing_inside_islands(await self._members.views(nodes, names), names)
+        return not missing_links_inside_islands(await self._members.views(nodes, names), names)
 
 
 def group_by_observer(actions: Sequence[Action]) -> Iterable[tuple[str, list[Action]]]:

@@ -17,58 +17,65 @@ from ..._erldist.terms import parse_node_names
 from ..._model.member_table import TableReport
 from ..common.beam.forms import (
     EMPTY,
-    atom,
-    call,
+    atom_form,
+    call_form,
     eval_call,
-    for_each,
-    if_true,
-    integer,
-    list_of,
-    operation,
+    if_form,
+    integer_form,
+    list_comprehension,
+    list_form,
+    operator_form,
     try_catch,
-    tuple_of,
-    variable,
+    tuple_form,
+    variable_form,
 )
 from ..common.beam.table_systems import MNESIA, RABBITMQ
 
-_UNDEFINED = atom("undefined")
+_UNDEFINED = atom_form("undefined")
 _SHARED_MNESIA = "mnesia"
 _UNKNOWN = "unknown"
 _NO_TABLE = "false"
 
 # A loaded application is enough: it stays loaded when it is stopped.
-_RABBITMQ = call("application", "get_key", atom("rabbit"), atom("vsn"))
+_RABBITMQ = call_form("application", "get_key", atom_form("rabbit"), atom_form("vsn"))
 # The table that mnesia:system_info(db_nodes) reads. It exists as long as Mnesia runs.
-_MNESIA_SETTINGS = atom("mnesia_gvar")
-MAY_HAVE_TABLE = operation(
+_MNESIA_SETTINGS = atom_form("mnesia_gvar")
+MAY_HAVE_TABLE = operator_form(
     "or",
     *(
-        call("erlang", "function_exported", atom(module), atom("module_info"), integer(0))
+        call_form("erlang", "function_exported", atom_form(module), atom_form("module_info"), integer_form(0))
         for module in ("rabbit", "mnesia")
     ),
 )
 """A cheap test for RabbitMQ or Mnesia on a member. Once an application has started, its module stays loaded."""
 
-_RABBIT_NODE_MONITOR = atom("rabbit_node_monitor")
-_QUERY_MONITOR = call("gen_server", "call", _RABBIT_NODE_MONITOR, atom("partitions"), variable("Milliseconds"))
+_RABBIT_NODE_MONITOR = atom_form("rabbit_node_monitor")
+_QUERY_MONITOR = call_form(
+    "gen_server", "call", _RABBIT_NODE_MONITOR, atom_form("partitions"), variable_form("Milliseconds")
+)
 # RabbitMQ 4.3 and later use only Khepri, and have no function that reports partitions.
-_HAS_PARTITIONS = call("erlang", "function_exported", _RABBIT_NODE_MONITOR, atom("partitions"), integer(0))
-_QUERY_MONITOR_IF_RUNNING = if_true(
-    operation("=:=", call("erlang", "whereis", _RABBIT_NODE_MONITOR), _UNDEFINED),
+_HAS_PARTITIONS = call_form(
+    "erlang", "function_exported", _RABBIT_NODE_MONITOR, atom_form("partitions"), integer_form(0)
+)
+_QUERY_MONITOR_IF_RUNNING = if_form(
+    operator_form("=:=", call_form("erlang", "whereis", _RABBIT_NODE_MONITOR), _UNDEFINED),
     EMPTY,
-    try_catch(_QUERY_MONITOR, atom(_UNKNOWN)),
+    try_catch(_QUERY_MONITOR, atom_form(_UNKNOWN)),
 )
-_PARTITIONS = if_true(_HAS_PARTITIONS, _QUERY_MONITOR_IF_RUNNING, EMPTY)
+_PARTITIONS = if_form(_HAS_PARTITIONS, _QUERY_MONITOR_IF_RUNNING, EMPTY)
 _SCHEMA_COPIES = (
-    call("ets", "lookup", _MNESIA_SETTINGS, tuple_of(atom("schema"), atom(of))) for of in ("disc_copies", "ram_copies")
+    call_form("ets", "lookup", _MNESIA_SETTINGS, tuple_form(atom_form("schema"), atom_form(of)))
+    for of in ("disc_copies", "ram_copies")
 )
-_NODES = for_each(tuple_of(variable("_"), variable("Nodes")), operation("++", *_SCHEMA_COPIES), variable("Nodes"))
-_OTHER_NODES = operation("--", call("lists", "append", _NODES), list_of(call("erlang", "node")))
-_MNESIA = if_true(operation("=:=", _OTHER_NODES, EMPTY), atom(_NO_TABLE), atom(_SHARED_MNESIA))
-_TABLE = if_true(operation("=/=", _RABBITMQ, _UNDEFINED), _PARTITIONS, try_catch(_MNESIA, atom(_NO_TABLE)))
+_NODES = list_comprehension(
+    tuple_form(variable_form("_"), variable_form("Nodes")), operator_form("++", *_SCHEMA_COPIES), variable_form("Nodes")
+)
+_OTHER_NODES = operator_form("--", call_form("lists", "append", _NODES), list_form(call_form("erlang", "node")))
+_MNESIA = if_form(operator_form("=:=", _OTHER_NODES, EMPTY), atom_form(_NO_TABLE), atom_form(_SHARED_MNESIA))
+_TABLE = if_form(operator_form("=/=", _RABBITMQ, _UNDEFINED), _PARTITIONS, try_catch(_MNESIA, atom_form(_NO_TABLE)))
 
 
-def table_call(timeout: float) -> RemoteCall:
+def build_table_probe_call(timeout: float) -> RemoteCall:
     """Build the call that reads the table of a member.
 
     :param timeout: seconds for RabbitMQ to report whether it is partitioned.
@@ -76,8 +83,8 @@ def table_call(timeout: float) -> RemoteCall:
     return eval_call(_TABLE, {"Milliseconds": int(timeout * 1000)})
 
 
-def parse_table(answer: Any) -> Optional[TableReport]:
-    """Parse the answer to :func:`table_call`.
+def parse_table_report(answer: Any) -> Optional[TableReport]:
+    """Parse the answer to :func:`build_table_probe_call`.
 
     :raises UnreachableError: the answer is malformed.
     """

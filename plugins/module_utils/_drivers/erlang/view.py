@@ -16,45 +16,57 @@ from ..._model.policy import REJOIN_WINDOW
 from ..common.beam.forms import (
     EMPTY,
     Form,
-    atom,
-    block,
-    call,
+    atom_form,
+    block_form,
+    call_form,
     eval_call,
-    if_true,
-    integer,
-    length,
-    match,
-    operation,
-    tuple_of,
-    variable,
+    if_form,
+    integer_form,
+    length_form,
+    match_form,
+    operator_form,
+    tuple_form,
+    variable_form,
 )
 from .table_probe import MAY_HAVE_TABLE
 
 _LONG_AGO = 10**9
 
-_NOW = call("erlang", "monotonic_time", atom("second"))
-_REJOIN_MARK_KEY = atom("selfheal_cluster_rejoined")
-MARK_REJOIN = call("persistent_term", "put", _REJOIN_MARK_KEY, _NOW)
+_NOW = call_form("erlang", "monotonic_time", atom_form("second"))
+_REJOIN_MARK_KEY = atom_form("selfheal_cluster_rejoined")
+MARK_REJOIN = call_form("persistent_term", "put", _REJOIN_MARK_KEY, _NOW)
 """Erlang code with which a member records that it is about to leave and rejoin. A restart discards the mark."""
 
-_DESIRED, _VISIBLE, _MISSING = (variable(name) for name in ("Desired", "Visible", "Missing"))
+_DESIRED, _VISIBLE, _MISSING = (variable_form(name) for name in ("Desired", "Visible", "Missing"))
 _COMPARE = (
-    match(_VISIBLE, call("erlang", "nodes", atom("visible"))),
-    match(_MISSING, operation("--", _DESIRED, _VISIBLE)),
+    match_form(_VISIBLE, call_form("erlang", "nodes", atom_form("visible"))),
+    match_form(_MISSING, operator_form("--", _DESIRED, _VISIBLE)),
 )
-_NO_EXTRA_PEERS = operation("=:=", length(_VISIBLE), operation("-", length(_DESIRED), length(_MISSING)))
+_NO_EXTRA_PEERS = operator_form(
+    "=:=", length_form(_VISIBLE), operator_form("-", length_form(_DESIRED), length_form(_MISSING))
+)
 _STATE = (
     _MISSING,
-    if_true(_NO_EXTRA_PEERS, EMPTY, operation("--", _VISIBLE, _DESIRED)),
-    call("erlang", "nodes", atom("hidden")),
-    call("init", "get_status"),
-    if_true(operation("=:=", _VISIBLE, EMPTY), call("init", "get_argument", atom("hidden")), atom("error")),
-    call("application", "get_env", atom("kernel"), atom("prevent_overlapping_partitions")),
-    call("application", "get_env", atom("kernel"), atom("connect_all")),
-    call("application", "get_env", atom("kernel"), atom("dist_auto_connect")),
-    operation("-", _NOW, call("persistent_term", "get", _REJOIN_MARK_KEY, operation("-", _NOW, integer(_LONG_AGO)))),
+    if_form(_NO_EXTRA_PEERS, EMPTY, operator_form("--", _VISIBLE, _DESIRED)),
+    call_form("erlang", "nodes", atom_form("hidden")),
+    call_form("init", "get_status"),
+    if_form(
+        operator_form("=:=", _VISIBLE, EMPTY),
+        call_form("init", "get_argument", atom_form("hidden")),
+        atom_form("error"),
+    ),
+    call_form("application", "get_env", atom_form("kernel"), atom_form("prevent_overlapping_partitions")),
+    call_form("application", "get_env", atom_form("kernel"), atom_form("connect_all")),
+    call_form("application", "get_env", atom_form("kernel"), atom_form("dist_auto_connect")),
+    operator_form(
+        "-",
+        _NOW,
+        call_form("persistent_term", "get", _REJOIN_MARK_KEY, operator_form("-", _NOW, integer_form(_LONG_AGO))),
+    ),
 )
-_SYNCED = call("gen_server", "call", atom("global_name_server"), atom("get_synced"), variable("Milliseconds"))
+_SYNCED = call_form(
+    "gen_server", "call", atom_form("global_name_server"), atom_form("get_synced"), variable_form("Milliseconds")
+)
 
 
 class StateQuery:
@@ -71,12 +83,12 @@ class StateQuery:
     def __init__(self, desired: Collection[str], global_timeout: float, mesh_only: bool = False) -> None:
         self.desired = frozenset(desired)
         self._milliseconds = int(global_timeout * 1000)
-        self._has_table = atom("false") if mesh_only else MAY_HAVE_TABLE
-        self.with_global = self._build_call(operation("--", _VISIBLE, _SYNCED))
+        self._has_table = atom_form("false") if mesh_only else MAY_HAVE_TABLE
+        self.with_global = self._build_call(operator_form("--", _VISIBLE, _SYNCED))
         self.without_global = self._build_call(_VISIBLE)
 
     def _build_call(self, unsynced: Form) -> RemoteCall:
-        expression = block(*_COMPARE, tuple_of(*_STATE, self._has_table, unsynced))
+        expression = block_form(*_COMPARE, tuple_form(*_STATE, self._has_table, unsynced))
         names = [Atom(name) for name in sorted(self.desired)]
         return eval_call(expression, {"Desired": names, "Milliseconds": self._milliseconds})
 

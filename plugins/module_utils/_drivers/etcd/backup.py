@@ -49,9 +49,9 @@ async def save_snapshot(gateway: Gateway, topology: str, backup: BackupOptions) 
             raise OSError(f"{backup.folder} has {free >> 20} MiB free, and the database has {size >> 20} MiB")
         prefix = _UNSAFE_IN_FILE_NAME.sub("_", topology)[:64]
         path = os.path.join(backup.folder, f"{prefix}-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}.db")
-        download = _Download(f"{path}.part")
+        download = _SnapshotDownload(f"{path}.part")
         try:
-            await gateway.read_lines("maintenance/snapshot", backup.seconds, download.take)
+            await gateway.read_lines("maintenance/snapshot", backup.seconds, download.write_reply_line)
             download.finish()
             os.replace(download.path, path)
         finally:
@@ -59,7 +59,7 @@ async def save_snapshot(gateway: Gateway, topology: str, backup: BackupOptions) 
         _remove_old_snapshots(backup, prefix)
 
 
-class _Download:
+class _SnapshotDownload:
     """The temporary file of a download. :meth:`close` deletes it unless it has been renamed."""
 
     def __init__(self, path: str) -> None:
@@ -68,7 +68,7 @@ class _Download:
         self._digest = hashlib.sha256()
         self._last = b""
 
-    def take(self, line: bytes) -> None:
+    def write_reply_line(self, line: bytes) -> None:
         """Append one line of etcd's reply to the file.
 
         :raises ValueError: the line is not a part of a snapshot.

@@ -13,8 +13,8 @@ from ..._model.errors import UnreachableError
 from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from ..common.member_lists import Member
 from ..common.polling import poll_until
-from ..table_driver import Retry, Step
-from .connection import NotConnected
+from ..table_driver import MembershipChange, RetryableRefusal
+from .connection import NotConnectedError
 from .gateway import FOR_LEARNER, NOT_FOUND, UNAVAILABLE, EtcdRefusedError, Gateway, NoQuorumError
 from .layout import MemberAddressing, format_start_advice
 from .members import EtcdMembers
@@ -30,7 +30,7 @@ _NOTHING_DONE_TEXTS = ("unhealthy cluster", "no leader", FOR_LEARNER, "not enoug
 _LEARNER_BEHIND_TEXT = "in sync with leader"
 
 
-async def add_learner(members: EtcdMembers, step: Step, layout: MemberAddressing) -> Outcome:
+async def add_learner(members: EtcdMembers, step: MembershipChange, layout: MemberAddressing) -> Outcome:
     """Add a node as a learner, so that the quorum does not depend on whether it ever starts."""
     try:
         urls = layout.peer_urls(step.node)
@@ -41,11 +41,11 @@ async def add_learner(members: EtcdMembers, step: Step, layout: MemberAddressing
     added = next((member for member in listed if set(member.peers) == set(urls)), None)
     if not added:
         return Unknown("etcd accepted the request, but its reply does not list the new member")
-    advice = format_start_advice(added, layout.start_options(added, listed, step.action.node, step.node))
+    advice = format_start_advice(added, layout.startup_environment(added, listed, step.action.node, step.node))
     return Pending(advice, "it is registered as a learner and has not started", is_change=True)
 
 
-async def promote_learner(members: EtcdMembers, step: Step, learner: Member, seconds: float) -> Outcome:
+async def promote_learner(members: EtcdMembers, step: MembershipChange, learner: Member, seconds: float) -> Outcome:
     """Promote a learner, and wait for up to ``seconds`` for it to catch up.
 
     etcd accepts a learner that has 90 % of the log, even one that has just been cut off. So the learner must first show
@@ -55,9 +55,9 @@ async def promote_learner(members: EtcdMembers, step: Step, learner: Member, sec
     now = asyncio.get_running_loop().time
     start = advanced_at = now()
     poll, index = _FIRST_POLL, 0
-    committed = await _status_or_none(via, members.seconds)
+    committed = await _try_read_status(via, members.seconds)
     while True:
-        status = await _status_or_none(own, members.seconds)
+        status = await _try_read_status(own, members.seconds)
         if not committed or not status:
             return Failed(f"{step.action.node if committed else step.action.observer} no longer responds")
         if (status.details.raft_index or 0) > index:
@@ -77,7 +77,7 @@ async def promote_learner(members: EtcdMembers, step: Step, learner: Member, sec
         poll = min(2 * poll, _LAST_POLL)
 
     async def is_voter() -> bool:
-        status = await _status_or_none(own, members.seconds)
+        status = await _try_read_status(own, members.seconds)
         return not status or not status.learner
 
     # Until the member has applied its promotion, it would count as a voter without a quorum and block the next step.
@@ -85,7 +85,9 @@ async def promote_learner(members: EtcdMembers, step: Step, learner: Member, sec
     return Done()
 
 
-async def update_peer_urls(members: EtcdMembers, step: Step, member: Member, urls: Sequence[str]) -> Outcome:
+async def update_peer_urls(
+    members: EtcdMembers, step: MembershipChange, member: Member, urls: Sequence[str]
+) -> Outcome:
     """Register new peer URLs for a voter, and wait for the other members to connect to it.
 
     Never call this for a learner: etcd's update also clears the learner flag in the member list.
@@ -100,7 +102,7 @@ async def update_peer_urls(members: EtcdMembers, step: Step, member: Member, url
     return Done()
 
 
-async def remove(members: EtcdMembers, step: Step, member: Member) -> Outcome:
+async def remove_member(members: EtcdMembers, step: MembershipChange, member: Member) -> Outcome:
     """Remove a member. If it is running, its process exits."""
     try:
         await members.gateway(step.via).call("cluster/member/remove", members.seconds, ID=id_to_decimal(member.id))
@@ -110,7 +112,7 @@ async def remove(members: EtcdMembers, step: Step, member: Member) -> Outcome:
     return Done()
 
 
-async def transfer_leadership(members: EtcdMembers, step: Step, successor: str) -> None:
+async def transfer_leadership(members: EtcdMembers, step: MembershipChange, successor: str) -> None:
     """Try to make the member with the id ``successor`` the leader, and ignore a failure.
 
     Without the transfer the members elect a new leader themselves, which takes about a second longer.
@@ -120,9 +122,9 @@ async def transfer_leadership(members: EtcdMembers, step: Step, successor: str) 
         await gateway.call("maintenance/transfer-leadership", members.seconds, targetID=id_to_decimal(successor))
 
 
-def classify_error(error: Exception) -> Union[Failed, Retry, Unknown]:
+def classify_error(error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
     """Classify the error of a change. A request that got no reply may still be carried out."""
-    if isinstance(error, (NotConnected, NoQuorumError)):
+    if isinstance(error, (NotConnectedError, NoQuorumError)):
         return Failed(error.reason)
     if not isinstance(error, EtcdRefusedError):
         return Unknown(str(error))
@@ -130,10 +132,10 @@ def classify_error(error: Exception) -> Union[Failed, Retry, Unknown]:
         return Unknown(f"etcd did not report the outcome: {error}")
     # etcd reports an unhealthy cluster until all members have been connected for 5 s.
     reason = f"etcd refused the change: {error}"
-    return Retry(reason) if error.code == UNAVAILABLE else Failed(reason)
+    return RetryableRefusal(reason) if error.code == UNAVAILABLE else Failed(reason)
 
 
-async def _status_or_none(gateway: Gateway, seconds: float) -> Optional[Status]:
+async def _try_read_status(gateway: Gateway, seconds: float) -> Optional[Status]:
     try:
         return await gateway.status(seconds)
     except (UnreachableError, EtcdRefusedError, ValueError, KeyError):

@@ -15,7 +15,7 @@ import ssl
 import threading
 from typing import Any, Callable, Mapping, Optional, Sequence, TypeVar
 
-from ..._erldist.tls_session import Tls, certificate_hosts, matches_host
+from ..._erldist.tls_session import TlsSettings, certificate_hosts, matches_host
 from ..._model.endpoints import Endpoint
 from ..._model.errors import UnreachableError
 
@@ -28,25 +28,25 @@ _IDLE_TIMEOUT = 30.0
 """Seconds without a byte after which a streamed reply counts as interrupted."""
 
 
-class NotConnected(UnreachableError):
+class NotConnectedError(UnreachableError):
     """No connection was made, so the request was not sent."""
 
     phase = CONNECTION
 
 
-class ConnectionRefused(NotConnected):
+class ConnectionRefused(NotConnectedError):
     """The host is up, and nothing listens on the port."""
 
     refused = True
 
 
-class NoAnswer(UnreachableError):
+class NoReplyError(UnreachableError):
     """The request got no valid reply, so its outcome is unknown."""
 
     phase = ANSWER
 
 
-class ClosedWithoutReply(NoAnswer):
+class ClosedWithoutReply(NoReplyError):
     """The port accepted the connection and closed it without an HTTP reply, as a TLS port or a gRPC-only port does."""
 
 
@@ -72,7 +72,7 @@ class Connection:
     :param names: the hosts, besides ``host``, for which the member's certificate may have been issued.
     """
 
-    def __init__(self, host: str, port: int, tls: Optional[Tls], names: Sequence[str] = ()) -> None:
+    def __init__(self, host: str, port: int, tls: Optional[TlsSettings], names: Sequence[str] = ()) -> None:
         self.host = host
         self.port = port
         self.names = names
@@ -85,7 +85,7 @@ class Connection:
     ) -> tuple[int, bytes]:
         """Send a POST request, or a GET request if there is no body. Return the status and the body of the reply.
 
-        :raises UnreachableError: see :class:`NotConnected` and :class:`NoAnswer`.
+        :raises UnreachableError: see :class:`NotConnectedError` and :class:`NoReplyError`.
         """
         return await self._send_and_receive(
             lambda client: self._read_reply(client, path, body, headers), seconds, seconds
@@ -133,7 +133,7 @@ class Connection:
         except BaseException as error:
             self.close()  # a late reply must not be taken for the reply to the next request
             if isinstance(error, socket.timeout):
-                kind = NoAnswer if is_connected else NotConnected
+                kind = NoReplyError if is_connected else NotConnectedError
                 raise kind(f"no reply from {self} within {seconds:g} s", silent=is_connected) from None
             raise
 
@@ -155,22 +155,22 @@ class Connection:
         loop = asyncio.get_running_loop()
         future: asyncio.Future[T] = loop.create_future()
 
-        def finish(setter: Callable[[Any], None], value: object) -> None:
+        def resolve_future(setter: Callable[[Any], None], value: object) -> None:
             if not future.done():
                 setter(value)
 
-        def job() -> None:
+        def run_and_resolve_future() -> None:
             outcome: tuple[Callable[[Any], None], object]
             try:
                 outcome = future.set_result, function()
             except Exception as error:
                 outcome = future.set_exception, error
             with contextlib.suppress(RuntimeError):  # the loop has been closed meanwhile
-                loop.call_soon_threadsafe(finish, *outcome)
+                loop.call_soon_threadsafe(resolve_future, *outcome)
 
         if self._worker:
-            self._worker.submit(job)
-        timer = loop.call_at(deadline, finish, future.set_exception, socket.timeout())
+            self._worker.submit(run_and_resolve_future)
+        timer = loop.call_at(deadline, resolve_future, future.set_exception, socket.timeout())
         try:
             return await future
         finally:
@@ -182,7 +182,7 @@ class Connection:
         except socket.timeout:
             raise
         except (OSError, UnicodeError) as error:
-            kind = ConnectionRefused if isinstance(error, ConnectionRefusedError) else NotConnected
+            kind = ConnectionRefused if isinstance(error, ConnectionRefusedError) else NotConnectedError
             raise kind(f"{self}: {_describe_error(error)}") from None
         if self._tls and self._tls.check_hostname and isinstance(client.sock, ssl.SSLSocket):
             valid_for, hosts = (
@@ -191,7 +191,7 @@ class Connection:
             )
             if not any(matches_host(valid_for, host) for host in hosts):
                 problem = f"it is valid for {', '.join(valid_for[:5]) or 'no host'}, and not for {' or '.join(hosts)}"
-                raise NotConnected(f"{self}: its certificate is not accepted: {problem} (driver_config.tls)")
+                raise NotConnectedError(f"{self}: its certificate is not accepted: {problem} (driver_config.tls)")
 
     def _call_translating_errors(
         self, work: Callable[[http.client.HTTPConnection], T], client: http.client.HTTPConnection, timeout: float
@@ -206,8 +206,8 @@ class Connection:
             raise
         except (OSError, http.client.HTTPException) as error:
             alert = _read_tls_alert(sock)
-            if alert or not _is_hang_up(error):
-                raise NoAnswer(f"the request to {self} failed: {_describe_error(alert or error)}") from None
+            if alert or not _is_closed_without_reply(error):
+                raise NoReplyError(f"the request to {self} failed: {_describe_error(alert or error)}") from None
             tls = "" if self._tls else "If it serves https, set driver_config.tls. "
             raise ClosedWithoutReply(
                 f"{self} closed the connection without an HTTP reply. {tls}If etcd runs with "
@@ -221,9 +221,9 @@ class Connection:
         with client.getresponse() as response:
             content = response.read(_MAX_BYTES + 1)
             if len(content) > _MAX_BYTES:
-                raise NoAnswer(f"the reply of {self} is larger than {_MAX_BYTES >> 20} MiB")
+                raise NoReplyError(f"the reply of {self} is larger than {_MAX_BYTES >> 20} MiB")
             if response.length:
-                raise NoAnswer(f"the request to {self} failed: the reply is truncated")
+                raise NoReplyError(f"the request to {self} failed: the reply is truncated")
             return response.status, content
 
     def __str__(self) -> str:
@@ -251,7 +251,7 @@ def _read_tls_alert(sock: Optional[socket.socket]) -> Optional[ssl.SSLError]:
     return None
 
 
-def _is_hang_up(error: Exception) -> bool:
+def _is_closed_without_reply(error: Exception) -> bool:
     """Return True if the server closed the connection, after sending nothing or only an HTTP/2 frame."""
     is_frame = isinstance(error, http.client.BadStatusLine) and error.args[0].startswith("\0")
     return is_frame or isinstance(error, (ConnectionResetError, BrokenPipeError, ssl.SSLEOFError))

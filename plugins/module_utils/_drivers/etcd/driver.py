@@ -14,18 +14,18 @@ from ..._model.errors import OptionError, UnreachableError
 from ..._model.member_table import MemberTable
 from ..._model.nodes import Node
 from ..._model.observation import Observation
-from ..._model.options import DriverOptions, Option, Topology, count, port, seconds
+from ..._model.options import DriverOptions, Option, Topology, count_option, duration_option, port_option
 from ..._model.outcomes import Failed, Outcome, Pending, Unknown
 from ..._model.plan import Stage
 from ..._model.readiness import Readiness
 from ..._model.reasons import Operation
 from ..._rules.tables.voting import VotingRules
-from ..base import OutcomeCallback, Phase
+from ..base import ConnectionPhase, OutcomeCallback
 from ..common.member_lists import Member, NodePorts
 from ..common.tls_config import TLS
-from ..table_driver import Retry, Step, TableDriver
+from ..table_driver import MembershipChange, RetryableRefusal, TableDriver
 from .backup import BackupOptions, save_snapshot
-from .changes import add_learner, classify_error, promote_learner, remove, transfer_leadership, update_peer_urls
+from .changes import add_learner, classify_error, promote_learner, remove_member, transfer_leadership, update_peer_urls
 from .connection import ANSWER, CONNECTION
 from .gateway import EtcdRefusedError
 from .layout import MemberAddressing, SplitClientPorts
@@ -51,14 +51,14 @@ def _check_member_ids(option: str, value: Sequence[str]) -> None:
 OPTIONS = DriverOptions(
     {
         "backup": Option("path"),
-        "backup_keep": count(3),
-        "backup_timeout": seconds(600.0),
-        "client_port": port(),
+        "backup_keep": count_option(3),
+        "backup_timeout": duration_option(600.0),
+        "client_port": port_option(),
         "lost": Option("list", elements="str", may_be_empty=True, check=_check_member_ids),
         "password": Option(no_log=True),
         "peer_addresses": Option("dict", check=check_peer_addresses),
-        "peer_port": port(),
-        "timeout": seconds(5.0),
+        "peer_port": port_option(),
+        "timeout": duration_option(5.0),
         "tls": TLS,
         "update_peer_urls": Option("bool", default=False),
         "username": Option(),
@@ -72,8 +72,8 @@ OPTIONS = DriverOptions(
 class EtcdDriver(TableDriver[MemberStatus]):
     system = "etcd"
     phases = (
-        Phase(CONNECTION, "check that etcd runs there and listens on that port", "etcd.rst"),
-        Phase(ANSWER, "read etcd's log on that node", "etcd.rst"),
+        ConnectionPhase(CONNECTION, "check that etcd runs there and listens on that port", "etcd.rst"),
+        ConnectionPhase(ANSWER, "read etcd's log on that node", "etcd.rst"),
     )
 
     def __init__(self, topology: Topology) -> None:
@@ -99,7 +99,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
     async def read_member(self, node: Node) -> MemberStatus:
         return await self._etcd.read(node)
 
-    async def apply(self, step: Step) -> Outcome:
+    async def apply(self, step: MembershipChange) -> Outcome:
         if not step.member:
             return await add_learner(self._etcd, step, self._layout)
         if step.action.operation == Operation.PROMOTE:
@@ -113,15 +113,15 @@ class EtcdDriver(TableDriver[MemberStatus]):
             return await update_peer_urls(self._etcd, step, step.member, urls)
         if self.table and self.table.leader == step.action.node:
             await transfer_leadership(self._etcd, step, self.table.by_name[str(step.action.observer)].id)
-        return await remove(self._etcd, step, step.member)
+        return await remove_member(self._etcd, step, step.member)
 
-    def classify(self, error: Exception) -> Union[Failed, Retry, Unknown]:
+    def classify(self, error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
         return classify_error(error)
 
     def connection_key(self, node: Node) -> MemberEndpoint:
         return self._etcd.connection_key(node)
 
-    async def ports_of(self, desired: Sequence[Node], snapshot: Snapshot) -> Mapping[str, NodePorts]:
+    async def desired_node_ports(self, desired: Sequence[Node], snapshot: Snapshot) -> Mapping[str, NodePorts]:
         """Return the ports and hosts that each desired node has, or would have, in the member list.
 
         They are derived from how the members are addressed, which is also stored here for ``annotate`` and ``apply``.
@@ -131,16 +131,18 @@ class EtcdDriver(TableDriver[MemberStatus]):
         examples = [
             (self._nodes[name], members[report.id])
             for name, report in sorted(snapshot.reports.items())
-            if report.id not in snapshot.cut_off_ids
+            if report.id not in snapshot.isolated_member_ids
         ]
-        staying = [one for one in members.values() if one.id not in snapshot.lost or one.id in snapshot.responding]
+        staying = [
+            one for one in members.values() if one.id not in snapshot.lost or one.id in snapshot.responding_reports
+        ]
         self._layout = MemberAddressing(self._layout.config, staying, examples, snapshot.addresses)
         if examples and not (
-            self._nodes.keys() == snapshot.reports.keys() and members.keys() == snapshot.responding.keys()
+            self._nodes.keys() == snapshot.reports.keys() and members.keys() == snapshot.responding_reports.keys()
         ):
             node, member = examples[0]
             if member not in self._http_ports:
-                self._http_ports[member] = await self._etcd.http_port(node, member)
+                self._http_ports[member] = await self._etcd.split_client_ports(node, member)
             self._layout = replace(self._layout, http_port=self._http_ports[member])
         return {node.name: self._layout.ports(node, self._etcd.gateway(node).port) for node in desired}
 

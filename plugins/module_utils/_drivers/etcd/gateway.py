@@ -10,11 +10,11 @@ import json
 from dataclasses import dataclass, field
 from typing import Any, Callable, Mapping, Optional, Sequence
 
-from ..._erldist.tls_session import Tls
-from ..._io.text import one_line
+from ..._erldist.tls_session import TlsSettings
+from ..._io.text import truncate_to_one_line
 from ..._model.errors import ClusterError, UnreachableError
 from ..common.polling import poll_until
-from .connection import Connection, NoAnswer
+from .connection import Connection, NoReplyError
 from .replies import Status, parse_status
 
 UNAVAILABLE, NOT_FOUND = 14, 5
@@ -51,7 +51,7 @@ class EtcdRefusedError(ClusterError):
         self.code = code
 
 
-class NoQuorumError(NoAnswer):
+class NoQuorumError(NoReplyError):
     """The member runs, but cannot commit a login."""
 
     lacks_quorum = True
@@ -61,7 +61,7 @@ class NoQuorumError(NoAnswer):
 class AccessSettings:
     """The TLS settings and the credentials for all members. ``voters``: the gateways at which a login has succeeded."""
 
-    tls: Optional[Tls] = None
+    tls: Optional[TlsSettings] = None
     username: Optional[str] = None
     password: Optional[str] = field(default=None, repr=False)
     voters: list[Gateway] = field(default_factory=list)
@@ -149,7 +149,7 @@ class Gateway:
                 return ""
             if refused.code != UNAVAILABLE or FOR_LEARNER in str(refused):
                 raise
-        except NoAnswer as error:
+        except NoReplyError as error:
             if not error.silent:
                 raise
         raise NoQuorumError("it runs but cannot reach a quorum, which etcd needs for a login: bring back enough voters")
@@ -180,7 +180,7 @@ class Gateway:
             if await poll_until(accepts_token, min(seconds, _REPLICATION), _POLL):
                 return
         self._token = None
-        raise NoAnswer("it is a learner, which refuses logins, and no listed voter issued a token that it accepts")
+        raise NoReplyError("it is a learner, which refuses logins, and no listed voter issued a token that it accepts")
 
     @property
     def _headers(self) -> dict[str, str]:
@@ -197,10 +197,10 @@ class Gateway:
         except (ValueError, RecursionError):
             reply = None
         if not isinstance(reply, dict):
-            raise NoAnswer(self._describe_non_json_reply(status, body))
+            raise NoReplyError(self._describe_non_json_reply(status, body))
         if status != 200:
             code = reply.get("code")
-            text = one_line(str(reply.get("message") or reply.get("error") or f"HTTP {status}"))
+            text = truncate_to_one_line(str(reply.get("message") or reply.get("error") or f"HTTP {status}"))
             raise EtcdRefusedError(code if isinstance(code, int) else 0, text)
         return reply
 
@@ -211,7 +211,10 @@ class Gateway:
         if not advice:
             advice = "check the node's port and driver_config.client_port"
             return f"{self} is not etcd's JSON gateway (HTTP {status}): {advice}"
-        return f"the JSON gateway at {self} cannot be used (HTTP {status}: {one_line(text)[:_MAX_QUOTED]}). {advice}"
+        return (
+            f"the JSON gateway at {self} cannot be used (HTTP {status}: {truncate_to_one_line(text)[:_MAX_QUOTED]}). "
+            f"{advice}"
+        )
 
     def __str__(self) -> str:
         return str(self._connection)

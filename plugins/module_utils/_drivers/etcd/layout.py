@@ -8,11 +8,11 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import AbstractSet, Any, Callable, Iterable, Mapping, NamedTuple, Optional, Sequence
 
-from ..._model.addresses import canonical, normalize_host
+from ..._model.addresses import canonical_ip, normalize_host
 from ..._model.endpoints import HTTP, HTTPS, Endpoint, parse_port, try_parse_endpoint
 from ..._model.nodes import Node
-from ..common.member_lists import Member, NodePorts, host_of, hosts_and_ports_in, hosts_in, ports_in
-from .ports import CLIENT_PORT, PEER_PORT, peer_addresses_of
+from ..common.member_lists import Member, NodePorts, hosts_and_ports_in_urls, hosts_in_urls, node_host, ports_in_urls
+from .ports import CLIENT_PORT, PEER_PORT, node_peer_addresses
 
 _SET_PEER_PORT = "give its peer address with a port in driver_config.peer_addresses, or set the node's peer_port"
 
@@ -50,14 +50,14 @@ class MemberAddressing:
 
         :param queried: the port on which the node is queried.
         """
-        given = peer_addresses_of(node, self.config)
-        own_hosts = {normalize_host(host) for host in (host_of(node), node.name.rpartition("@")[2])}
+        given = node_peer_addresses(node, self.config)
+        own_hosts = {normalize_host(host) for host in (node_host(node), node.name.rpartition("@")[2])}
         listed = {port for port in (node.port, node.peer_port) if port and port != queried}
         return NodePorts(
             self._client_port(node),
             (given[0].port if given else None) or self._peer_port(node),
             frozenset((host, port) for host in own_hosts for port in listed),
-            frozenset([*(one.host for one in given), self._url_host(node, _peer_urls_of)]),
+            frozenset([*(one.host for one in given), self._url_host(node, _member_peer_urls)]),
         )
 
     def peer_urls(self, node: Node) -> tuple[str, ...]:
@@ -65,21 +65,21 @@ class MemberAddressing:
 
         :raises ValueError: they are unknown or in use. The text names the option to set.
         """
-        given = peer_addresses_of(node, self.config)
+        given = node_peer_addresses(node, self.config)
         if not given and self._has_peer_network():
             example, member = next(
                 pair for pair in self.examples if not self._urls_point_to_node(pair[0], pair[1].peers)
             )
             raise ValueError(
                 f"its peer address is unknown, because the members' peer URLs are not at their listed addresses "
-                f"({example.name} is listed at {host_of(example)} and has {','.join(member.peers)}). Set its peer "
+                f"({example.name} is listed at {node_host(example)} and has {','.join(member.peers)}). Set its peer "
                 "address in driver_config.peer_addresses, or as the node's peer_address. If that peer URL is outdated, "
                 "correct it with etcdctl member update"
             )
         # A mix of schemes means that the cluster is migrating to https.
         is_encrypted = any(url.startswith("https:") for one in self.members if one.started for url in one.peers)
         port = self._peer_port(node)
-        endpoints = given or [Endpoint(self._url_host(node, _peer_urls_of))]
+        endpoints = given or [Endpoint(self._url_host(node, _member_peer_urls))]
         if not port and not all(one.port for one in endpoints):
             raise ValueError(f"its peer port cannot be derived from the ports of the members: {_SET_PEER_PORT}")
         urls = _build_sorted_urls(endpoints, HTTPS if is_encrypted else HTTP, port)
@@ -88,10 +88,10 @@ class MemberAddressing:
             raise ValueError(f"its peer URL would be {taken}, but a member uses that host and port: {_SET_PEER_PORT}")
         return urls
 
-    def move(self, node: Node, member: Member) -> PeerUrlChange:
+    def guess_new_peer_urls(self, node: Node, member: Member) -> PeerUrlChange:
         """Return the peer URLs at which a member that its peers cannot reach probably listens now."""
         old = next(filter(None, map(try_parse_endpoint, member.peers)), None)
-        given, host = peer_addresses_of(node, self.config), self._url_host(node, _peer_urls_of)
+        given, host = node_peer_addresses(node, self.config), self._url_host(node, _member_peer_urls)
         if not old or not (given or (len(member.peers) == 1 and not self._has_peer_network())):
             return PeerUrlChange()
         port = self.config["peer_port"] or node.peer_port or old.port
@@ -102,12 +102,12 @@ class MemberAddressing:
             return PeerUrlChange()
         # A member publishes its client URLs at each start. A host name is never replaced by an address.
         is_confirmed = self._urls_point_to_node(node, member.clients) and not (
-            canonical(host) and not canonical(old.host)
+            canonical_ip(host) and not canonical_ip(old.host)
         )
         others = [one for one in self.members if one.id != member.id]
         return PeerUrlChange(urls, bool(given or is_confirmed) and not self._first_url_in_use(urls, others))
 
-    def start_options(
+    def startup_environment(
         self, member: Member, members: Sequence[Member], name: str, node: Optional[Node]
     ) -> dict[str, str]:
         """Return the environment variables with which etcd has to be started for a member that was added.
@@ -119,7 +119,7 @@ class MemberAddressing:
         cluster = [f"{one.name or one.id}={url}" for one in members if one.id != member.id for url in one.peers]
         clients = (try_parse_endpoint(url) for one in members for url in one.clients)
         usual = next(filter(None, clients), Endpoint("", CLIENT_PORT, HTTP))
-        peer_host = next(iter(hosts_in(member.peers)), "")
+        peer_host = next(iter(hosts_in_urls(member.peers)), "")
         host = self._client_host(node, peer_host) if node else peer_host
         client = _build_url(usual.scheme or HTTP, host, (node and self._client_port(node)) or usual.port)
         options = {
@@ -157,7 +157,10 @@ class MemberAddressing:
         if configured or client is None or client == CLIENT_PORT:
             return configured or PEER_PORT
         distances = {
-            peer - own for one in self.members for peer in ports_in(one.peers) for own in ports_in(one.clients)
+            peer - own
+            for one in self.members
+            for peer in ports_in_urls(one.peers)
+            for own in ports_in_urls(one.clients)
         }
         return parse_port(client + distances.pop()) if len(distances) == 1 else None
 
@@ -166,10 +169,14 @@ class MemberAddressing:
 
         The name is shortened or completed as the members' names are, such as ``etcd-3.etcd`` in a StatefulSet.
         """
-        name = host_name_of(node)
-        names = [(host_name_of(one), host) for one, member in self.examples for host in _host_names_in(urls_of(member))]
+        name = node_host_name(node)
+        names = [
+            (node_host_name(one), host)
+            for one, member in self.examples
+            for host in _host_names_in_urls(urls_of(member))
+        ]
         if not name or not names:
-            return host_of(node)
+            return node_host(node)
         if any(listed == host for listed, host in names):
             return name
         for listed, host in names:
@@ -178,16 +185,18 @@ class MemberAddressing:
         domains = {host[len(listed) :] for listed, host in names if listed and host.startswith(f"{listed}.")}
         if len(domains) == 1 and "." not in name:
             return name + domains.pop()
-        return name if "." in name else host_of(node)
+        return name if "." in name else node_host(node)
 
     def _client_host(self, node: Node, peer_host: str) -> str:
         """Return the host for a node's client URL. It is the peer host if the members use one host for both."""
-        has_one_host = all(set(hosts_in(one.peers)) == set(hosts_in(one.clients)) for _node, one in self.examples)
-        is_derived = not peer_addresses_of(node, self.config)
+        has_one_host = all(
+            set(hosts_in_urls(one.peers)) == set(hosts_in_urls(one.clients)) for _node, one in self.examples
+        )
+        is_derived = not node_peer_addresses(node, self.config)
         return (
             peer_host
             if has_one_host and (is_derived or self._has_peer_network())
-            else self._url_host(node, _client_urls_of)
+            else self._url_host(node, _member_client_urls)
         )
 
     def _has_peer_network(self) -> bool:
@@ -197,44 +206,47 @@ class MemberAddressing:
 
     def _urls_point_to_node(self, node: Node, urls: Sequence[str]) -> bool:
         """Return True if one of the URLs has the node's name or address."""
-        own = self._host_aliases(host_of(node)) | {self._url_host(node, _peer_urls_of)}
+        own = self._host_aliases(node_host(node)) | {self._url_host(node, _member_peer_urls)}
         # A name that does not resolve here is a client host too, so it is not on a separate network.
         shared = {
-            host for _node, one in self.examples for host in _host_names_in(one.clients) if not self.addresses.get(host)
+            host
+            for _node, one in self.examples
+            for host in _host_names_in_urls(one.clients)
+            if not self.addresses.get(host)
         }
-        return any(own & self._host_aliases(host) or normalize_host(host) in shared for host in hosts_in(urls))
+        return any(own & self._host_aliases(host) or normalize_host(host) in shared for host in hosts_in_urls(urls))
 
     def _host_aliases(self, host: str) -> set[str]:
         return {normalize_host(place) for place in (host, *self.addresses.get(host, ()))}
 
     def _first_url_in_use(self, urls: Iterable[str], members: Sequence[Member]) -> Optional[str]:
         """Return the first URL whose host and port one of the members uses."""
-        used = hosts_and_ports_in(url for member in members for url in (*member.peers, *member.clients))
-        return next((url for url in urls if hosts_and_ports_in([url]) & used), None)
+        used = hosts_and_ports_in_urls(url for member in members for url in (*member.peers, *member.clients))
+        return next((url for url in urls if hosts_and_ports_in_urls([url]) & used), None)
 
 
-def host_name_of(node: Node) -> Optional[str]:
+def node_host_name(node: Node) -> Optional[str]:
     """Return the node's name as a host name, or None if it is an IP address or not a host at all."""
-    return next(iter(_host_names_in([node.name.rpartition("@")[2]])), None)
+    return next(iter(_host_names_in_urls([node.name.rpartition("@")[2]])), None)
 
 
 def format_start_advice(member: Member, options: Mapping[str, str]) -> str:
-    """Turn the result of :meth:`MemberAddressing.start_options` into advice with command line options."""
+    """Turn the result of :meth:`MemberAddressing.startup_environment` into advice with command line options."""
     flags = (f"--{key[len('ETCD_') :].lower().replace('_', '-')} {value}" for key, value in options.items())
     return f"start etcd for member {member.id} with an empty data directory and {' '.join(flags)}"
 
 
-def _peer_urls_of(member: Member) -> Sequence[str]:
+def _member_peer_urls(member: Member) -> Sequence[str]:
     return member.peers
 
 
-def _client_urls_of(member: Member) -> Sequence[str]:
+def _member_client_urls(member: Member) -> Sequence[str]:
     return member.clients
 
 
-def _host_names_in(urls: Iterable[str]) -> list[str]:
+def _host_names_in_urls(urls: Iterable[str]) -> list[str]:
     """Return the hosts of URLs that are names and not IP addresses."""
-    return [normalize_host(host) for host in hosts_in(urls) if not canonical(host.partition("%")[0])]
+    return [normalize_host(host) for host in hosts_in_urls(urls) if not canonical_ip(host.partition("%")[0])]
 
 
 def _build_url(scheme: str, host: str, port: Optional[int]) -> str:
@@ -249,6 +261,6 @@ def _build_sorted_urls(endpoints: Iterable[Endpoint], scheme: str, port: Optiona
 def _listen_urls(urls: Iterable[str]) -> str:
     """Return the URLs on which to listen. etcd binds only to addresses, so a host name becomes all interfaces."""
     endpoints = [one for one in map(try_parse_endpoint, urls) if one]
-    named = {one.port for one in endpoints if not canonical(one.host)}
+    named = {one.port for one in endpoints if not canonical_ip(one.host)}
     listen = (one._replace(host="0.0.0.0") if one.port in named else one for one in endpoints)  # noqa: S104
     return ",".join(_build_sorted_urls(listen, HTTP, None))

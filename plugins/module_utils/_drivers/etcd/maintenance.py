@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from typing import Optional
 
-from ..._model.member_table import Entry, MemberTable
+from ..._model.member_table import MemberEntry, MemberTable
 from ..._model.nodes import Node
 from ..._model.readiness import Readiness
 from .members import EtcdMembers
@@ -33,7 +33,7 @@ async def hand_over_leadership(members: EtcdMembers, leader: Node, table: Member
         await gateway.call("maintenance/transfer-leadership", members.seconds, targetID=id_to_decimal(successor.id))
 
 
-def _next_leader(table: MemberTable) -> Optional[Entry]:
+def _next_leader(table: MemberTable) -> Optional[MemberEntry]:
     """Return the voter that should take over the leadership: the first by name that runs and is not the leader.
 
     A rolling restart goes by name, so it has already restarted that voter, and the leader changes only once.

@@ -10,17 +10,17 @@ import contextlib
 from dataclasses import replace
 from typing import NamedTuple, Optional, Sequence
 
-from ..._model.addresses import canonical, usable_addresses
+from ..._model.addresses import canonical_ip, usable_addresses
 from ..._model.endpoints import HTTPS
 from ..._model.errors import UnreachableError
 from ..._model.nodes import Node
 from ..._model.options import Topology
-from ..common.member_lists import Member, host_of, hosts_in, ports_in
+from ..common.member_lists import Member, hosts_in_urls, node_host, ports_in_urls
 from ..common.tls_config import load_tls
-from .connection import ClosedWithoutReply, ConnectionRefused, NoAnswer
+from .connection import ClosedWithoutReply, ConnectionRefused, NoReplyError
 from .gateway import UNAVAILABLE, AccessSettings, EtcdRefusedError, Gateway
-from .layout import SplitClientPorts, host_name_of
-from .ports import CLIENT_PORT, client_port_of
+from .layout import SplitClientPorts, node_host_name
+from .ports import CLIENT_PORT, node_client_port
 from .replies import Alarm, Status, parse_alarms, parse_connected_peers, parse_member_list
 from .table_builder import MemberStatus
 
@@ -57,11 +57,11 @@ class EtcdMembers:
         self._hinted_ports: dict[MemberEndpoint, int] = {}
 
     def connection_key(self, node: Node) -> MemberEndpoint:
-        port = client_port_of(node, self._config)
+        port = node_client_port(node, self._config)
         has_hint = node.port_is_hint and node.port != port and not self._config["client_port"]
         is_https = node.scheme == HTTPS or bool(self._access.tls)
-        name = host_name_of(node) if is_https else None
-        return MemberEndpoint(host_of(node), port, is_https, node.port if has_hint else None, (name,) if name else ())
+        name = node_host_name(node) if is_https else None
+        return MemberEndpoint(node_host(node), port, is_https, node.port if has_hint else None, (name,) if name else ())
 
     def gateway(self, node: Node) -> Gateway:
         """Return the gateway at which a node responded last, or else the gateway that is tried first."""
@@ -76,11 +76,16 @@ class EtcdMembers:
         if not member.clients or not member.hosts:
             return []
         usual = () if all(node.known_port for node in desired) else (CLIENT_PORT,)
-        ports = [self._config["client_port"]] if self._config["client_port"] else {*ports_in(member.clients), *usual}
+        ports = (
+            [self._config["client_port"]] if self._config["client_port"] else {*ports_in_urls(member.clients), *usual}
+        )
         scheme = HTTPS if any(node.scheme == HTTPS for node in desired) else None
         first = member.hosts[0]
         # A client URL on localhost would lead to this host, not to the member's.
-        hosts = [first, *(one for one in hosts_in(member.clients) if _is_local(first) or not _is_local(one))]
+        hosts = [
+            first,
+            *(one for one in hosts_in_urls(member.clients) if _is_loopback_host(first) or not _is_loopback_host(one)),
+        ]
         return [Node(member.name, host, port=port, scheme=scheme) for host in hosts for port in sorted(ports)]
 
     async def read(self, node: Node) -> MemberStatus:
@@ -112,10 +117,10 @@ class EtcdMembers:
             return None
         return parse_connected_peers(metrics) if metrics else None
 
-    async def http_port(self, node: Node, member: Member) -> Optional[SplitClientPorts]:
+    async def split_client_ports(self, node: Node, member: Member) -> Optional[SplitClientPorts]:
         """Return a member's two client ports if the one that it advertises serves only gRPC."""
         gateway, is_https = self.gateway(node), self.connection_key(node).is_https
-        advertised = ports_in(url for url in member.clients if url.startswith("https:") == is_https)
+        advertised = ports_in_urls(url for url in member.clients if url.startswith("https:") == is_https)
         if advertised and gateway.port not in advertised:
             with contextlib.closing(gateway.copy(min(advertised))) as probe, contextlib.suppress(UnreachableError):
                 try:
@@ -149,7 +154,7 @@ class EtcdMembers:
                 return await self._read_status(gateway)
             except EtcdRefusedError as refused:
                 if refused.code != UNAVAILABLE or asyncio.get_running_loop().time() > deadline:
-                    raise NoAnswer(f"etcd at {gateway} refused the request: {refused}") from None
+                    raise NoReplyError(f"etcd at {gateway} refused the request: {refused}") from None
             await asyncio.sleep(_POLL_SECONDS)
 
     async def _read_status(self, gateway: Gateway) -> MemberStatus:
@@ -162,7 +167,7 @@ class EtcdMembers:
                 alarms = await self._read_alarms(gateway) if status.leader else None
                 members = parse_member_list(await gateway.call("cluster/member/list", self.seconds))
         except (ValueError, KeyError) as error:
-            raise NoAnswer(f"the reply from {gateway} is not from etcd: {error}") from None
+            raise NoReplyError(f"the reply from {gateway} is not from etcd: {error}") from None
         if alarms is not None:
             # Older releases need a token only for changes. Check mode has to report a wrong password too.
             await gateway.log_in(self.seconds)
@@ -172,7 +177,7 @@ class EtcdMembers:
             proven=alarms is not None,
             cluster=status.cluster,
             leader=status.leader,
-            connected=await self.connections(gateway) if _is_connection_probe_voter(status, members) else None,
+            connected=await self.connections(gateway) if _should_read_peer_metrics(status, members) else None,
             details=status.details,
             alarms=alarms or frozenset(),
         )
@@ -190,7 +195,7 @@ class EtcdMembers:
             return None
 
 
-def _is_connection_probe_voter(status: Status, members: Sequence[Member]) -> bool:
+def _should_read_peer_metrics(status: Status, members: Sequence[Member]) -> bool:
     """Return True if this member is one of the two voters whose metrics are read for their peer connections.
 
     Reading metrics is expensive, and two voters are enough: a member that no peer can reach is missing from the
@@ -199,7 +204,7 @@ def _is_connection_probe_voter(status: Status, members: Sequence[Member]) -> boo
     return len(members) > 1 and status.member in [member.id for member in members if member.voter][:2]
 
 
-def _is_local(host: str) -> bool:
+def _is_loopback_host(host: str) -> bool:
     return host in ("localhost", "::1") or bool(
-        canonical(host) and (host.startswith("127.") or not usable_addresses([host]))
+        canonical_ip(host) and (host.startswith("127.") or not usable_addresses([host]))
     )

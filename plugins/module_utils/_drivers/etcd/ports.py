@@ -11,34 +11,34 @@ from __future__ import annotations
 import re
 from typing import Any, Mapping, Sequence
 
-from ..._model.addresses import canonical, normalize_host, usable_addresses
+from ..._model.addresses import canonical_ip, normalize_host, usable_addresses
 from ..._model.endpoints import HTTP, Endpoint, parse_endpoint
 from ..._model.errors import OptionError
-from ..._model.names import why_not_a_host
+from ..._model.names import why_host_is_invalid
 from ..._model.nodes import Node
 from ..._model.options import overridden_port_warnings
-from ..common.member_lists import host_of
+from ..common.member_lists import node_host
 
 CLIENT_PORT, PEER_PORT = 2379, 2380
 _PEER_FORMS = "write it as 10.0.1.4, [fd00::4]:2380 or https://kv4.example.net:2380, or as a list of these"
 
 
-def client_port_of(node: Node, config: Mapping[str, Any]) -> int:
+def node_client_port(node: Node, config: Mapping[str, Any]) -> int:
     """Return the port on which a node is queried first."""
     return int(config["client_port"] or node.known_port or CLIENT_PORT)
 
 
-def peer_addresses_of(node: Node, config: Mapping[str, Any]) -> list[Endpoint]:
+def node_peer_addresses(node: Node, config: Mapping[str, Any]) -> list[Endpoint]:
     """Return the peer addresses that the topology gives for a node, if any."""
     by_name = {str(name): value for name, value in (config["peer_addresses"] or {}).items()}
     given = by_name.get(node.name) or node.peer_address
-    return _peer_endpoints("peer_address", given) if given else []
+    return _parse_peer_endpoints("peer_address", given) if given else []
 
 
 def check_peer_addresses(option: str, value: Mapping[Any, Any]) -> None:
     """Check the option ``peer_addresses``. etcd stores a peer URL in an update without validating it."""
     for name, given in value.items():
-        _peer_endpoints(f"{option}[{str(name)!r}]", given)
+        _parse_peer_endpoints(f"{option}[{str(name)!r}]", given)
 
 
 def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
@@ -53,11 +53,11 @@ def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
         if node.scheme == HTTP and config["tls"] is not None:
             raise OptionError(option, "is an http URL, but driver_config.tls is set: write https, or remove tls")
         if node.peer_address:
-            ports = {one.port for one in _peer_endpoints(f"{option}.peer_address", node.peer_address)}
+            ports = {one.port for one in _parse_peer_endpoints(f"{option}.peer_address", node.peer_address)}
             if node.peer_port and not ports & {None, node.peer_port}:
                 raise OptionError(option, "has different ports in peer_address and peer_port: keep one")
-        port = client_port_of(node, config)
-        first = seen.setdefault((normalize_host(host_of(node)), port), node)
+        port = node_client_port(node, config)
+        first = seen.setdefault((normalize_host(node_host(node)), port), node)
         if first is not node and (first.known_port or node.known_port):
             overrides = config["client_port"] and first.port != node.port
             remedy = "remove driver_config.client_port" if overrides else "list each member once"
@@ -68,7 +68,7 @@ def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
     ]
 
 
-def _peer_endpoints(option: str, given: Any) -> list[Endpoint]:
+def _parse_peer_endpoints(option: str, given: Any) -> list[Endpoint]:
     """Parse one or more peer addresses, given as a list or separated by commas.
 
     :raises OptionError: there is no address, or one is malformed.
@@ -83,6 +83,6 @@ def _peer_endpoints(option: str, given: Any) -> list[Endpoint]:
     if not endpoints:
         raise OptionError(option, f"is empty: {_PEER_FORMS}")
     for host, _port, _scheme in endpoints:
-        if "%" in host or why_not_a_host(host) or (canonical(host) and not usable_addresses([host])):
+        if "%" in host or why_host_is_invalid(host) or (canonical_ip(host) and not usable_addresses([host])):
             raise OptionError(option, f"has no host that other members can connect to: {_PEER_FORMS}")
     return endpoints

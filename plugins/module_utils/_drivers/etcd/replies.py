@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 from typing import Any, Mapping, NamedTuple, Optional
 
-from ..._model.member_table import Details
+from ..._model.member_table import MemberDetails
 from ..common.member_lists import Member
 
 _ACTIVE_PEER_METRIC = re.compile(r'\netcd_network_active_peers\{[^}]*Remote="([0-9a-f]{1,16})"[^}]*\} 1$', re.MULTILINE)
@@ -25,7 +25,7 @@ class Status(NamedTuple):
     cluster: str
     leader: Optional[str]
     learner: bool
-    details: Details
+    details: MemberDetails
 
 
 class Alarm(NamedTuple):
@@ -45,7 +45,7 @@ def parse_status(reply: Mapping[str, Any]) -> Status:
         raise ValueError("the status has no header")
     leader = _parse_id(reply.get("leader", 0))
     figures = {key: _parse_number(reply[key]) for key in ("dbSize", "raftTerm", "raftIndex") if key in reply}
-    details = Details(
+    details = MemberDetails(
         version=str(reply.get("version", "")) or None,
         db_size=figures.get("dbSize"),
         raft_term=figures.get("raftTerm"),

@@ -8,12 +8,12 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from typing import Iterator, Mapping, Optional
 
-from ..._model.member_table import DEAD, UNSTARTED, Entry, MemberTable
+from ..._model.member_table import DEAD, UNSTARTED, MemberEntry, MemberTable
 from ..._model.nodes import Node
 from ..._model.reasons import Reason
 from ..common.member_lists import ClusterSnapshot, Member, MemberReport, describe_responding_voters
 from .layout import MemberAddressing, PeerUrlChange, format_start_advice
-from .ports import peer_addresses_of
+from .ports import node_peer_addresses
 from .replies import Alarm
 
 _SUPPORTED_VERSIONS = ("3.4.", "3.5.", "3.6.", "3.7.")
@@ -48,10 +48,10 @@ def annotate_table(
     return replace(
         table,
         entries=tuple(
-            _with_advice(entry, member, snapshot, layout, nodes.get(entry.name))
+            _add_member_advice(entry, member, snapshot, layout, nodes.get(entry.name))
             for entry, member in zip(table.entries, members)
         ),
-        blocker=_table_blocker(table, snapshot),
+        blocker=_why_changes_are_blocked(table, snapshot),
         foreign_nodes={
             name: _foreign_node_advice(report, snapshot.main, table.by_name.get(name))
             for name, report in snapshot.foreign_nodes.items()
@@ -61,11 +61,11 @@ def annotate_table(
     )
 
 
-def _with_advice(
-    entry: Entry, member: Member, snapshot: Snapshot, layout: MemberAddressing, node: Optional[Node]
-) -> Entry:
+def _add_member_advice(
+    entry: MemberEntry, member: Member, snapshot: Snapshot, layout: MemberAddressing, node: Optional[Node]
+) -> MemberEntry:
     command = f"run: etcdctl member remove {member.id}"
-    if member.id in snapshot.responding:
+    if member.id in snapshot.responding_reports:
         entry = entry._replace(to_remove=f"To remove it by hand, {command}")
     else:
         entry = entry._replace(to_remove=f"If it is gone for good, add {member.id} to driver_config.lost, or {command}")
@@ -73,15 +73,17 @@ def _with_advice(
         todo = f"The other members have lost member {member.id} too: start it again. {_lost_data_advice(member.id)}"
         return entry._replace(start_instructions=todo)
     if entry.state == UNSTARTED and member.peers:
-        options = layout.start_options(member, snapshot.main.members, entry.name, node)
+        options = layout.startup_environment(member, snapshot.main.members, entry.name, node)
         todo = format_start_advice(member, options)
-        given = {one.host for one in peer_addresses_of(node, layout.config)} if node else set()
+        given = {one.host for one in node_peer_addresses(node, layout.config)} if node else set()
         if given - set(member.hosts):
             todo += f". To add it again with its configured peer address, add {member.id} to driver_config.lost"
         return entry._replace(start_instructions=todo, start=tuple(options.items()))
     if entry.peer_problem:
-        move = layout.move(node, member) if node else PeerUrlChange()
-        is_updated = move.is_certain and snapshot.responding[member.id].proven and layout.config["update_peer_urls"]
+        move = layout.guess_new_peer_urls(node, member) if node else PeerUrlChange()
+        is_updated = (
+            move.is_certain and snapshot.responding_reports[member.id].proven and layout.config["update_peer_urls"]
+        )
         return entry._replace(
             peer_problem=_describe_peer_problem(member, move), new_peers=move.urls if is_updated else ()
         )
@@ -118,7 +120,7 @@ def _nodes_without_peer_url(missing: list[Node], layout: MemberAddressing) -> It
             yield node.name, (Reason.PEER_URL, str(error))
 
 
-def _foreign_node_advice(report: MemberStatus, main: MemberStatus, entry: Optional[Entry]) -> str:
+def _foreign_node_advice(report: MemberStatus, main: MemberStatus, entry: Optional[MemberEntry]) -> str:
     """Explain a node that responds but is not a member.
 
     :param entry: the member that is registered at the node's address, if there is one.
@@ -133,8 +135,8 @@ def _foreign_node_advice(report: MemberStatus, main: MemberStatus, entry: Option
     return f"{advice}. The next run prints its start options"
 
 
-def _table_blocker(table: MemberTable, snapshot: Snapshot) -> str:
-    if not any(report.proven for report in snapshot.responding.values()):
+def _why_changes_are_blocked(table: MemberTable, snapshot: Snapshot) -> str:
+    if not any(report.proven for report in snapshot.responding_reports.values()):
         return f"etcd cannot commit requests: {describe_responding_voters(table.entries)}. Bring back enough voters"
     damaged = _members_with_alarm("CORRUPT", snapshot)
     if damaged:
@@ -146,7 +148,7 @@ def _table_blocker(table: MemberTable, snapshot: Snapshot) -> str:
 
 
 def _unsupported_version_message(snapshot: Snapshot) -> str:
-    for report in snapshot.responding.values():
+    for report in snapshot.responding_reports.values():
         version = report.details.version
         if version and not version.startswith(_SUPPORTED_VERSIONS):
             return f"a member runs etcd {version}, and this driver is written for etcd 3.4 to 3.7"
@@ -158,7 +160,7 @@ def _unused_option_notes(snapshot: Snapshot, layout: MemberAddressing, nodes: Ma
     unknown = sorted(snapshot.lost - snapshot.main.ids)
     if unknown:
         yield f"driver_config.lost: no member has the id {', '.join(unknown)}, so remove it from the option"
-    for member_id in sorted(snapshot.lost & snapshot.responding.keys()):
+    for member_id in sorted(snapshot.lost & snapshot.responding_reports.keys()):
         yield (
             f"driver_config.lost: {snapshot.names[member_id]} is running, so remove {member_id} from the option. "
             "Otherwise the member is removed the next time it is down"

@@ -14,7 +14,7 @@ from typing import Collection, Mapping, Optional, Sequence
 from ..._model.nodes import Node
 from ..._model.observation import View
 from ..._model.plan import PRUNE, Action
-from ..base import OutcomeCallback, report_problems
+from ..base import OutcomeCallback, report_action_outcomes
 from ..common.atomic import run_with_final_step
 from ..common.polling import poll_until, poll_until_stable
 from .commands import CommandTemplate
@@ -43,23 +43,25 @@ class ExecConnector:
 
         The order matters because a Serf agent joins one node at a time, so a join that hangs delays all later joins.
         """
-        responsive = [action for action in actions if self._members.answers(action.node)]
-        unresponsive = [action for action in actions if not self._members.answers(action.node)]
+        responsive = [action for action in actions if self._members.is_responding(action.node)]
+        unresponsive = [action for action in actions if not self._members.is_responding(action.node)]
         problems: dict[Action, Optional[str]] = {}
 
         async def run_commands() -> None:
             for group in (responsive, unresponsive):
-                await self._members.run_each(self._connect, group, problems)
+                await self._members.run_for_each_action(self._connect, group, problems)
 
-        async def verify() -> None:
+        async def verify_and_report() -> None:
             worked = [action for action, problem in problems.items() if problem is None]
-            unlinked, views = await _await_effect(self._members, worked, _CONNECT_TIMEOUT)
-            report_problems({**problems, **{action: _connect_problem(action, views) for action in unlinked}}, report)
+            unlinked, views = await _wait_until_views_show_actions(self._members, worked, _CONNECT_TIMEOUT)
+            report_action_outcomes(
+                {**problems, **{action: _why_connect_failed(action, views) for action in unlinked}}, report
+            )
 
-        await run_with_final_step(run_commands, verify)
+        await run_with_final_step(run_commands, verify_and_report)
 
 
-def _connect_problem(action: Action, views: Mapping[str, View]) -> str:
+def _why_connect_failed(action: Action, views: Mapping[str, View]) -> str:
     observer = str(action.observer)
     if observer not in views:
         return f"{observer} stopped responding, so the connect could not be verified"
@@ -89,21 +91,25 @@ class ExecPruner:
 
         The views of the remaining members decide whether a prune worked, whatever the commands report.
         """
-        kept = [action for action in actions if self._members.may_be_desired(action.node)]
+        kept = [action for action in actions if self._members.may_be_desired_node(action.node)]
         refused: dict[Action, Optional[str]] = dict.fromkeys(kept, _MAY_BE_DESIRED)
         if self._only_dead:
-            refused.update(await self._recheck_dead([action for action in actions if action not in refused], desired))
-        report_problems(refused, report)
+            refused.update(
+                await self._confirm_nodes_are_dead([action for action in actions if action not in refused], desired)
+            )
+        report_action_outcomes(refused, report)
         await self._prune([action for action in actions if action not in refused], desired, report)
 
-    async def _recheck_dead(self, actions: Sequence[Action], desired: Sequence[Node]) -> dict[Action, Optional[str]]:
+    async def _confirm_nodes_are_dead(
+        self, actions: Sequence[Action], desired: Sequence[Node]
+    ) -> dict[Action, Optional[str]]:
         """Check once more that the nodes are dead, since some commands make members forget a live one.
 
         :returns: the actions to refuse, each with its reason. A prune is refused if its node is alive again. All prunes
             are refused if a member that was observed for the plan no longer responds.
         """
         gone = {action.node for action in actions}
-        observers = self._members.observed - gone
+        observers = self._members.responding_members - gone
         views = await self._members.views(gone.union(observers, (node.name for node in desired)))
         unresponsive = sorted(observers.difference(views))
         reason = _UNRESPONSIVE_MESSAGE.format(unresponsive[0]) if unresponsive else None
@@ -118,25 +124,27 @@ class ExecPruner:
         async def run_commands() -> None:
             nonlocal started
             first = list({action.node: action for action in reversed(actions)}.values())
-            await self._members.run_each(self._disconnect, first, problems)
+            await self._members.run_for_each_action(self._disconnect, first, problems)
             others = [action for action in actions if action not in first]
             succeeded = not any(problems.values())
-            remaining, _views = await _await_effect(
+            remaining, _views = await _wait_until_views_show_actions(
                 self._members, others, _SPREAD_TIMEOUT * (self._spreads and succeeded)
             )
-            await self._members.run_each(self._disconnect, remaining, problems)
+            await self._members.run_for_each_action(self._disconnect, remaining, problems)
             started = actions
 
-        async def verify() -> None:
+        async def verify_and_report() -> None:
             if not started:
                 return
             gone = frozenset(action.node for action in started)
             observers = {str(action.observer) for action in started}.union(node.name for node in desired)
             views = await self._watch_removal(gone, observers - gone or observers)
-            prune_problems = {action: _prune_problem(action, problems.get(action), views, gone) for action in started}
-            report_problems(prune_problems, report)
+            prune_problems = {
+                action: _why_prune_failed(action, problems.get(action), views, gone) for action in started
+            }
+            report_action_outcomes(prune_problems, report)
 
-        await run_with_final_step(run_commands, verify)
+        await run_with_final_step(run_commands, verify_and_report)
 
     async def _watch_removal(self, gone: frozenset[str], observers: set[str]) -> Mapping[str, View]:
         """Poll the observers until none has listed a node of ``gone`` for a short time, and return the last views.
@@ -145,16 +153,16 @@ class ExecPruner:
         """
         views: Mapping[str, View] = {}
 
-        async def all_are_out() -> bool:
+        async def are_all_removed() -> bool:
             nonlocal views
             views = await self._members.views(observers)
             return not any(view.peers & gone for view in views.values())
 
-        await poll_until_stable(all_are_out, _REMOVAL_TIMEOUT, _WATCH_SECONDS, POLL_INTERVAL)
+        await poll_until_stable(are_all_removed, _REMOVAL_TIMEOUT, _WATCH_SECONDS, POLL_INTERVAL)
         return views
 
 
-async def _await_effect(
+async def _wait_until_views_show_actions(
     members: ExecMembers, actions: Sequence[Action], seconds: float
 ) -> tuple[Sequence[Action], Mapping[str, View]]:
     """Poll the observers until their views show the effect of the actions, or the timeout expires.
@@ -164,23 +172,23 @@ async def _await_effect(
     left = actions
     views: Mapping[str, View] = {}
 
-    async def all_are_shown() -> bool:
+    async def are_all_actions_visible() -> bool:
         nonlocal left, views
         views = await members.views({str(action.observer) for action in left})
-        left = [action for action in left if not _shows_effect(views.get(str(action.observer)), action)]
+        left = [action for action in left if not _view_shows_action(views.get(str(action.observer)), action)]
         return not left
 
-    await poll_until(all_are_shown, seconds, POLL_INTERVAL)
+    await poll_until(are_all_actions_visible, seconds, POLL_INTERVAL)
     return left, views
 
 
-def _shows_effect(view: Optional[View], action: Action) -> bool:
+def _view_shows_action(view: Optional[View], action: Action) -> bool:
     if view is None:
         return False
     return action.node not in view.peers if action.kind == PRUNE else action.node in view.linked
 
 
-def _prune_problem(
+def _why_prune_failed(
     action: Action, problem: Optional[str], views: Mapping[str, View], gone: frozenset[str]
 ) -> Optional[str]:
     """Return why a prune failed, or None. An observer that is itself pruned need not respond if another does."""

@@ -40,15 +40,15 @@ class CommandTemplate:
         """The command's name in messages. The other words may hold secrets and are never shown."""
         return f"{self.option} ({os.path.basename(self.program)})"
 
-    def fill(self, values: Mapping[str, Optional[str]]) -> list[str]:
+    def fill_placeholders(self, values: Mapping[str, Optional[str]]) -> list[str]:
         """Return the words with each placeholder replaced by its value.
 
         :param values: one for each placeholder; None where it is unknown.
         :raises UnreachableError: a value is unknown, or must not be put into a command.
         """
-        return ["".join(self._fill_piece(piece, values) for piece in word) for word in self.words]
+        return ["".join(self._fill_placeholder(piece, values) for piece in word) for word in self.words]
 
-    def _fill_piece(self, piece: tuple[str, Optional[str]], values: Mapping[str, Optional[str]]) -> str:
+    def _fill_placeholder(self, piece: tuple[str, Optional[str]], values: Mapping[str, Optional[str]]) -> str:
         literal, placeholder = piece
         if placeholder is None:
             return literal

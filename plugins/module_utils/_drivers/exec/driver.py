@@ -9,11 +9,11 @@ from typing import Callable, Sequence
 
 from ..._model.nodes import Node
 from ..._model.observation import Observation
-from ..._model.options import CALLS, DriverOptions, Option, Topology, count, seconds
+from ..._model.options import CALLS, DriverOptions, Option, Topology, count_option, duration_option
 from ..._model.plan import PRUNE, Stage
 from ..._rules.links.pairwise import PairwiseRules
 from ..._rules.links.transitive import TransitiveRules
-from ..base import Driver, OutcomeCallback, Phase
+from ..base import ConnectionPhase, Driver, OutcomeCallback
 from ..common.polling import observe_until_settled
 from .changes import ExecConnector, ExecPruner
 from .commands import OBSERVER_AND_NODE, parse_template
@@ -23,10 +23,10 @@ OPTIONS = DriverOptions(
     {
         "down_path": Option(),
         "format": Option(default="lines", choices=("lines", "json")),
-        "parallel": count(16),
+        "parallel": count_option(16),
         "path": Option(),
         "reversible": Option("bool", False),
-        "timeout": seconds(10.0),
+        "timeout": duration_option(10.0),
         "transitive": Option("bool", False),
         "unsettled_path": Option(),
     },
@@ -38,9 +38,11 @@ class ExecDriver(Driver):
     """Manages a cluster with the user's commands, which run on the same host as the module."""
 
     phases = (
-        Phase(COMMAND, "run the list_nodes command manually for this member", "exec.rst#the-commands"),
-        Phase(OUTPUT, "check that the output of list_nodes matches driver_config.format and path", "exec.rst#options"),
-        Phase("names", "make discovery return the names that the members use", "exec.rst#views"),
+        ConnectionPhase(COMMAND, "run the list_nodes command manually for this member", "exec.rst#the-commands"),
+        ConnectionPhase(
+            OUTPUT, "check that the output of list_nodes matches driver_config.format and path", "exec.rst#options"
+        ),
+        ConnectionPhase("names", "make discovery return the names that the members use", "exec.rst#views"),
     )
 
     def __init__(self, topology: Topology) -> None:
@@ -68,7 +70,7 @@ class ExecDriver(Driver):
         """
         return await observe_until_settled(
             lambda: self._members.observe(desired, in_scope, retry_unreachable=False),
-            lambda seen: done(seen) and not self._members.has_lost(seen),
+            lambda seen: done(seen) and not self._members.has_lost_member(seen),
             POLL_INTERVAL,
         )
 

@@ -20,7 +20,7 @@ from ..._model.observation import Observation, Unreachable, View
 from ..._model.options import Topology
 from ..._model.plan import Action
 from ..base import NOT_QUERIED, max_undesired_queries
-from ..common.atomic import atomic, run_concurrently
+from ..common.atomic import run_concurrently, run_uninterrupted
 from .commands import OBSERVER, CommandTemplate, parse_template
 from .output import ListedNames, build_output_parser
 
@@ -70,10 +70,10 @@ class ExecMembers:
         if lists_only_foreign_names(listings, names) and not await self._is_listed(
             names, _listed_names(listings)[:limit]
         ):
-            self._unreachable.update((name, foreign_names_problem(found)) for name, found in listings.items())
+            self._unreachable.update((name, describe_foreign_names(found)) for name, found in listings.items())
             self._answered.difference_update(listings)
             listings = {}
-        listings = self._exclude_renamed(listings, names)
+        listings = self._exclude_renamed_members(listings, names)
         undesired = [name for name in _listed_names(listings) if name not in names and in_scope(name)]
         self._unreachable.update((name, NOT_QUERIED) for name in undesired[limit:])
         listings.update(await self._read_member_lists(undesired[:limit]))
@@ -87,19 +87,19 @@ class ExecMembers:
         return {name: _build_view(name, listing) for name, listing in (await self._read_member_lists(names)).items()}
 
     @property
-    def observed(self) -> frozenset[str]:
+    def responding_members(self) -> frozenset[str]:
         """The members that returned a view in the last observation."""
         return self._observed
 
-    def answers(self, name: str) -> bool:
+    def is_responding(self, name: str) -> bool:
         """Return False if the member was queried and returned no view."""
         return name not in self._unreachable
 
-    def has_lost(self, seen: Observation) -> bool:
+    def has_lost_member(self, seen: Observation) -> bool:
         """Return True if a member that responded before is unreachable in ``seen``."""
         return not self._answered.isdisjoint(seen.unreachable)
 
-    def may_be_desired(self, name: str) -> bool:
+    def may_be_desired_node(self, name: str) -> bool:
         """Return True if an undesired name may belong to a node that discovery lists under another name."""
         return name in self._possible_aliases
 
@@ -115,9 +115,9 @@ class ExecMembers:
         }
         if node is not None:
             values.update(node=node, node_address=self._node_address(node), node_port=self._ports.get(node))
-        return await process.run(template.label, template.fill(values), self._timeout)
+        return await process.run(template.label, template.fill_placeholders(values), self._timeout)
 
-    async def run_each(
+    async def run_for_each_action(
         self, template: CommandTemplate, actions: Sequence[Action], problems: dict[Action, Optional[str]]
     ) -> None:
         """Run a command for each action. After an interruption, running commands finish and no new command starts.
@@ -132,32 +132,36 @@ class ExecMembers:
             except UnreachableError as error:
                 problems[action] = error.reason
 
-        await self._run_limited(partial(atomic, partial(run_for_action, action)) for action in actions)
+        await self._run_with_concurrency_limit(
+            partial(run_uninterrupted, partial(run_for_action, action)) for action in actions
+        )
 
-    async def _run_limited(self, starts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
+    async def _run_with_concurrency_limit(self, starts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
         """Run coroutines concurrently, as many at a time as the option ``parallel`` allows."""
         slots = asyncio.Semaphore(self._parallel)
 
-        async def run_in_slot(start: Callable[[], Awaitable[T]]) -> T:
+        async def run_when_slot_is_free(start: Callable[[], Awaitable[T]]) -> T:
             async with slots:
                 return await start()
 
-        return await run_concurrently(partial(run_in_slot, start) for start in starts)
+        return await run_concurrently(partial(run_when_slot_is_free, start) for start in starts)
 
     async def _is_listed(self, names: frozenset[str], observers: Iterable[str]) -> bool:
         listings = await self._read_member_lists(observers)
         return any(not listing.names.isdisjoint(names) for listing in listings.values())
 
-    def _exclude_renamed(self, listings: dict[str, ListedNames], desired: frozenset[str]) -> dict[str, ListedNames]:
-        renamed = find_renamed(listings, desired)
-        self._unreachable.update((name, renamed_problem(candidates)) for name, candidates in renamed.items())
+    def _exclude_renamed_members(
+        self, listings: dict[str, ListedNames], desired: frozenset[str]
+    ) -> dict[str, ListedNames]:
+        renamed = find_renamed_members(listings, desired)
+        self._unreachable.update((name, describe_renamed_member(candidates)) for name, candidates in renamed.items())
         self._answered.difference_update(renamed)
         self._possible_aliases = self._possible_aliases.union(*renamed.values())
         return {name: listing for name, listing in listings.items() if name not in renamed}
 
     async def _read_member_lists(self, names: Iterable[str]) -> dict[str, ListedNames]:
         to_query = sorted(name for name in names if name not in self._unreachable or name in self._answered)
-        results = await self._run_limited(partial(self._read_member_list, name) for name in to_query)
+        results = await self._run_with_concurrency_limit(partial(self._read_member_list, name) for name in to_query)
         return {name: listing for name, listing in zip(to_query, results) if listing}
 
     async def _read_member_list(self, name: str) -> Optional[ListedNames]:
@@ -205,7 +209,7 @@ def lists_only_foreign_names(listings: Mapping[str, ListedNames], desired: froze
     return len(listed) > 1 and all(listed) and all(names.isdisjoint(desired) for names in listed)
 
 
-def foreign_names_problem(listing: ListedNames) -> Unreachable:
+def describe_foreign_names(listing: ListedNames) -> Unreachable:
     """Explain that a member's list is ignored because no member lists a discovered name."""
     first = ", ".join(sorted(listing.names)[:3])
     return Unreachable(
@@ -213,7 +217,7 @@ def foreign_names_problem(listing: ListedNames) -> Unreachable:
     )
 
 
-def find_renamed(listings: Mapping[str, ListedNames], desired: frozenset[str]) -> dict[str, frozenset[str]]:
+def find_renamed_members(listings: Mapping[str, ListedNames], desired: frozenset[str]) -> dict[str, frozenset[str]]:
     """Find the members that do not list themselves although other members do.
 
     :param listings: the lists of the desired nodes.
@@ -227,7 +231,7 @@ def find_renamed(listings: Mapping[str, ListedNames], desired: frozenset[str]) -
     return {name: listing.names - listing.down - desired for name, listing in not_self_listed.items()}
 
 
-def renamed_problem(candidates: frozenset[str]) -> Unreachable:
+def describe_renamed_member(candidates: frozenset[str]) -> Unreachable:
     """Explain that a member's list is ignored because the cluster knows the member under another name."""
     own = next(iter(candidates)) if len(candidates) == 1 else None
     first = f" ({' or '.join(sorted(candidates)[:3])})" if candidates else ""

@@ -11,7 +11,7 @@ import traceback
 from dataclasses import dataclass
 from typing import Any, Callable, Iterable, Mapping
 
-from ..._io.text import to_one_line
+from ..._io.text import summarize_output
 from ..._model.errors import MissingLibraryError, OptionError, UnreachableError
 from ..._model.names import check_name
 
@@ -48,33 +48,33 @@ def build_output_parser(driver_config: Mapping[str, Any]) -> OutputParser:
         return _read_lines
     if paths["path"] is None:
         raise OptionError("driver_config.path", "is required by driver_config.format 'json'")
-    searches = {option: _compile_expression(option, text) for option, text in paths.items() if text is not None}
+    searches = {option: _compile_jmespath(option, text) for option, text in paths.items() if text is not None}
     return lambda output: _read_json(output, searches)
 
 
 def _read_lines(output: bytes) -> ListedNames:
-    lines = (line.strip() for line in _decode(output).split("\n"))
+    lines = (line.strip() for line in _decode_output(output).split("\n"))
     return ListedNames(_validate_names(filter(None, lines)))
 
 
 def _read_json(output: bytes, searches: Mapping[str, Any]) -> ListedNames:
-    text = _decode(output)
+    text = _decode_output(output)
     try:
         document = json.loads(text)
     except json.JSONDecodeError as error:
         raise UnreachableError(f"list_nodes printed invalid JSON: {error.msg} in line {error.lineno}") from None
     except (ValueError, RecursionError):
         raise UnreachableError("list_nodes printed JSON with numbers too long or nested too deeply") from None
-    names = {option: _search_names(option, search, document) for option, search in searches.items()}
+    names = {option: _extract_names(option, search, document) for option, search in searches.items()}
     down, unsettled = (names.get(option, frozenset()) for option in ("down_path", "unsettled_path"))
     return ListedNames(names["path"] | down | unsettled, down, unsettled)
 
 
-def _search_names(option: str, search: Any, document: Any) -> frozenset[str]:
+def _extract_names(option: str, search: Any, document: Any) -> frozenset[str]:
     try:
         matches = search.search(document)
     except (ValueError, TypeError, RecursionError) as error:  # JMESPath's own errors are ValueErrors
-        problem = _first_line_of(error)
+        problem = _first_error_line(error)
         raise UnreachableError(f"driver_config.{option} failed on the output of list_nodes: {problem}") from None
     if matches is None:
         raise UnreachableError(f"driver_config.{option} finds nothing in the output of list_nodes")
@@ -100,14 +100,14 @@ def _describe_value(value: Any) -> str:
     return repr(value[:60]) if isinstance(value, str) else f"a value of type {type(value).__name__}"
 
 
-def _decode(output: bytes) -> str:
+def _decode_output(output: bytes) -> str:
     try:
         return output.decode()
     except UnicodeDecodeError:
         raise UnreachableError("list_nodes printed something that is not UTF-8") from None
 
 
-def _compile_expression(option: str, expression: str) -> Any:
+def _compile_jmespath(option: str, expression: str) -> Any:
     try:
         jmespath = importlib.import_module("jmespath")
     except ImportError:
@@ -121,11 +121,11 @@ def _compile_expression(option: str, expression: str) -> Any:
         raise OptionError(f"driver_config.{option}", "is nested too deeply") from None
     except jmespath.exceptions.JMESPathError as error:
         raise OptionError(
-            f"driver_config.{option}", f"{expression!r} is not a JMESPath expression: {_first_line_of(error)}"
+            f"driver_config.{option}", f"{expression!r} is not a JMESPath expression: {_first_error_line(error)}"
         ) from None
     return search
 
 
-def _first_line_of(error: Exception) -> str:
+def _first_error_line(error: Exception) -> str:
     """Return the first line of a JMESPath error. The other lines repeat the whole expression."""
-    return to_one_line(str(error).partition("\n")[0].encode(errors="replace"))
+    return summarize_output(str(error).partition("\n")[0].encode(errors="replace"))

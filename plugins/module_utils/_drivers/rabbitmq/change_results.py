@@ -8,8 +8,8 @@ from __future__ import annotations
 import logging
 from typing import Any, Optional, Sequence, Union
 
+from ..._model.names import abbreviate_names
 from ..._model.outcomes import Failed, Unknown
-from .messages import abbreviate_names
 from .replies import parse_queue_names
 
 Problem = Union[Failed, Unknown]
@@ -50,7 +50,7 @@ _KNOWN = {
 log = logging.getLogger(__name__)
 
 
-def parse_change_problem(result: Any, node: str) -> Optional[Problem]:
+def parse_change_failure(result: Any, node: str) -> Optional[Problem]:
     """Return why a change was not made, or None if it was.
 
     :param node: the node that ran the script, and logged its result.
@@ -59,7 +59,7 @@ def parse_change_problem(result: Any, node: str) -> Optional[Problem]:
         return None
     what, detail = result if isinstance(result, tuple) and len(result) == 2 else (None, None)
     if what == "lost":
-        return data_loss_problem(parse_queue_names(detail))
+        return data_loss_failure(parse_queue_names(detail))
     if what == "behind":
         return Failed(f"the other replicas of {parse_queue_names(detail)[0]} have not caught up yet. {_RETRY}")
     if isinstance(what, str) and what in _COUNTED:
@@ -76,7 +76,7 @@ def is_already_forgotten(result: Any) -> bool:
     return "not_a_cluster_node" in _leading_atoms(result)
 
 
-def data_loss_problem(queues: Sequence[str]) -> Failed:
+def data_loss_failure(queues: Sequence[str]) -> Failed:
     return Failed(f"{abbreviate_names(queues)} would now be lost with it, and policy.accept_loss does not allow that")
 
 

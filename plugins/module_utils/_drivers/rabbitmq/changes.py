@@ -17,12 +17,12 @@ from ..._model.outcomes import Done, Failed, Outcome, Pending
 from ..._model.plan import PRUNE, Action
 from ..common.beam.members import BeamMembers
 from ..common.polling import poll_until
-from .change_results import Problem, data_loss_problem, is_already_forgotten, parse_change_problem
+from .change_results import Problem, data_loss_failure, is_already_forgotten, parse_change_failure
 from .cluster_queries import ClusterQueries
 from .generated_scripts import ADD_REPLICAS, CLEAR_PENDING_REPLICAS, FORGET, FORGET_EMPTIED, JOIN, REMOVE_REPLICAS
 from .layout import ClusterGrouping
 from .replies import KHEPRI, RUNNING, RabbitView
-from .script_parts import script_call, seconds_to_milliseconds
+from .script_parts import build_script_call, seconds_to_milliseconds
 
 _CHANGE = 300.0
 """Seconds for a script that changes something. A node without data joins in 3 to 9 seconds."""
@@ -32,7 +32,7 @@ _REPLICAS = 10.0
 """Seconds for new replicas to start voting."""
 
 
-class Changes:
+class MembershipChanger:
     """Performs the actions of a plan.
 
     :param grow: whether members get replicas of all quorum queues and streams.
@@ -47,20 +47,22 @@ class Changes:
         self._grow = grow
         self._may_lose = may_lose
 
-    async def make(self, action: Action, layout: ClusterGrouping) -> Outcome:
+    async def perform_action(self, action: Action, layout: ClusterGrouping) -> Outcome:
         """Perform one action. The driver verifies it on all members.
 
         :param layout: the newest observation.
         :raises BadRpc: a script failed on a member.
         :raises UnreachableError: a member did not respond to a call.
         """
-        member = layout.inside.get(str(action.observer))
-        if not member or not all(map(self._members.answers, {member.observer, action.node} & layout.views.keys())):
+        member = layout.confirmed_member_views.get(str(action.observer))
+        if not member or not all(
+            map(self._members.is_responding, {member.observer, action.node} & layout.views.keys())
+        ):
             return Failed(f"{action.observer} or {action.node} no longer responds")
         return await (self._prune if action.kind == PRUNE else self._connect)(action.node, member, layout)
 
     async def _connect(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Outcome:
-        joins = node not in layout.inside
+        joins = node not in layout.confirmed_member_views
         if joins:
             problem = await self._forget_other_wiped_members(node, member, layout)
             problem = problem or await self._join_cluster(node, member, layout)
@@ -96,7 +98,7 @@ class Changes:
             compared=list(layout.views[node].fingerprints),
             timeout=_WAIT,
         )
-        return parse_change_problem(result, node)
+        return parse_change_failure(result, node)
 
     async def _remove_replicas(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Optional[Problem]:
         """Remove from their queues the replicas that a node has lost."""
@@ -104,13 +106,13 @@ class Changes:
         result = await self._run_change_script(
             member.observer, REMOVE_REPLICAS, node, layout.running, store=store, timeout=_WAIT
         )
-        return parse_change_problem(result, member.observer)
+        return parse_change_failure(result, member.observer)
 
     async def _forget_other_wiped_members(
         self, node: str, member: RabbitView, layout: ClusterGrouping
     ) -> Optional[Problem]:
         """Forget all other members that lost their disks, because Mnesia would confuse the node with them."""
-        for other in sorted(layout.emptied - {node}) if member.store != KHEPRI else ():
+        for other in sorted(layout.wiped_members - {node}) if member.store != KHEPRI else ():
             problem = await self._forget_wiped_member(other, member, layout)
             if problem:
                 return replace(
@@ -124,18 +126,18 @@ class Changes:
             return Failed("it has stopped or joined a cluster since it was read")
         if view.data:
             return Failed("it has received messages since. Consume them or move them to the cluster")
-        problem = self._unaccepted_loss_problem(
-            await self._queries.at_risk(member, layout.running, node, is_emptied=True)
+        problem = self._check_for_data_loss(
+            await self._queries.find_queues_at_risk(member, layout.running, node, is_emptied=True)
         )
         problem = problem or await self._remove_replicas(node, member, layout)
         if problem:
             return problem
         result = await self._run_change_script(member.observer, FORGET_EMPTIED, node, layout.running)
-        return None if is_already_forgotten(result) else parse_change_problem(result, member.observer)
+        return None if is_already_forgotten(result) else parse_change_failure(result, member.observer)
 
     async def _prune(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Outcome:
-        lost = await self._queries.at_risk(member, layout.running, node)
-        problem = self._unaccepted_loss_problem(lost)
+        lost = await self._queries.find_queues_at_risk(member, layout.running, node)
+        problem = self._check_for_data_loss(lost)
         if problem:
             return problem
         result = await self._run_change_script(
@@ -148,20 +150,20 @@ class Changes:
             accepted_loss=[queue.encode() for queue in lost],
             timeout=_WAIT,
         )
-        problem = None if is_already_forgotten(result) else parse_change_problem(result, member.observer)
+        problem = None if is_already_forgotten(result) else parse_change_failure(result, member.observer)
         if problem:
             return problem
         await self._run_change_script(member.observer, CLEAR_PENDING_REPLICAS, node, layout.running - {node})
         return Done()
 
-    def _unaccepted_loss_problem(self, lost: Sequence[str]) -> Optional[Problem]:
+    def _check_for_data_loss(self, lost: Sequence[str]) -> Optional[Problem]:
         unaccepted = [queue for queue in lost if not self._may_lose(queue)]
-        return data_loss_problem(unaccepted) if unaccepted else None
+        return data_loss_failure(unaccepted) if unaccepted else None
 
     async def _read_view(self, node: str) -> RabbitView:
         return cast(RabbitView, await self._members.view(Node(node)))
 
     async def _run_change_script(self, on: str, script: str, node: str, members: frozenset[str], **inputs: Any) -> Any:
         """Run a script that changes ``node`` on the broker ``on``, with ``members`` locked against other changes."""
-        call = script_call(script, "the change", node=Atom(node), members=members, **inputs)
+        call = build_script_call(script, "the change", node=Atom(node), members=members, **inputs)
         return await self._members.call(on, call, _CHANGE)

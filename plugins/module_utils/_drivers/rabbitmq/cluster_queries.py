@@ -17,12 +17,12 @@ from .replies import (
     Definition,
     RabbitView,
     ReplicaStatus,
+    add_quorum_proof,
     parse_definitions,
     parse_queue_names,
     parse_replica_status,
-    with_quorum_proof,
 )
-from .script_parts import LISTING_TIME, failure_text, script_call, seconds_to_milliseconds
+from .script_parts import LISTING_TIME, build_script_call, describe_script_failure, seconds_to_milliseconds
 
 HOST_TIMEOUT = 2.0
 """Seconds for the host of an unresponsive member to accept or refuse a connection."""
@@ -42,21 +42,21 @@ class ClusterQueries:
         """Return the member's view with the peers that it can call now."""
         seconds = self._config["timeout"]
         inputs = {"nodes": running, "store": Atom(member.store), "timeout": seconds_to_milliseconds(seconds)}
-        call = script_call(PROVE_QUORUM, "the quorum check", **inputs)
-        return with_quorum_proof(member, await self._call(member, call, seconds))
+        call = build_script_call(PROVE_QUORUM, "the quorum check", **inputs)
+        return add_quorum_proof(member, await self._call(member, call, seconds))
 
     async def definitions(self, member: RabbitView) -> frozenset[Definition]:
-        call = script_call(CLUSTER_DEFINITIONS, "the query for definitions")
+        call = build_script_call(CLUSTER_DEFINITIONS, "the query for definitions")
         return parse_definitions(await self._call(member, call, LISTING_TIME))
 
-    async def at_risk(
+    async def find_queues_at_risk(
         self, member: RabbitView, running: AbstractSet[str], node: str, is_emptied: bool = False
     ) -> tuple[str, ...]:
         """Return the queues and streams that would lose their last replica or their quorum with a node.
 
         :param is_emptied: the node has already lost its replicas, and will rejoin.
         """
-        call = script_call(
+        call = build_script_call(
             AT_RISK, "the query for queues at risk", node=Atom(node), members=running, is_emptied=is_emptied
         )
         return parse_queue_names(await self._call(member, call, LISTING_TIME))
@@ -66,29 +66,29 @@ class ClusterQueries:
     ) -> ReplicaStatus:
         """Return which of ``nodes`` need replicas, and which replicas cannot vote."""
         inputs = {"nodes": nodes, "members": running, "store": Atom(member.store), "grow": self._config["grow"]}
-        call = script_call(REPLICA_STATUS, "the query for replicas", **inputs)
+        call = build_script_call(REPLICA_STATUS, "the query for replicas", **inputs)
         return parse_replica_status(await self._call(member, call, LISTING_TIME))
 
-    async def is_gone(self, member: RabbitView, node: str) -> bool:
+    async def is_node_gone(self, member: RabbitView, node: str) -> bool:
         """Return True if the node's host reports to the member that no such node runs there."""
-        call = probe_call(node, self._config["port"], self._config["epmd_port"], HOST_TIMEOUT)
+        call = build_host_probe_call(node, self._config["port"], self._config["epmd_port"], HOST_TIMEOUT)
         return bool(await self._call(member, call, 2 * HOST_TIMEOUT) == "gone")
 
     async def _call(self, member: RabbitView, call: RemoteCall, extra: float = 0.0) -> Any:
         try:
             return await self._members.call(member.observer, call, extra)
         except BadRpc as error:
-            raise UnreachableError(failure_text(error)) from None
+            raise UnreachableError(describe_script_failure(error)) from None
 
 
-def probe_call(node: str, port: Optional[int], epmd_port: int, seconds: float) -> RemoteCall:
+def build_host_probe_call(node: str, port: Optional[int], epmd_port: int, seconds: float) -> RemoteCall:
     """Build the call in which a member probes the host of a node to find out whether the node still runs.
 
     :param port: the port on which all nodes listen, None if epmd knows it.
     :param seconds: for each response of the host.
     """
     base, _at, host = node.partition("@")
-    return script_call(
+    return build_script_call(
         PROBE_NODE,
         "the probe of a host",
         host=charlist(host),

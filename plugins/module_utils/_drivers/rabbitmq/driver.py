@@ -21,18 +21,18 @@ from ..._model.outcomes import Failed, Outcome, Unknown
 from ..._model.readiness import Readiness
 from ..._rules.tables.holds_data import DataTableRules
 from ..base import NOT_QUERIED, max_undesired_queries
-from ..common.beam.driver import BEAM_OPTIONS, check_nodes, check_source
+from ..common.beam.driver import BEAM_OPTIONS, check_transport_fits_strategy, warn_of_overridden_ports
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
 from ..common.beam.table_systems import RABBITMQ
 from ..common.member_lists import Member, MemberReport
-from ..table_driver import Step, TableDriver
-from .changes import Changes
+from ..table_driver import MembershipChange, TableDriver
+from .changes import MembershipChanger
 from .cluster_queries import ClusterQueries
 from .maintenance import drain_node, read_readiness, revive_node
 from .observe import ClusterObserver
 from .replies import RUNNING, RabbitView
-from .script_parts import failure_text
+from .script_parts import describe_script_failure
 from .view import RabbitQuery
 
 OPTIONS = DriverOptions(
@@ -40,8 +40,8 @@ OPTIONS = DriverOptions(
     erlang_names=True,
     policy=("accept_loss", "allow_new_cluster", "drain", "min_tolerance", "silent_is_dead"),
     keeps_table=True,
-    check_source=check_source,
-    check_nodes=check_nodes,
+    check_source=check_transport_fits_strategy,
+    check_nodes=warn_of_overridden_ports,
 )
 
 
@@ -70,19 +70,19 @@ class RabbitDriver(TableDriver[RabbitReport]):
         self.phases = self._beam.phases
         queries = ClusterQueries(self._beam, config)
         self._observer = ClusterObserver(queries, topology, self.phases)
-        self._changes = Changes(self._beam, queries, config["grow"], rules.accepts_loss_of)
+        self._changes = MembershipChanger(self._beam, queries, config["grow"], rules.accepts_data_loss)
 
     async def read_member(self, node: Node) -> RabbitReport:
         view = cast(RabbitView, await self._beam.read(node))
         members = sorted(view.members) if view.state == RUNNING else ()
         return RabbitReport(node.name, tuple(Member(name, name) for name in members), view=view)
 
-    async def apply(self, step: Step) -> Outcome:
+    async def apply(self, step: MembershipChange) -> Outcome:
         layout = self._observer.layout
-        return await self._changes.make(step.action, layout) if layout else Failed("no member responds")
+        return await self._changes.perform_action(step.action, layout) if layout else Failed("no member responds")
 
     def classify(self, error: Exception) -> Union[Failed, Unknown]:
-        return Failed(failure_text(error)) if isinstance(error, BadRpc) else Unknown(str(error))
+        return Failed(describe_script_failure(error)) if isinstance(error, BadRpc) else Unknown(str(error))
 
     def connection_key(self, node: Node) -> str:
         return node.name
@@ -94,9 +94,9 @@ class RabbitDriver(TableDriver[RabbitReport]):
         run.
         """
         reports, failures = await self._read_with_peers(desired, in_scope)
-        self._beam.keep_only(reports.keys())
+        self._beam.close_connections_except(reports.keys())
         views = {name: report.view for name, report in reports.items()}
-        observation = await self._observer.complete(views, failures, frozenset(node.name for node in desired))
+        observation = await self._observer.add_member_table(views, failures, frozenset(node.name for node in desired))
         nodes = {node.name: node for node in desired}
         entries = observation.member_table.entries if observation.member_table else ()
         self.store_reports(
@@ -106,7 +106,7 @@ class RabbitDriver(TableDriver[RabbitReport]):
         return observation
 
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
-        self._beam.renew()
+        self._beam.clear_cache()
         return await super().observe(desired, in_scope)
 
     async def read_readiness(self, observation: Observation) -> Readiness:
@@ -125,17 +125,17 @@ class RabbitDriver(TableDriver[RabbitReport]):
         self, desired: Sequence[Node], in_scope: Callable[[str], bool]
     ) -> tuple[dict[str, RabbitReport], dict[str, Unreachable]]:
         """Read the desired nodes, and each member in scope as soon as a node lists it, so that timeouts overlap."""
-        names = self._beam.set_desired(desired)
+        names = self._beam.set_desired_nodes(desired)
         reports: dict[str, RabbitReport] = {}
         failures: dict[str, Unreachable] = {}
         undesired: list[str] = []
 
-        async def read(nodes: Sequence[Node]) -> None:
-            await self._beam.prepare([node for node in nodes if not self.has_timed_out(node)], names)
-            await asyncio.gather(*map(read_one, nodes))
+        async def read_nodes(nodes: Sequence[Node]) -> None:
+            await self._beam.prepare_queries([node for node in nodes if not self.has_timed_out(node)], names)
+            await asyncio.gather(*map(read_node_and_peers, nodes))
 
-        async def read_one(node: Node) -> None:
-            report, failure = await self.read_all([node])
+        async def read_node_and_peers(node: Node) -> None:
+            report, failure = await self.read_nodes_concurrently([node])
             reports.update(report)
             failures.update(failure)
             listed = report[node.name].ids if report and node.name in names else frozenset()
@@ -144,7 +144,7 @@ class RabbitDriver(TableDriver[RabbitReport]):
             undesired.extend(new)
             failures.update(dict.fromkeys(new[room:], NOT_QUERIED))
             if new[:room]:
-                await read([Node(name) for name in new[:room]])
+                await read_nodes([Node(name) for name in new[:room]])
 
-        await read(desired)
+        await read_nodes(desired)
         return reports, failures

@@ -25,7 +25,7 @@ class ClusterGrouping:
     responding: Views
 
     @cached_property
-    def forgotten(self) -> frozenset[str]:
+    def forgotten_nodes(self) -> frozenset[str]:
         """The nodes with a stale member list: they have no quorum, and members that have one no longer list them."""
         proven = [view for view in self.responding.values() if has_quorum(view)]
         return frozenset(
@@ -37,10 +37,10 @@ class ClusterGrouping:
     @cached_property
     def views(self) -> Views:
         """The views of the responding nodes, except those of nodes that the cluster has forgotten."""
-        return {name: view for name, view in sorted(self.responding.items()) if name not in self.forgotten}
+        return {name: view for name, view in sorted(self.responding.items()) if name not in self.forgotten_nodes}
 
     @cached_property
-    def main(self) -> RabbitView:
+    def main_cluster_view(self) -> RabbitView:
         """The view of one node of the main cluster, which is the cluster that the topology manages.
 
         Among nodes without peers, one with data or with the most definitions is chosen, because the nodes that join it
@@ -52,12 +52,12 @@ class ClusterGrouping:
         )
 
     @cached_property
-    def related(self) -> Views:
+    def claimed_member_views(self) -> Views:
         """The views of the nodes that consider themselves members of the main cluster.
 
         In a healthy cluster they all have the same member list.
         """
-        main = self.main
+        main = self.main_cluster_view
         return {
             name: view
             for name, view in self.views.items()
@@ -65,44 +65,56 @@ class ClusterGrouping:
         }
 
     @cached_property
-    def inside(self) -> Views:
+    def confirmed_member_views(self) -> Views:
         """The views of the confirmed members: each lists the node ``main``, and is listed by that node."""
-        main = self.main
+        main = self.main_cluster_view
         return {
-            name: view for name, view in self.related.items() if name in main.members and main.observer in view.members
+            name: view
+            for name, view in self.claimed_member_views.items()
+            if name in main.members and main.observer in view.members
         }
 
     @cached_property
     def cluster_id(self) -> str:
         """The ID that most members report."""
-        return Counter(view.cluster_id for view in self.inside.values()).most_common(1)[0][0]
+        return Counter(view.cluster_id for view in self.confirmed_member_views.values()).most_common(1)[0][0]
 
     @cached_property
     def running(self) -> frozenset[str]:
-        return frozenset(self.inside)
+        return frozenset(self.confirmed_member_views)
 
     @cached_property
-    def outside(self) -> Views:
+    def non_member_views(self) -> Views:
         """The lone nodes and the members of other clusters."""
-        return {name: view for name, view in self.views.items() if name not in self.related}
+        return {name: view for name, view in self.views.items() if name not in self.claimed_member_views}
 
     @cached_property
-    def emptied(self) -> frozenset[str]:
+    def wiped_members(self) -> frozenset[str]:
         """The members that lost their disks: the cluster lists them, and they list no peers."""
-        return frozenset(name for name, view in self.outside.items() if name in self.main.peers and not view.peers)
+        return frozenset(
+            name
+            for name, view in self.non_member_views.items()
+            if name in self.main_cluster_view.peers and not view.peers
+        )
 
     @cached_property
-    def rival(self) -> Optional[RabbitView]:
+    def tied_cluster_view(self) -> Optional[RabbitView]:
         """A node outside the main cluster whose own cluster ranks equally and which cannot join, or None.
 
         It cannot join because it has peers, data, or definitions that the main cluster lacks.
         """
-        equal = (view for view in self.outside.values() if _main_cluster_rank(view) == _main_cluster_rank(self.main))
-        return next((view for view in equal if view.peers or view.data or self.unshared(view)), None)
+        equal = (
+            view
+            for view in self.non_member_views.values()
+            if _main_cluster_rank(view) == _main_cluster_rank(self.main_cluster_view)
+        )
+        return next(
+            (view for view in equal if view.peers or view.data or self.definitions_missing_from_cluster(view)), None
+        )
 
-    def unshared(self, lone: RabbitView) -> frozenset[Definition]:
+    def definitions_missing_from_cluster(self, lone: RabbitView) -> frozenset[Definition]:
         """Return the definitions of a lone node that the cluster lacks, or has with another value."""
-        return (lone.definitions or frozenset()) - (self.main.definitions or frozenset())
+        return (lone.definitions or frozenset()) - (self.main_cluster_view.definitions or frozenset())
 
 
 def is_same_cluster(one: RabbitView, other: RabbitView) -> bool:
@@ -136,7 +148,7 @@ def has_quorum(view: RabbitView) -> bool:
     return view.has_leader and is_majority(view, view.reached or frozenset())
 
 
-def is_cut_off(view: RabbitView) -> bool:
+def is_cut_off_from_majority(view: RabbitView) -> bool:
     """Return True if a majority of a node's members responds to the driver, but not to the node."""
     return view.reached is not None and not has_quorum(view)
 

@@ -15,7 +15,7 @@ from ..._model.readiness import Readiness, ReplicaGroup
 from ..common.beam.members import BeamMembers
 from .generated_scripts import CURRENT_REPLICAS, DRAIN, REVIVE
 from .replies import RabbitView
-from .script_parts import failure_text, script_call, seconds_to_milliseconds
+from .script_parts import build_script_call, describe_script_failure, seconds_to_milliseconds
 
 _REPLICA_TIMEOUT = 1.0
 """Seconds for a replica to respond, and again to catch up."""
@@ -38,11 +38,11 @@ async def read_readiness(members: BeamMembers, observation: Observation) -> Read
         "store": Atom(views[member].store),
         "timeout": seconds_to_milliseconds(_REPLICA_TIMEOUT),
     }
-    call = script_call(CURRENT_REPLICAS, "the query for current replicas", **inputs)
+    call = build_script_call(CURRENT_REPLICAS, "the query for current replicas", **inputs)
     try:
         groups, suspended = _parse_readiness(await members.call(member, call, _QUERY_TIMEOUT))
     except (UnreachableError, BadRpc) as error:
-        cause = failure_text(error) if isinstance(error, BadRpc) else error.reason
+        cause = describe_script_failure(error) if isinstance(error, BadRpc) else error.reason
         return Readiness((), running - marked, marked, f"the replicas could not be checked on {member}: {cause}")
     return Readiness(groups, running - marked - suspended, marked | suspended)
 
@@ -57,9 +57,9 @@ async def revive_node(members: BeamMembers, node: str) -> None:
 
 async def _run_maintenance_script(members: BeamMembers, node: str, script: str, purpose: str) -> None:
     try:
-        is_done = await members.call(node, script_call(script, purpose), _CHANGE_TIMEOUT) == "true"
+        is_done = await members.call(node, build_script_call(script, purpose), _CHANGE_TIMEOUT) == "true"
     except BadRpc as error:
-        raise ClusterError(failure_text(error)) from None
+        raise ClusterError(describe_script_failure(error)) from None
     if not is_done:
         raise ClusterError(f"{purpose} failed. See the log of {node}")
 

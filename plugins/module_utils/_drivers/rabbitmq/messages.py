@@ -8,10 +8,10 @@ from __future__ import annotations
 from itertools import groupby
 from typing import Collection, Iterable, Iterator, Optional
 
+from ..._model.names import abbreviate_names
 from .replies import Definition, RabbitView, ReplicaProblem
 
 GUIDE = "docs/docsite/rst/rabbitmq.rst"
-_MAX_NAMES_SHOWN = 3
 
 RUNS_OUTSIDE = (
     "a node of this name runs outside the cluster, as after the loss of its disk. Shut that node down to have the "
@@ -24,12 +24,6 @@ REJOIN_FORGOTTEN = (
     "the node serves clients, move its messages to the cluster. Then end its process, rename its data directory and "
     f'start it, and the next run joins it. See "A forgotten node comes back" in {GUIDE}'
 )
-
-
-def abbreviate_names(names: Collection[str]) -> str:
-    """Join the first few names in sorted order, and count the rest."""
-    more = f" and {len(names) - _MAX_NAMES_SHOWN} more" if len(names) > _MAX_NAMES_SHOWN else ""
-    return ", ".join(sorted(names)[:_MAX_NAMES_SHOWN]) + more
 
 
 def restore_quorum_advice(absent: frozenset[str], emptied: frozenset[str]) -> str:
@@ -49,7 +43,7 @@ def restore_quorum_advice(absent: frozenset[str], emptied: frozenset[str]) -> st
     )
 
 
-def why_inactive(view: RabbitView) -> str:
+def why_rabbitmq_is_not_running(view: RabbitView) -> str:
     """Explain why RabbitMQ does not run on an Erlang node that responds."""
     peers = f" ({abbreviate_names(view.peers)})" if view.peers else ""
     if_gone = f'If they are gone for good, see "Most members are gone" in {GUIDE}'

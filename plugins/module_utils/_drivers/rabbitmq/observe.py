@@ -13,11 +13,11 @@ from dataclasses import replace
 from typing import Mapping, Optional, Sequence
 
 from ..._erldist.errors import HANDSHAKE, PORT
-from ..._io.net import DeadlinePassed, dial, resolve_host
+from ..._io.net import DeadlinePassed, open_tcp_socket, resolve_host
 from ..._model.errors import PortForwardError, UnreachableError
 from ..._model.observation import Observation, Unreachable
 from ..._model.options import Topology
-from ..base import Phase
+from ..base import ConnectionPhase
 from . import messages
 from .cluster_queries import HOST_TIMEOUT, ClusterQueries
 from .layout import ClusterGrouping, Views, has_quorum, is_majority, mutual_peers
@@ -38,7 +38,7 @@ class ClusterObserver:
     ``layout``: how the last observation grouped the nodes into clusters, None if RabbitMQ ran on no node.
     """
 
-    def __init__(self, queries: ClusterQueries, topology: Topology, phases: Sequence[Phase]) -> None:
+    def __init__(self, queries: ClusterQueries, topology: Topology, phases: Sequence[ConnectionPhase]) -> None:
         self.layout: Optional[ClusterGrouping] = None
         self._queries = queries
         self._port = topology.driver_config["port"]
@@ -47,7 +47,9 @@ class ClusterObserver:
         names = [phase.name for phase in phases]
         self._phases_before_handshake = frozenset(names[: names.index(HANDSHAKE)])
 
-    async def complete(self, views: Views, failures: Mapping[str, Unreachable], desired: frozenset[str]) -> Observation:
+    async def add_member_table(
+        self, views: Views, failures: Mapping[str, Unreachable], desired: frozenset[str]
+    ) -> Observation:
         """Return the observation with its member table.
 
         :param views: of all Erlang nodes that responded, whether RabbitMQ runs on them or not.
@@ -57,28 +59,28 @@ class ClusterObserver:
         running = {name: view for name, view in views.items() if name not in inactive}
         unreachable = {
             **failures,
-            **{name: Unreachable(messages.why_inactive(view)) for name, view in inactive.items()},
+            **{name: Unreachable(messages.why_rabbitmq_is_not_running(view)) for name, view in inactive.items()},
         }
         if not running:
             self.layout = None
             return Observation({}, unreachable)
         proved = await asyncio.gather(*(self._prove_quorum(view, running) for view in running.values()))
-        self.layout = layout = await self._with_definitions(ClusterGrouping(dict(zip(running, proved))))
-        forgotten = layout.forgotten.union(
-            name for name, view in inactive.items() if _has_stale_member_list(view, layout.main)
+        self.layout = layout = await self._add_definitions(ClusterGrouping(dict(zip(running, proved))))
+        forgotten = layout.forgotten_nodes.union(
+            name for name, view in inactive.items() if _has_stale_member_list(view, layout.main_cluster_view)
         )
         unreachable.update(dict.fromkeys(forgotten, Unreachable(messages.FORGOTTEN)))
 
         # A member that was not read, such as one outside policy.scope, may still run replicas.
-        unread = layout.main.members - views.keys() - failures.keys()
-        hosts = unread | _reached_by_main(layout)
-        leaving = sorted((layout.main.members - desired) | layout.emptied)
+        unread = layout.main_cluster_view.members - views.keys() - failures.keys()
+        hosts = unread | _nodes_reached_by_main_cluster(layout)
+        leaving = sorted((layout.main_cluster_view.members - desired) | layout.wiped_members)
         departing = asyncio.gather(
             *(self._assess_departing_member(name, layout, hosts, unreachable) for name in leaving)
         )
         found, replicas = await asyncio.gather(departing, self._read_replica_status(layout, hosts, desired))
         table = build_member_table(layout, desired, dict(zip(leaving, found)), replicas, forgotten)
-        return Observation(_without_links_to_outside(layout), unreachable, table)
+        return Observation(_mark_non_members_down(layout), unreachable, table)
 
     async def _prove_quorum(self, view: RabbitView, views: Views) -> RabbitView:
         """Have a member call its peers, unless too few of them respond for a quorum."""
@@ -90,7 +92,7 @@ class ClusterObserver:
         except UnreachableError:
             return replace(view, reached=frozenset())
 
-    async def _with_definitions(self, layout: ClusterGrouping) -> ClusterGrouping:
+    async def _add_definitions(self, layout: ClusterGrouping) -> ClusterGrouping:
         """Add the definitions of each cluster if they decide which cluster counts, or whether a lone node may join."""
         views = layout.views.values()
         clusters = {(view.cluster_id, view.members): view for view in views if view.peers}
@@ -117,37 +119,43 @@ class ClusterObserver:
 
         The query is skipped for a node without peers whose queues are all idle, because there are no other replicas.
         """
-        if not layout.main.peers and not layout.main.data:
+        if not layout.main_cluster_view.peers and not layout.main_cluster_view.data:
             return ReplicaStatus()
         try:
-            return await self._queries.replica_status(layout.main, hosts, desired & layout.running)
+            return await self._queries.replica_status(layout.main_cluster_view, hosts, desired & layout.running)
         except UnreachableError as error:
             return ReplicaStatus(error=error.reason)
 
     async def _assess_departing_member(
         self, name: str, layout: ClusterGrouping, hosts: frozenset[str], unreachable: Mapping[str, Unreachable]
     ) -> DepartingMember:
-        witnesses = [view for view in layout.inside.values() if name in view.peers]
+        witnesses = [view for view in layout.confirmed_member_views.values() if name in view.peers]
         if not witnesses:
             return DepartingMember("no other member responds")
         try:
             # While there is a blocker, nothing is removed and the query may hang.
             is_blocked = bool(find_change_blocker(layout).text)
-            only = () if is_blocked else await self._queries.at_risk(witnesses[0], hosts, name, name in layout.emptied)
+            only = (
+                ()
+                if is_blocked
+                else await self._queries.find_queues_at_risk(witnesses[0], hosts, name, name in layout.wiped_members)
+            )
         except UnreachableError as error:
             return DepartingMember(f"it is unknown which queues depend on it: {error.reason}", None)
         if name in layout.responding:
             return DepartingMember(messages.RUNS_OUTSIDE, only)
-        return DepartingMember(await self._why_alive(name, unreachable.get(name), witnesses), only)
+        return DepartingMember(await self._why_member_may_be_alive(name, unreachable.get(name), witnesses), only)
 
-    async def _why_alive(self, name: str, why: Optional[Unreachable], witnesses: Sequence[RabbitView]) -> str:
+    async def _why_member_may_be_alive(
+        self, name: str, why: Optional[Unreachable], witnesses: Sequence[RabbitView]
+    ) -> str:
         """Return why an unresponsive member may still be alive, or an empty string if it is known to be down."""
         for witness in witnesses:
             if name in witness.linked:
                 return f"{witness.observer} lists it as running"
         if not why:
             return "it was not queried"
-        if await self._may_hang(name, why):
+        if await self._may_be_hanging(name, why):
             # A hanging node still accepts connections, and would find itself forgotten when it resumes.
             return f"its process still exists: {why.reason}"
         is_gone = why.is_down and why.phase in (PORT, PortForwardError.phase)
@@ -162,7 +170,7 @@ class ClusterObserver:
                 return _UNCONFIRMED.format(f"{witness.observer} probed its host and got no clear response")
         return ""
 
-    async def _may_hang(self, name: str, why: Unreachable) -> bool:
+    async def _may_be_hanging(self, name: str, why: Unreachable) -> bool:
         """Return True if an unresponsive node may merely be hanging.
 
         A node that has hung for long accepts no more connections, but its epmd still knows it, or its host refuses
@@ -176,7 +184,7 @@ class ClusterObserver:
 
     async def _confirms_node_is_gone(self, witness: RabbitView, name: str) -> bool:
         try:
-            return await self._queries.is_gone(witness, name)
+            return await self._queries.is_node_gone(witness, name)
         except UnreachableError:
             return False
 
@@ -187,19 +195,19 @@ def _has_stale_member_list(inactive: RabbitView, main: RabbitView) -> bool:
     return bool(was_forgotten and inactive.state in ("stopped", "booting") and inactive.peers & main.members)
 
 
-def _reached_by_main(layout: ClusterGrouping) -> frozenset[str]:
-    main = layout.main
+def _nodes_reached_by_main_cluster(layout: ClusterGrouping) -> frozenset[str]:
+    main = layout.main_cluster_view
     return layout.running if main.reached is None else main.reached | {main.observer}
 
 
-def _without_links_to_outside(layout: ClusterGrouping) -> Views:
+def _mark_non_members_down(layout: ClusterGrouping) -> Views:
     """Return the views, with each listed member marked as down if the node of that name is outside the cluster.
 
     An example is a member that lost its disk and now runs alone under its old name.
     """
     return {
-        name: replace(view, down=view.down | view.peers.intersection(layout.outside))
-        if name in layout.related
+        name: replace(view, down=view.down | view.peers.intersection(layout.non_member_views))
+        if name in layout.claimed_member_views
         else view
         for name, view in layout.views.items()
     }
@@ -210,7 +218,7 @@ async def _is_host_up(host: str, port: int) -> bool:
     deadline = asyncio.get_running_loop().time() + HOST_TIMEOUT
     try:
         for address in await resolve_host(host, deadline, UnreachableError):
-            (await dial(address, port, deadline)).close()
+            (await open_tcp_socket(address, port, deadline)).close()
             return True
     except ConnectionRefusedError:
         return True

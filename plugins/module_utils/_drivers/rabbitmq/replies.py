@@ -98,7 +98,7 @@ class RabbitView(View):
         return self.peers | {self.observer}
 
     @property
-    def series(self) -> str:
+    def release_series(self) -> str:
         return ".".join(self.version.split(".")[:2])
 
 
@@ -126,7 +126,7 @@ def parse_node_status(observer: str, answer: Any) -> RabbitView:
     )
 
 
-def with_lone_node_contents(view: RabbitView, answer: Any) -> RabbitView:
+def add_lone_node_contents(view: RabbitView, answer: Any) -> RabbitView:
     """Add the reply of ``lone_node_contents.erl`` to the view of a node without peers."""
     if answer == "joined":
         raise UnreachableError("it joined a cluster while it was being read")
@@ -138,7 +138,7 @@ def with_lone_node_contents(view: RabbitView, answer: Any) -> RabbitView:
     return replace(view, data=data, definitions=parse_definitions(answer[1]), fingerprints=tuple(answer[2]))
 
 
-def with_quorum_proof(view: RabbitView, answer: Any) -> RabbitView:
+def add_quorum_proof(view: RabbitView, answer: Any) -> RabbitView:
     """Add the reply of ``prove_quorum.erl`` to the view of a member."""
     if not _is_tuple(answer, 2):
         raise UnreachableError("its proof of a quorum is malformed")

@@ -12,7 +12,7 @@ from ..._erldist.calls import RemoteCall
 from ..._erldist.errors import BadRpc
 from ..._erldist.terms import Atom
 from ..._model.errors import UnreachableError
-from ..common.beam.forms import script
+from ..common.beam.forms import eval_script_call
 
 LISTING_TIME = 30.0
 """Seconds added to the timeout of a script that visits every queue, of which a broker may have tens of thousands."""
@@ -20,7 +20,7 @@ LISTING_TIME = 30.0
 log = logging.getLogger(__name__)
 
 
-def script_call(source: str, purpose: str, **inputs: Any) -> RemoteCall:
+def build_script_call(source: str, purpose: str, **inputs: Any) -> RemoteCall:
     """Build the call that evaluates a script on a broker.
 
     :param source: a constant of ``generated_scripts``.
@@ -28,7 +28,9 @@ def script_call(source: str, purpose: str, **inputs: Any) -> RemoteCall:
     :param inputs: the inputs that the script's file in ``scripts/`` documents. They are sent as terms, never as code. A
         set is sent as a sorted list of node names.
     """
-    call = script(source, {"Script@inputs": {Atom(name): _to_erlang_term(value) for name, value in inputs.items()}})
+    call = eval_script_call(
+        source, {"Script@inputs": {Atom(name): _to_erlang_term(value) for name, value in inputs.items()}}
+    )
     call.text = purpose
     return call
 
@@ -36,11 +38,11 @@ def script_call(source: str, purpose: str, **inputs: Any) -> RemoteCall:
 def unwrap_query_result(answer: Any) -> Any:
     """Return the value of a query, or raise ``UnreachableError`` if the query failed on the node."""
     if isinstance(answer, BadRpc):
-        raise UnreachableError(failure_text(answer))
+        raise UnreachableError(describe_script_failure(answer))
     return answer
 
 
-def failure_text(error: BadRpc) -> str:
+def describe_script_failure(error: BadRpc) -> str:
     """Describe a failed script without Erlang's error term, which goes to the debug log."""
     log.debug("%s", error.reason)
     call = error.reason.rpartition(": ")[0] or "a call failed"

@@ -11,11 +11,12 @@ from __future__ import annotations
 from itertools import combinations
 from typing import Collection, Iterator, Mapping, NamedTuple, Optional
 
-from ..._model.member_table import DEAD, RUNS, SILENT, Details, Entry, MemberTable, quorum_of
+from ..._model.member_table import DEAD, RUNS, SILENT, MemberDetails, MemberEntry, MemberTable, quorum_size
+from ..._model.names import abbreviate_names
 from ..._model.reasons import Reason
 from ..common.beam.table_systems import RABBITMQ
 from . import messages
-from .layout import ClusterGrouping, has_data, has_quorum, is_cut_off
+from .layout import ClusterGrouping, has_data, has_quorum, is_cut_off_from_majority
 from .replies import MNESIA, RabbitView, ReplicaStatus
 
 _IF_SLOW = "If the query keeps timing out, raise driver_config.timeout"
@@ -50,13 +51,13 @@ def build_member_table(
 
     :param forgotten: the nodes with a stale member list, whether RabbitMQ runs on them or not.
     """
-    main, inside = layout.main, layout.inside
+    main, inside = layout.main_cluster_view, layout.confirmed_member_views
     blocker = find_change_blocker(layout)
     unjoinable = {
         **dict.fromkeys(forgotten, (Reason.OTHER_CLUSTER, messages.REJOIN_FORGOTTEN)),
         **_unjoinable_nodes(layout, departing),
     }
-    joinable = frozenset(layout.outside.keys() - unjoinable.keys())
+    joinable = frozenset(layout.non_member_views.keys() - unjoinable.keys())
     return MemberTable(
         RABBITMQ.name,
         tuple(_table_entry(name, layout, departing.get(name)) for name in sorted(main.members)),
@@ -68,31 +69,33 @@ def build_member_table(
         joinable=joinable,
         unjoinable=unjoinable,
         faults=tuple(_describe_queue_faults(replicas, main, joinable & desired)),
-        note="; ".join(_impairment_notes(inside.values())),
+        note="; ".join(_describe_minor_faults(inside.values())),
         cluster_id=layout.cluster_id,
-        established=bool(main.peers or main.data) and not layout.rival,
-        details={name: Details(version=view.version, holds=replicas.held.get(name)) for name, view in inside.items()},
+        established=bool(main.peers or main.data) and not layout.tied_cluster_view,
+        details={
+            name: MemberDetails(version=view.version, holds=replicas.held.get(name)) for name, view in inside.items()
+        },
     )
 
 
 def find_change_blocker(layout: ClusterGrouping) -> ChangeBlocker:
     """Return the first reason why the member list may be wrong or must not be changed."""
-    main, inside = layout.main, layout.inside.values()
+    main, inside = layout.main_cluster_view, layout.confirmed_member_views.values()
     for view in inside:
         if view.table and view.table.partitions:
             return ChangeBlocker(
-                f"{view.observer} reports a partition from {messages.abbreviate_names(view.table.partitions)}", True
+                f"{view.observer} reports a partition from {abbreviate_names(view.table.partitions)}", True
             )
-    count, quorum = len(main.members), quorum_of(len(main.members))
+    count, quorum = len(main.members), quorum_size(len(main.members))
     if len(inside) < quorum:
-        emptied = layout.emptied if main.store == MNESIA else frozenset()
+        emptied = layout.wiped_members if main.store == MNESIA else frozenset()
         advice = messages.restore_quorum_advice(main.members - layout.running, emptied)
         return ChangeBlocker(f"only {len(inside)} of {count} members run, and a quorum is {quorum}. {advice}")
     if not any(map(has_quorum, inside)):
         return ChangeBlocker(
             f"no member can prove a quorum: {next(_network_faults(layout), 'the member lists differ')}"
         )
-    for view in layout.related.values():
+    for view in layout.claimed_member_views.values():
         if view.members != main.members:
             return ChangeBlocker(str(messages.describe_disagreement(view, main)))
         if view.store != main.store:
@@ -107,11 +110,11 @@ def find_change_blocker(layout: ClusterGrouping) -> ChangeBlocker:
 
 def _network_faults(layout: ClusterGrouping) -> Iterator[str]:
     """Describe the members that respond to the driver, but not to each other. The most isolated member is first."""
-    probed = [view for view in layout.inside.values() if view.reached is not None]
+    probed = [view for view in layout.confirmed_member_views.values() if view.reached is not None]
     for view in sorted(probed, key=lambda view: len(view.reached or ())):
         unreachable_peers = (view.peers & layout.running).difference(view.reached or ())
         if unreachable_peers:
-            peer_names = messages.abbreviate_names(unreachable_peers)
+            peer_names = abbreviate_names(unreachable_peers)
             yield f"{view.observer} cannot reach {peer_names}. Repair the network between them"
     for view in probed:
         if not view.has_leader:
@@ -121,7 +124,7 @@ def _network_faults(layout: ClusterGrouping) -> Iterator[str]:
 def _disagreeing_nodes(layout: ClusterGrouping) -> dict[str, str]:
     """Return the nodes of the main cluster that disagree with another one on who is a member or who runs."""
     found: dict[str, str] = {}
-    for one, other in combinations(layout.related.values(), 2):
+    for one, other in combinations(layout.claimed_member_views.values(), 2):
         text = messages.describe_disagreement(one, other)
         if text:
             found.setdefault(one.observer, text)
@@ -135,40 +138,47 @@ def _unjoinable_nodes(
     """Return the responding nodes that cannot be brought into the cluster, each with its refusal."""
     disagreements = _disagreeing_nodes(layout)
     if disagreements:
-        waiting = dict.fromkeys(layout.outside, f"no node joins while {next(iter(disagreements.values()))}")
+        waiting = dict.fromkeys(layout.non_member_views, f"no node joins while {next(iter(disagreements.values()))}")
         return {name: (Reason.PARTITIONED, text) for name, text in {**waiting, **disagreements}.items()}
-    if layout.rival:
-        return dict.fromkeys(layout.views, (Reason.SPLIT, messages.describe_tied_clusters(layout.main, layout.rival)))
-    refusals = {name: _join_refusal(view, layout, departing.get(name)) for name, view in layout.outside.items()}
+    if layout.tied_cluster_view:
+        return dict.fromkeys(
+            layout.views,
+            (Reason.SPLIT, messages.describe_tied_clusters(layout.main_cluster_view, layout.tied_cluster_view)),
+        )
+    refusals = {
+        name: _why_node_cannot_join(view, layout, departing.get(name)) for name, view in layout.non_member_views.items()
+    }
     return {name: refusal for name, refusal in refusals.items() if refusal}
 
 
-def _join_refusal(
+def _why_node_cannot_join(
     view: RabbitView, layout: ClusterGrouping, departing: Optional[DepartingMember]
 ) -> Optional[tuple[Reason, str]]:
-    main = layout.main
+    main = layout.main_cluster_view
     if view.peers:
         return Reason.SPLIT, messages.describe_other_cluster(view, main, is_empty=has_data(main) and not has_data(view))
     if view.definitions and not view.data and main.definitions is None:
         return Reason.NO_ANSWER, f"{main.observer} did not report the definitions to compare. {_IF_SLOW}"
-    if view.data or layout.unshared(view):
-        return Reason.DATA, messages.describe_loss_on_join(view.data, layout.unshared(view), main.definitions or ())
+    if view.data or layout.definitions_missing_from_cluster(view):
+        return Reason.DATA, messages.describe_loss_on_join(
+            view.data, layout.definitions_missing_from_cluster(view), main.definitions or ()
+        )
     if departing and departing.sole_replicas is None:
         return Reason.NO_ANSWER, f"{departing.alive}. {_IF_SLOW}"
-    if view.observer not in main.members and view.series != main.series:
+    if view.observer not in main.members and view.release_series != main.release_series:
         versions = f"it runs RabbitMQ {view.version}, and the cluster runs {main.version}"
-        return Reason.OTHER_VERSION, f"{versions}. Install a {main.series} release on it"
+        return Reason.OTHER_VERSION, f"{versions}. Install a {main.release_series} release on it"
     return None
 
 
-def _table_entry(name: str, layout: ClusterGrouping, departing: Optional[DepartingMember]) -> Entry:
-    entry = Entry(
+def _table_entry(name: str, layout: ClusterGrouping, departing: Optional[DepartingMember]) -> MemberEntry:
+    entry = MemberEntry(
         name, name, SILENT, (name, name.partition("@")[2]), sole_replicas=(departing and departing.sole_replicas) or ()
     )
     command = f"rabbitmqctl forget_cluster_node {name}"
     entry = entry._replace(to_remove=f"To remove it by hand, move its queues, stop it, and run on a member: {command}")
-    if name in layout.inside:
-        if is_cut_off(layout.inside[name]):
+    if name in layout.confirmed_member_views:
+        if is_cut_off_from_majority(layout.confirmed_member_views[name]):
             return entry._replace(why="it runs, and is cut off from the other members")
         return entry._replace(state=RUNS)
     if not departing:
@@ -193,7 +203,7 @@ def _describe_queue_faults(replicas: ReplicaStatus, main: RabbitView, joining: f
     yield from messages.describe_replica_faults(problems, main.version)
 
 
-def _impairment_notes(views: Collection[RabbitView]) -> Iterator[str]:
+def _describe_minor_faults(views: Collection[RabbitView]) -> Iterator[str]:
     """Describe what impairs the cluster without lowering the number of failures that it tolerates."""
     alarms = sorted(frozenset().union(*(view.alarms for view in views)))
     if alarms:
@@ -203,5 +213,5 @@ def _impairment_notes(views: Collection[RabbitView]) -> Iterator[str]:
         yield f"the members run different releases: {', '.join(versions)}"
     drained = [view.observer for view in views if view.drained]
     if drained:
-        drained_names = messages.abbreviate_names(drained)
+        drained_names = abbreviate_names(drained)
         yield f"{drained_names}: in maintenance mode, which serves no clients until rabbitmq-upgrade revive"

@@ -12,8 +12,8 @@ from ..._erldist.connection import NodeConnection
 from ..._erldist.terms import Atom
 from ..common.beam.query import ViewQuery
 from .generated_scripts import LONE_NODE_CONTENTS, NODE_STATUS
-from .replies import RUNNING, RabbitView, parse_node_status, with_lone_node_contents
-from .script_parts import LISTING_TIME, script_call, unwrap_query_result
+from .replies import RUNNING, RabbitView, add_lone_node_contents, parse_node_status
+from .script_parts import LISTING_TIME, build_script_call, unwrap_query_result
 
 _PARTITIONS = 2000
 """Milliseconds for RabbitMQ's node monitor to report partitions."""
@@ -25,7 +25,7 @@ class RabbitQuery(ViewQuery):
     :param timeout: the driver's timeout in seconds.
     """
 
-    calls = (script_call(NODE_STATUS, "the status query", timeout=_PARTITIONS),)
+    calls = (build_script_call(NODE_STATUS, "the status query", timeout=_PARTITIONS),)
 
     def __init__(self, timeout: float, desired: frozenset[str]) -> None:
         self.desired = desired
@@ -35,6 +35,6 @@ class RabbitQuery(ViewQuery):
         view = parse_node_status(connection.name, unwrap_query_result(answers[0]))
         if view.peers or view.state != RUNNING:
             return view
-        call = script_call(LONE_NODE_CONTENTS, "the query for its contents", store=Atom(view.store))
+        call = build_script_call(LONE_NODE_CONTENTS, "the query for its contents", store=Atom(view.store))
         (contents,) = await connection.call_all([call], self._timeout + LISTING_TIME)
-        return with_lone_node_contents(view, unwrap_query_result(contents))
+        return add_lone_node_contents(view, unwrap_query_result(contents))

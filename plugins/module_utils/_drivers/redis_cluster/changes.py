@@ -17,16 +17,23 @@ from ..._model.errors import UnreachableError
 from ..._model.member_table import MemberTable
 from ..._model.nodes import Node
 from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
-from ..._model.shards import Migration, range_names, slot_count, slot_list, slot_ranges, slots_text
+from ..._model.shards import Migration, describe_slots, format_slot_ranges, slot_count, slot_list, slot_ranges
 from ..._rules.base import is_loss_accepted
-from ..._rules.tables.placement import Move, divide, draining_move, first_primaries, pair_replicas, rebalancing_move
-from ..._rules.tables.sharded import ShardedRules, empty_primaries, shards_of, staying_owners
+from ..._rules.tables.placement import (
+    SlotMove,
+    assign_replicas_to_primaries,
+    choose_initial_primaries,
+    divide_slots,
+    next_draining_move,
+    next_rebalancing_move,
+)
+from ..._rules.tables.sharded import ShardedRules, empty_primaries, get_shard_map, remaining_primaries
 from ..common.polling import poll_until
-from .connection import BUS_OFFSET, Command, NodeConnection, Refused
-from .migration import AtomicMigration, End, KeyMigration
+from .connection import BUS_OFFSET, Command, CommandRefusedError, NodeConnection
+from .migration import AtomicMigration, KeyMigration, MigrationEndpoint
 from .nodes import RedisNodes
 from .replies import NodeReport, has_migrateslots
-from .table_builder import unreached_pairs
+from .table_builder import find_unlinked_member_pairs
 
 GOSSIP = 30.0
 """Seconds for all members to learn of a change. That takes up to half of cluster-node-timeout (15 s by default)."""
@@ -38,7 +45,7 @@ _FAILOVER = 6.0
 Reports = Mapping[str, NodeReport]
 
 
-class Changes:
+class ClusterChanger:
     """The operations on one observed state of the cluster.
 
     :param responding: the members and the empty nodes that responded, by their names in the plan.
@@ -56,7 +63,7 @@ class Changes:
         self._nodes = nodes
         self._rules = rules
         self._table = table
-        self._shards = shards_of(table)
+        self._shards = get_shard_map(table)
         self._places = {name: node for name, (node, _report) in responding.items()}
         self._reports = {name: report for name, (_node, report) in responding.items()}
         self._running = sorted(table.alive)
@@ -64,29 +71,31 @@ class Changes:
 
     async def join(self, name: str) -> Outcome:
         """Have an empty node meet every member, which is much faster than waiting for gossip."""
-        await self._connection(name).change(await asyncio.gather(*map(self._meet_command, self._running)))
-        return await self._await_links([*self._running, name])
+        await self._connection(name).run_status_commands(await asyncio.gather(*map(self._meet_command, self._running)))
+        return await self._wait_for_bus_links([*self._running, name])
 
-    async def reintroduce(self) -> Outcome:
+    async def reconnect_members(self) -> Outcome:
         """Have each member meet the members that it does not reach, at their present addresses."""
         names = {self._reports[name].id: name for name in self._running}
-        pairs = unreached_pairs({number: self._reports[name] for number, name in names.items()})
+        pairs = find_unlinked_member_pairs({number: self._reports[name] for number, name in names.items()})
         others = sorted({other for _one, other in pairs})
         commands = dict(zip(others, await asyncio.gather(*(self._meet_command(names[one]) for one in others))))
         for number, name in names.items():
-            await self._connection(name).change([commands[other] for one, other in pairs if one == number])
-        return await self._await_links(self._running)
+            await self._connection(name).run_status_commands([commands[other] for one, other in pairs if one == number])
+        return await self._wait_for_bus_links(self._running)
 
     async def add_slots(self) -> Outcome:
         """Divide the slots of a new cluster among its first primaries."""
-        primaries = first_primaries(self._shards.members, self._rules.replicas or 0)
-        receivers = sorted(name for name in primaries if name not in self._shards.owners) or primaries
-        for name, slots in divide(self._shards.unassigned, receivers).items():
-            await self._connection(name).change([("CLUSTER", "ADDSLOTSRANGE", *_bounds(slots))])
+        primaries = choose_initial_primaries(self._shards.members, self._rules.replicas or 0)
+        receivers = sorted(name for name in primaries if name not in self._shards.slot_counts_by_primary) or primaries
+        for name, slots in divide_slots(self._shards.unassigned, receivers).items():
+            await self._connection(name).run_status_commands([("CLUSTER", "ADDSLOTSRANGE", *_slot_range_bounds(slots))])
         return Done()
 
     async def replicate(self, name: str, primary: str) -> Outcome:
-        await self._insist(name, ("CLUSTER", "REPLICATE", self._reports[primary].id), "I can only replicate a master")
+        await self._run_with_retry(
+            name, ("CLUSTER", "REPLICATE", self._reports[primary].id), "I can only replicate a master"
+        )
         return Done()
 
     async def fail_over(self, replica: str, *mode: str) -> Outcome:
@@ -96,22 +105,28 @@ class Changes:
         """
         number = self._reports[replica].id
         for _attempt in range(int(GOSSIP // _FAILOVER)):
-            await self._insist(replica, ("CLUSTER", "FAILOVER", *mode), tolerated="send CLUSTER FAILOVER to a replica")
-            if await self._await([replica], lambda reports: bool(reports[replica].own.slots), _FAILOVER):
+            await self._run_with_retry(
+                replica, ("CLUSTER", "FAILOVER", *mode), tolerated="send CLUSTER FAILOVER to a replica"
+            )
+            if await self._poll_nodes_until(
+                [replica], lambda reports: bool(reports[replica].own_line.slots), _FAILOVER
+            ):
                 break
         else:
             return Failed(f"replica {replica} was not elected. Its log has the reason")
 
-        def is_known(reports: Reports) -> bool:
+        def is_promotion_visible(reports: Reports) -> bool:
             return all(number in one.lines and one.lines[number].slots for one in reports.values())
 
         return (
-            Done() if await self._await(self._running, is_known) else Unknown(f"not all know that {replica} took over")
+            Done()
+            if await self._poll_nodes_until(self._running, is_promotion_visible)
+            else Unknown(f"not all know that {replica} took over")
         )
 
     async def rebalance(self, name: str) -> Outcome:
-        move = rebalancing_move(self._shards, name, empty_primaries(self._table))
-        return await self._migrate(move) if move else Done()
+        move = next_rebalancing_move(self._shards, name, empty_primaries(self._table))
+        return await self._migrate_slots(move) if move else Done()
 
     async def finish_migration(self, migration: Migration) -> Outcome:
         """Finish the slot migration that an interrupted run left open.
@@ -122,16 +137,21 @@ class Changes:
         source, target, slots = migration
         primaries = [name for name in self._running if name != source and not self._shards.members[name].primary]
         if target not in primaries:
-            holders = [name for name in primaries if await self._has_part_of(name, migration)]
+            holders = [name for name in primaries if await self._holds_migrating_slots(name, migration)]
             if len(holders) > 1:
-                return Failed(f"{' and '.join(holders)} have keys of {slots_text(slots)}. Run redis-cli --cluster fix")
-            if not primaries or not (holders or self._may_give_up(migration)):
                 return Failed(
-                    f"{slots_text(slots)} were being moved to {target}, which is down and may have the only copy of "
-                    f"some keys. Start it, or list slots:{' and slots:'.join(range_names(slots))} in policy.accept_loss"
+                    f"{' and '.join(holders)} have keys of {describe_slots(slots)}. Run redis-cli --cluster fix"
                 )
-            target = min(holders or primaries, key=lambda name: name not in staying_owners(self._table))
-        await KeyMigration(self._end(source), self._end(target), self._nodes.access).move_batch(slots, is_resumed=True)
+            if not primaries or not (holders or self._may_redirect_migration(migration)):
+                return Failed(
+                    f"{describe_slots(slots)} were being moved to {target}, which is down and may have the only copy "
+                    f"of some keys. Start it, or list slots:{' and slots:'.join(format_slot_ranges(slots))} in "
+                    f"policy.accept_loss"
+                )
+            target = min(holders or primaries, key=lambda name: name not in remaining_primaries(self._table))
+        await KeyMigration(
+            self._migration_endpoint(source), self._migration_endpoint(target), self._nodes.access
+        ).move_batch(slots, is_resumed=True)
         return Done()
 
     async def remove(self, name: str) -> Outcome:
@@ -140,28 +160,28 @@ class Changes:
         While the member owns slots, they are passed to other primaries. After that, its replicas are moved to other
         primaries, the member is reset if it runs, and all other members forget it.
         """
-        if name in self._shards.owners:
+        if name in self._shards.slot_counts_by_primary:
             if name not in self._running:
-                return await self._reassign(name)
-            return await self._migrate(draining_move(self._shards, name, staying_owners(self._table)))
-        orphans = [one for one in self._shards.replicas_of(name) if one in self._running]
-        owners = staying_owners(self._table) or self._shards.owners.keys() & self._table.alive
-        replicas = {owner: self._shards.replicas_of(owner) for owner in owners}
-        for orphan, primary in pair_replicas(self._shards.members, replicas, orphans, math.inf).items():
+                return await self._reassign_dead_primary_slots(name)
+            return await self._migrate_slots(next_draining_move(self._shards, name, remaining_primaries(self._table)))
+        orphans = [one for one in self._shards.replicas_of_primary(name) if one in self._running]
+        owners = remaining_primaries(self._table) or self._shards.slot_counts_by_primary.keys() & self._table.alive
+        replicas = {owner: self._shards.replicas_of_primary(owner) for owner in owners}
+        for orphan, primary in assign_replicas_to_primaries(self._shards.members, replicas, orphans, math.inf).items():
             await self.replicate(orphan, primary)
         # The reset comes first. A node that is only forgotten keeps its peers, and on Valkey it returns after the ban.
         # Redis refuses the reset if the node has meanwhile become a primary with keys.
         if name in self._running:
-            await self._insist(name, ("CLUSTER", "RESET", "HARD"))
-        return await self._forget(name)
+            await self._run_with_retry(name, ("CLUSTER", "RESET", "HARD"))
+        return await self._forget_member(name)
 
     def _connection(self, name: str) -> NodeConnection:
         return self._nodes.connection(self._places[name])
 
-    def _end(self, name: str) -> End:
-        return End(self._reports[name].id, self._connection(name))
+    def _migration_endpoint(self, name: str) -> MigrationEndpoint:
+        return MigrationEndpoint(self._reports[name].id, self._connection(name))
 
-    async def _has_part_of(self, name: str, migration: Migration) -> bool:
+    async def _holds_migrating_slots(self, name: str, migration: Migration) -> bool:
         """Return True if a primary owns one of the migration's slots, or has keys in one of them.
 
         Redis 8.4 and newer hide the keys of a slot that the node neither owns nor imports, so the slots are set to
@@ -176,7 +196,7 @@ class Changes:
         replies = await self._connection(name).pipeline(commands, GOSSIP)
         return any(replies[len(slots) : 2 * len(slots)])
 
-    def _may_give_up(self, migration: Migration) -> bool:
+    def _may_redirect_migration(self, migration: Migration) -> bool:
         """Return True if an interrupted migration may go to another primary, as its target is not a running primary.
 
         That is safe if the target runs again, or if the migration was part of a drain: the target of a drain owned
@@ -184,45 +204,49 @@ class Changes:
         target, and ``policy.accept_loss`` must cover the slots.
         """
         was_drain = migration.source not in self._shards.desired and not self._rules.rebalance
-        names = [f"slots:{name}" for name in range_names(migration.slots)]
+        names = [f"slots:{name}" for name in format_slot_ranges(migration.slots)]
         is_back = migration.target in self._running
         return was_drain or is_back or all(is_loss_accepted(name, self._rules.accept_loss) for name in names)
 
-    async def _migrate(self, move: Move) -> Outcome:
-        source, target = self._end(move.source), self._end(move.target)
+    async def _migrate_slots(self, move: SlotMove) -> Outcome:
+        source, target = self._migration_endpoint(move.source), self._migration_endpoint(move.target)
         if all(has_migrateslots(self._reports[name].info) for name in self._running):
             self._jobs.append(AtomicMigration(source, target, move.slots, f"from {move.source} to {move.target}"))
-            return await await_job(self._jobs)
+            return await wait_for_atomic_migration(self._jobs)
         if self._reports[move.source].has_other_databases:
             return Failed(f"{move.source} has keys outside database 0. They can be moved once all members run Valkey 9")
         moved = await KeyMigration(source, target, self._nodes.access).move(move.slots, _PART)
-        left = self._shards.owners[move.source] - moved
-        return _partial(f"{moved} slots moved from {move.source} to {move.target}, {left} left on {move.source}")
+        left = self._shards.slot_counts_by_primary[move.source] - moved
+        return _partial_progress_outcome(
+            f"{moved} slots moved from {move.source} to {move.target}, {left} left on {move.source}"
+        )
 
-    async def _reassign(self, name: str) -> Outcome:
+    async def _reassign_dead_primary_slots(self, name: str) -> Outcome:
         """Give the slots of a dead primary to other primaries, without their keys.
 
         Each receiver raises its configuration epoch, which makes the other members accept it as the new owner.
         """
         slots, number = self._shards.members[name].slots, self._table.by_name[name].id
-        receivers = empty_primaries(self._table)[:1] or sorted(staying_owners(self._table))
+        receivers = empty_primaries(self._table)[:1] or sorted(remaining_primaries(self._table))
         if not receivers:
             return Failed("no listed primary runs that could take its slots. List an empty node")
-        for receiver, share in divide(slots, receivers).items():
+        for receiver, share in divide_slots(slots, receivers).items():
             line = self._reports[receiver].lines.get(number)
             known = share & line.slots if line else 0
-            release: list[Command] = [("CLUSTER", "DELSLOTSRANGE", *_bounds(known))] if known else []
-            claim: list[Command] = [("CLUSTER", "ADDSLOTSRANGE", *_bounds(share)), ("CLUSTER", "BUMPEPOCH")]
-            await self._connection(receiver).change([*release, *claim])
+            release: list[Command] = [("CLUSTER", "DELSLOTSRANGE", *_slot_range_bounds(known))] if known else []
+            claim: list[Command] = [("CLUSTER", "ADDSLOTSRANGE", *_slot_range_bounds(share)), ("CLUSTER", "BUMPEPOCH")]
+            await self._connection(receiver).run_status_commands([*release, *claim])
 
-        def is_released(reports: Reports) -> bool:
+        def are_slots_released(reports: Reports) -> bool:
             return not any(number in one.lines and one.lines[number].slots for one in reports.values())
 
-        if not await self._await(self._running, is_released):
-            return Unknown(f"some members still list it as the owner of {slots_text(slots)}")
-        return _partial(f"{slot_count(slots)} slots assigned to {', '.join(receivers)}, without their keys")
+        if not await self._poll_nodes_until(self._running, are_slots_released):
+            return Unknown(f"some members still list it as the owner of {describe_slots(slots)}")
+        return _partial_progress_outcome(
+            f"{slot_count(slots)} slots assigned to {', '.join(receivers)}, without their keys"
+        )
 
-    async def _forget(self, name: str) -> Outcome:
+    async def _forget_member(self, name: str) -> Outcome:
         """Send CLUSTER FORGET for a member to all other running members concurrently.
 
         A member ignores gossip about a forgotten node for only 60 s. Any member that has not forgotten the node by then
@@ -230,26 +254,26 @@ class Changes:
         """
         command = ("CLUSTER", "FORGET", self._table.by_name[name].id)
 
-        async def problem_on(member: str) -> str:
+        async def send_forget(member: str) -> str:
             try:
-                await self._insist(member, command, "Can't forget my master", tolerated="Unknown node")
-            except (UnreachableError, Refused) as error:
+                await self._run_with_retry(member, command, "Can't forget my master", tolerated="Unknown node")
+            except (UnreachableError, CommandRefusedError) as error:
                 return str(error)
             return ""
 
-        problems = await asyncio.gather(*(problem_on(member) for member in self._running if member != name))
+        problems = await asyncio.gather(*(send_forget(member) for member in self._running if member != name))
         if any(problems):
             return Unknown(f"{next(filter(None, problems))}. A later run forgets the member again if any node lists it")
         return Done()
 
-    async def _insist(self, name: str, command: Command, *temporary: str, tolerated: str = "") -> None:
+    async def _run_with_retry(self, name: str, command: Command, *temporary: str, tolerated: str = "") -> None:
         """Run a command, and repeat it while the node loads its data or answers with a ``temporary`` error."""
         now = asyncio.get_running_loop().time
         deadline = now() + GOSSIP
         while True:
             try:
-                return await self._connection(name).change([command])
-            except Refused as error:
+                return await self._connection(name).run_status_commands([command])
+            except CommandRefusedError as error:
                 if tolerated and tolerated in str(error):
                     return None
                 if now() > deadline or not (error.code == "LOADING" or any(text in str(error) for text in temporary)):
@@ -265,9 +289,9 @@ class Changes:
         report, connection = self._reports[name], self._connection(name)
         for other in self._running:
             line = self._reports[other].lines.get(report.id)
-            if other != name and line and line.is_reached and not line.awaits_pong:
+            if other != name and line and line.has_bus_link and not line.awaits_pong:
                 return ("CLUSTER", "MEET", line.ip, line.port, line.bus_port)
-        own = report.own
+        own = report.own_line
         # The node's own line has either an announced address or one that it had before a restart.
         if own.ip and (own.ip, own.port) != (connection.peer_ip, connection.port):
             with contextlib.suppress(UnreachableError):
@@ -277,24 +301,28 @@ class Changes:
         bus_port = own.bus_port if own.port == connection.port else connection.port + BUS_OFFSET
         return ("CLUSTER", "MEET", connection.peer_ip, connection.port, bus_port)
 
-    async def _await_links(self, names: Sequence[str]) -> Outcome:
-        if await self._await(names, lambda reports: not unreached_pairs({one.id: one for one in reports.values()})):
+    async def _wait_for_bus_links(self, names: Sequence[str]) -> Outcome:
+        if await self._poll_nodes_until(
+            names, lambda reports: not find_unlinked_member_pairs({one.id: one for one in reports.values()})
+        ):
             return Done()
         return Unknown(
             f"the nodes have not all reached each other after {GOSSIP:g} s. Check that they can connect to each "
             "other's cluster bus port, at the addresses that CLUSTER NODES shows"
         )
 
-    async def _await(self, names: Sequence[str], holds: Callable[[Reports], bool], seconds: float = GOSSIP) -> bool:
+    async def _poll_nodes_until(
+        self, names: Sequence[str], holds: Callable[[Reports], bool], seconds: float = GOSSIP
+    ) -> bool:
         """Poll the nodes ``names`` until all respond and ``holds`` is true. Return False after ``seconds``."""
 
-        async def is_so() -> bool:
-            reports = await asyncio.gather(*map(self._reread, names))
+        async def check_condition() -> bool:
+            reports = await asyncio.gather(*map(self._reread_member, names))
             return all(reports) and holds({name: report for name, report in zip(names, reports) if report})
 
-        return await poll_until(is_so, seconds)
+        return await poll_until(check_condition, seconds)
 
-    async def _reread(self, name: str) -> Optional[NodeReport]:
+    async def _reread_member(self, name: str) -> Optional[NodeReport]:
         try:
             report = await self._nodes.read(self._places[name])
         except UnreachableError:
@@ -302,21 +330,21 @@ class Changes:
         return report if report.id == self._reports[name].id else None
 
 
-async def await_job(jobs: list[AtomicMigration]) -> Outcome:
+async def wait_for_atomic_migration(jobs: list[AtomicMigration]) -> Outcome:
     """Wait a limited time for the atomic slot migration in ``jobs``, and report its progress.
 
     The migration stays in ``jobs`` until it has ended, so that the next call continues to wait for it.
     """
     job = jobs.pop()
     if await job.wait(_PART):
-        return _partial(f"{job} moved")
+        return _partial_progress_outcome(f"{job} moved")
     jobs.append(job)
-    return _partial(f"{job} are being copied")
+    return _partial_progress_outcome(f"{job} are being copied")
 
 
-def _partial(progress: str) -> Pending:
+def _partial_progress_outcome(progress: str) -> Pending:
     return Pending("it is not finished, and the next run resumes it", progress, is_partial=True)
 
 
-def _bounds(slots: int) -> Iterable[int]:
+def _slot_range_bounds(slots: int) -> Iterable[int]:
     return [bound for pair in slot_ranges(slots) for bound in pair]

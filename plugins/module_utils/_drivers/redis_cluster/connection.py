@@ -12,9 +12,15 @@ import traceback
 from functools import lru_cache
 from typing import Any, NamedTuple, Optional, Sequence, Union
 
-from ..._erldist.tls_session import Tls, certificate_hosts, matches_host
-from ..._io.net import DeadlinePassed, await_until, dial, resolve_host, with_shared_deadline
-from ..._io.text import printable
+from ..._erldist.tls_session import TlsSettings, certificate_hosts, matches_host
+from ..._io.net import (
+    DeadlinePassed,
+    await_with_deadline,
+    open_tcp_socket,
+    resolve_host,
+    split_deadline_among_addresses,
+)
+from ..._io.text import make_printable
 from ..._model.endpoints import Endpoint
 from ..._model.errors import ClusterError, MissingLibraryError, UnreachableError
 
@@ -28,19 +34,19 @@ _IMPORT_LOCK = threading.Lock()
 Command = Sequence[Union[str, bytes, int]]
 
 
-class NotConnected(UnreachableError):
+class NotConnectedError(UnreachableError):
     """The connection to the node could not be made, so the command was not sent."""
 
     phase = CONNECTION
 
 
-class NoAnswer(UnreachableError):
+class NoReplyError(UnreachableError):
     """The node did not reply to a command, so it is unknown whether the command ran."""
 
     phase = ANSWER
 
 
-class Refused(ClusterError):
+class CommandRefusedError(ClusterError):
     """A node answered a command with an error. ``code`` is the first word of the error, such as NOPERM."""
 
     def __init__(self, message: str, code: str = "") -> None:
@@ -48,11 +54,11 @@ class Refused(ClusterError):
         self.code = code
 
 
-class Access(NamedTuple):
+class ConnectionSettings(NamedTuple):
     """How to connect to any node of a cluster. ``timeout`` is in seconds."""
 
     timeout: float
-    tls: Optional[Tls] = None
+    tls: Optional[TlsSettings] = None
     username: Optional[str] = None
     password: Optional[str] = None
 
@@ -67,7 +73,7 @@ class _ErrorReply(NamedTuple):
 
 
 @lru_cache(maxsize=1)
-def client_class() -> Any:
+def build_client_class() -> Any:
     """Return redis-py's connection class, adapted to use a given stream and to return error replies unchanged.
 
     :raises MissingLibraryError: redis-py is not installed.
@@ -107,7 +113,7 @@ class NodeConnection:
     :param names: the hosts, besides ``host``, for which the node's certificate may have been issued.
     """
 
-    def __init__(self, host: str, port: int, access: Access, names: Sequence[str] = ()) -> None:
+    def __init__(self, host: str, port: int, access: ConnectionSettings, names: Sequence[str] = ()) -> None:
         self.host = host
         self.port = port
         self.peer_ip = ""
@@ -132,15 +138,17 @@ class NodeConnection:
         """
         self.close()
         deadline = asyncio.get_running_loop().time() + self._access.timeout
-        failure = NotConnected(f"{self} has no address")
-        for address, until in with_shared_deadline(await resolve_host(self.host, deadline, NotConnected), deadline):
+        failure = NotConnectedError(f"{self} has no address")
+        for address, until in split_deadline_among_addresses(
+            await resolve_host(self.host, deadline, NotConnectedError), deadline
+        ):
             try:
-                sock = await dial(address, self.port, until)
+                sock = await open_tcp_socket(address, self.port, until)
             except (OSError, DeadlinePassed) as error:
-                failure = NotConnected(f"{self}: {getattr(error, 'strerror', None) or 'the connection timed out'}")
+                failure = NotConnectedError(f"{self}: {getattr(error, 'strerror', None) or 'the connection timed out'}")
                 failure.refused = isinstance(error, ConnectionRefusedError)
                 continue
-            self._client, self.peer_ip, self._has_answered = await self._start(sock, deadline), address.ip, False
+            self._client, self.peer_ip, self._has_answered = await self._start_client(sock, deadline), address.ip, False
             if self._access.credentials:
                 await self.call("AUTH", *self._access.credentials)
             return
@@ -150,12 +158,12 @@ class NodeConnection:
         """Run one command and return its reply. See :meth:`pipeline`."""
         return (await self.pipeline([command]))[0]
 
-    async def change(self, commands: Sequence[Command], timeout: Optional[float] = None) -> None:
+    async def run_status_commands(self, commands: Sequence[Command], timeout: Optional[float] = None) -> None:
         """Run commands that reply with a status, and check each status. See :meth:`pipeline`."""
         for reply in await self.pipeline(commands, timeout):
             if not (isinstance(reply, bytes) and reply.startswith((b"OK", b"NOKEY", b"BUMPED", b"STILL"))):
                 self.close()
-                raise NoAnswer(f"{self} sent a reply that is not from Redis")
+                raise NoReplyError(f"{self} sent a reply that is not from Redis")
 
     async def pipeline(self, commands: Sequence[Command], timeout: Optional[float] = None) -> list[Any]:
         """Send commands at once, and return their replies.
@@ -166,20 +174,20 @@ class NodeConnection:
         seconds = timeout or self._access.timeout
         async with self._in_use:
             if not self._client:
-                raise NotConnected(f"the connection to {self} was lost")
+                raise NotConnectedError(f"the connection to {self} was lost")
             try:
-                replies: list[Any] = await await_until(
-                    asyncio.get_running_loop().time() + seconds, _exchange(self._client, commands)
+                replies: list[Any] = await await_with_deadline(
+                    asyncio.get_running_loop().time() + seconds, _send_and_read_replies(self._client, commands)
                 )
             except BaseException as error:
                 self.close()
                 if not isinstance(error, Exception):
                     raise
-                raise self._no_answer(error, seconds) from None
+                raise self._no_reply_error(error, seconds) from None
         self._has_answered = True
         for command, reply in zip(commands, replies):
             if isinstance(reply, _ErrorReply):
-                raise self._refusal(command, reply.text)
+                raise self._refusal_error(command, reply.text)
         return replies
 
     def close(self) -> None:
@@ -187,53 +195,55 @@ class NodeConnection:
         if client:
             client.abort()
 
-    async def _start(self, sock: Any, deadline: float) -> Any:
+    async def _start_client(self, sock: Any, deadline: float) -> Any:
         """Start TLS if it is configured, and return the client for the socket."""
         tls = self._access.tls
         options: dict[str, Any] = {"ssl": tls.context, "server_hostname": self.host} if tls else {}
         try:
-            reader, writer = await await_until(deadline, asyncio.open_connection(sock=sock, **options))
+            reader, writer = await await_with_deadline(deadline, asyncio.open_connection(sock=sock, **options))
         except ssl.SSLCertVerificationError as error:
             problem = f"its certificate is not accepted: {error.verify_message}. Check driver_config.tls.ca_cert"
-            raise NotConnected(f"{self}: {problem}") from None
+            raise NotConnectedError(f"{self}: {problem}") from None
         except (OSError, ValueError, DeadlinePassed) as error:
             sock.close()
             what = "timed out" if isinstance(error, DeadlinePassed) else "failed"
             advice = "If this is not the node's tls-port, correct the port or remove driver_config.tls"
-            raise NotConnected(f"the TLS handshake with {self} {what}. {advice}{self._bus_advice}") from None
-        client = client_class()(reader, writer)
+            raise NotConnectedError(f"the TLS handshake with {self} {what}. {advice}{self._bus_port_advice}") from None
+        client = build_client_class()(reader, writer)
         if tls and tls.check_hostname:
             valid_for, hosts = certificate_hosts(writer.get_extra_info("peercert") or {}), (self.host, *self._names)
             if not any(matches_host(valid_for, host) for host in hosts):
                 client.abort()
                 problem = f"it is valid for {', '.join(valid_for[:5]) or 'no host'}, and not for {' or '.join(hosts)}"
-                raise NotConnected(f"{self}: its certificate is not accepted: {problem} (driver_config.tls)")
+                raise NotConnectedError(f"{self}: its certificate is not accepted: {problem} (driver_config.tls)")
         return client
 
     @property
-    def _bus_advice(self) -> str:
+    def _bus_port_advice(self) -> str:
         if self.port <= BUS_OFFSET:
             return ""
         return f". If {self.port} is the cluster bus port, use the client port, usually {self.port - BUS_OFFSET}"
 
-    def _no_answer(self, error: Exception, seconds: float) -> NoAnswer:
+    def _no_reply_error(self, error: Exception, seconds: float) -> NoReplyError:
         if isinstance(error, DeadlinePassed):
-            return NoAnswer(f"{self} did not respond within {seconds:g} s", silent=True)
+            return NoReplyError(f"{self} did not respond within {seconds:g} s", silent=True)
         if not isinstance(error, OSError) and type(error).__name__ != "ConnectionError":
-            return NoAnswer(f"{self} sent a reply that is not from Redis")
+            return NoReplyError(f"{self} sent a reply that is not from Redis")
         if self._has_answered:
-            return NoAnswer(f"{self} closed the connection")
+            return NoReplyError(f"{self} closed the connection")
         advice = "requires a client certificate, set driver_config.tls.client_cert"
         advice = advice if self._access.tls else "serves TLS, set driver_config.tls"
-        return NoAnswer(f"{self} closed the connection without a reply{self._bus_advice}. If it {advice}")
+        return NoReplyError(f"{self} closed the connection without a reply{self._bus_port_advice}. If it {advice}")
 
-    def _refusal(self, command: Command, error: str) -> Refused:
+    def _refusal_error(self, command: Command, error: str) -> CommandRefusedError:
         code = error.partition(" ")[0]
         name = " ".join(map(str, command[: 2 if command[0] in ("CLUSTER", "CLIENT") else 1]))
         if code == "NOAUTH":
-            return Refused(f"{self} requires a password: set driver_config.password", code)
+            return CommandRefusedError(f"{self} requires a password: set driver_config.password", code)
         if code == "WRONGPASS":
-            return Refused(f"{self} rejected the login: check driver_config.username and driver_config.password", code)
+            return CommandRefusedError(
+                f"{self} rejected the login: check driver_config.username and driver_config.password", code
+            )
         # An error may quote the arguments of its command, and may cut a password short.
         error = error.partition(", with args beginning with")[0]
         if self._access.password:
@@ -241,10 +251,12 @@ class NodeConnection:
         advice = (
             ". docs/docsite/rst/redis_cluster.rst lists the permissions that are needed" if "NOPERM" in error else ""
         )
-        return Refused(f"{self} refused {name}: {printable(error[:_MAX_ERROR_LENGTH]).rstrip('.')}{advice}", code)
+        return CommandRefusedError(
+            f"{self} refused {name}: {make_printable(error[:_MAX_ERROR_LENGTH]).rstrip('.')}{advice}", code
+        )
 
 
-async def _exchange(client: Any, commands: Sequence[Command]) -> list[Any]:
+async def _send_and_read_replies(client: Any, commands: Sequence[Command]) -> list[Any]:
     if commands:
         await client.send_packed_command(client.pack_commands(commands), check_health=False)
     return [await client.read_response(disconnect_on_error=False) for _command in commands]

@@ -12,25 +12,25 @@ from ..._model.errors import OptionError
 from ..._model.member_table import DEAD, MemberTable
 from ..._model.nodes import Node
 from ..._model.observation import Observation
-from ..._model.options import DriverOptions, Option, Topology, port, seconds
+from ..._model.options import DriverOptions, Option, Topology, duration_option, port_option
 from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from ..._model.plan import PRUNE, Action, Stage
 from ..._model.readiness import Readiness, ReplicaGroup
 from ..._model.reasons import Operation, Reason
-from ..._model.shards import slots_text
+from ..._model.shards import describe_slots
 from ..._rules.base import Obstacle
-from ..._rules.tables.sharded import ShardedRules, shards_of
-from ..base import OutcomeCallback, Phase
+from ..._rules.tables.sharded import ShardedRules, get_shard_map
+from ..base import ConnectionPhase, OutcomeCallback
 from ..common.member_lists import ClusterSnapshot, NodePorts
 from ..common.polling import poll_until
 from ..common.tls_config import TLS
-from ..table_driver import Retry, Step, TableDriver
-from .changes import GOSSIP, Changes, await_job
-from .connection import ANSWER, CONNECTION, NotConnected, Refused
+from ..table_driver import MembershipChange, RetryableRefusal, TableDriver
+from .changes import GOSSIP, ClusterChanger, wait_for_atomic_migration
+from .connection import ANSWER, CONNECTION, CommandRefusedError, NotConnectedError
 from .migration import AtomicMigration
-from .nodes import Place, RedisNodes, check_nodes, port_of
+from .nodes import NodeEndpoint, RedisNodes, check_nodes, node_client_port
 from .replies import NodeReport
-from .table_builder import TableBuilder, is_foreign, merged_list
+from .table_builder import TableBuilder, is_foreign_node, merge_member_lists
 
 _MOST_REPLICAS = 100
 _POLL = 0.1
@@ -39,7 +39,7 @@ _SYNC = 20.0
 _CLEAR_BY_GOSSIP = (Reason.UNSTEADY, Reason.PARTITIONED, Reason.NO_ANSWER)
 
 
-def _check_replicas(option: str, value: int) -> None:
+def _check_replica_count(option: str, value: int) -> None:
     if not 0 <= value <= _MOST_REPLICAS:
         raise OptionError(option, f"{value!r} is not between 0 and {_MOST_REPLICAS}")
 
@@ -48,10 +48,10 @@ OPTIONS = DriverOptions(
     {
         "create": Option("bool", default=False),
         "password": Option(no_log=True),
-        "port": port(),
+        "port": port_option(),
         "rebalance": Option("bool", default=False),
-        "replicas": Option("int", check=_check_replicas),
-        "timeout": seconds(5.0),
+        "replicas": Option("int", check=_check_replica_count),
+        "timeout": duration_option(5.0),
         "tls": TLS,
         "username": Option(),
     },
@@ -65,8 +65,8 @@ class RedisClusterDriver(TableDriver[NodeReport]):
     system = "Redis Cluster"
     needs_leader = False
     phases = (
-        Phase(CONNECTION, "check that the server runs there and listens on that port", "redis_cluster.rst"),
-        Phase(ANSWER, "check the login, and read the server's log on that node", "redis_cluster.rst"),
+        ConnectionPhase(CONNECTION, "check that the server runs there and listens on that port", "redis_cluster.rst"),
+        ConnectionPhase(ANSWER, "check the login, and read the server's log on that node", "redis_cluster.rst"),
     )
 
     _rules: ShardedRules
@@ -98,32 +98,38 @@ class RedisClusterDriver(TableDriver[NodeReport]):
     async def read_member(self, node: Node) -> NodeReport:
         return await self._nodes.read(node)
 
-    async def apply(self, step: Step) -> Outcome:
+    async def apply(self, step: MembershipChange) -> Outcome:
         """Lock the cluster, observe it again, and perform the next part of the step if the rules still allow it."""
         if self._jobs:
-            return await await_job(self._jobs)
-        obstacle = await self._lock() or await self._await_clearance(step.action)
+            return await wait_for_atomic_migration(self._jobs)
+        obstacle = await self._lock_cluster() or await self._wait_until_action_is_allowed(step.action)
         if obstacle or not self.table:
             return Pending(obstacle.detail if obstacle else "no member responds")
         self._has_changed = True
-        return await self._perform(step.action, self.table)
+        return await self._perform_step(step.action, self.table)
 
-    def classify(self, error: Exception) -> Union[Failed, Retry, Unknown]:
-        if isinstance(error, Refused) and error.code == "LOADING":  # a drained primary turns into a replica at once
-            return Retry(str(error))
-        return Failed(str(error)) if isinstance(error, (Refused, NotConnected)) else Unknown(str(error))
+    def classify(self, error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
+        if (
+            isinstance(error, CommandRefusedError) and error.code == "LOADING"
+        ):  # a drained primary turns into a replica at once
+            return RetryableRefusal(str(error))
+        return (
+            Failed(str(error)) if isinstance(error, (CommandRefusedError, NotConnectedError)) else Unknown(str(error))
+        )
 
-    def place_of(self, node: Node) -> Place:
-        return self._nodes.place_of(node)
+    def connection_key(self, node: Node) -> NodeEndpoint:
+        return self._nodes.connection_key(node)
 
     def choose_list(self, reports: Iterable[NodeReport]) -> Optional[NodeReport]:
-        return merged_list(reports)
+        return merge_member_lists(reports)
 
     def is_foreign(self, report: NodeReport, main: NodeReport) -> bool:
-        return is_foreign(report, main)
+        return is_foreign_node(report, main)
 
-    async def ports_of(self, desired: Sequence[Node], snapshot: ClusterSnapshot[NodeReport]) -> Mapping[str, NodePorts]:
-        return {node.name: NodePorts(port_of(node, self._config), None) for node in desired}
+    async def desired_node_ports(
+        self, desired: Sequence[Node], snapshot: ClusterSnapshot[NodeReport]
+    ) -> Mapping[str, NodePorts]:
+        return {node.name: NodePorts(node_client_port(node, self._config), None) for node in desired}
 
     def annotate(self, table: MemberTable, snapshot: ClusterSnapshot[NodeReport]) -> MemberTable:
         return TableBuilder(snapshot, {node.name for node in self._desired}, self._rules).build(table)
@@ -131,7 +137,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
     async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         self._desired = desired
         observation = await super().read_cluster(desired, in_scope)
-        self._nodes.keep_only(node for node, _report in self._responding.values())
+        self._nodes.close_connections_except(node for node, _report in self._responding.values())
         return observation
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
@@ -147,9 +153,9 @@ class RedisClusterDriver(TableDriver[NodeReport]):
     ) -> Observation:
         """Observe the cluster, after waiting until gossip has spread the last change and new replicas are in sync."""
 
-        async def is_calm() -> bool:
+        async def is_cluster_settled() -> bool:
             table = (await self.observe(desired, in_scope)).member_table
-            shards = shards_of(table) if table else None
+            shards = get_shard_map(table) if table else None
             if not table or not shards or shards.resharding or shards.interrupted:
                 return True
             return not (shards.unsettled or table.in_progress)
@@ -157,73 +163,75 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         self._planned_on = None
         if self._has_changed:
             self._has_changed = False
-            await poll_until(is_calm, _SYNC, 2 * _POLL)
+            await poll_until(is_cluster_settled, _SYNC, 2 * _POLL)
         return await super().settle(desired, in_scope, done)
 
     async def read_readiness(self, observation: Observation) -> Readiness:
         table = observation.member_table
         if not table:
             return Readiness()
-        shards = shards_of(table)
+        shards = get_shard_map(table)
         groups = tuple(
             ReplicaGroup(
-                slots_text(shards.members[name].slots),
-                frozenset([name, *shards.replicas_of(name)]),
-                table.alive.intersection([name, *shards.synced_replicas_of(name)]),
+                describe_slots(shards.members[name].slots),
+                frozenset([name, *shards.replicas_of_primary(name)]),
+                table.alive.intersection([name, *shards.synced_replicas_of_primary(name)]),
                 needs_majority=False,
             )
-            for name in shards.owners
+            for name in shards.slot_counts_by_primary
         )
         # A replica does not inherit the open slots of its primary, and can be elected only if the primaries know it.
         problem = table.in_progress if shards.interrupted or shards.resharding else shards.unsettled
-        return Readiness(groups, active=table.alive.intersection(shards.owners), problem=problem)
+        return Readiness(groups, active=table.alive.intersection(shards.slot_counts_by_primary), problem=problem)
 
     async def hand_over(self, member: str) -> None:
         """Fail over to a replica. The primary holds back writes until the replica has them all, so none is lost."""
-        heir = shards_of(self.table).members[member].heir if self.table else None
+        heir = get_shard_map(self.table).members[member].heir if self.table else None
         if not self.table or not heir:
-            raise Refused(f"{member} has no replica that is in sync")
+            raise CommandRefusedError(f"{member} has no replica that is in sync")
         try:
-            obstacle = await self._lock()
-            outcome = Failed(obstacle.detail) if obstacle else await self._changes(self.table).fail_over(heir)
+            obstacle = await self._lock_cluster()
+            outcome = Failed(obstacle.detail) if obstacle else await self._create_changer(self.table).fail_over(heir)
         finally:
             await self._nodes.unlock()
         if not isinstance(outcome, Done):
-            raise Refused(outcome.reason)
+            raise CommandRefusedError(outcome.reason)
 
     async def close(self) -> None:
-        self._nodes.keep_only(())
+        self._nodes.close_connections_except(())
 
-    async def _lock(self) -> Optional[Obstacle]:
+    async def _lock_cluster(self) -> Optional[Obstacle]:
         members = self.table.alive if self.table else ()
         holder = await self._nodes.lock(
-            node for name, (node, report) in self._responding.items() if name in members and not report.own.primary
+            node for name, (node, report) in self._responding.items() if name in members and not report.own_line.primary
         )
         return (
             Obstacle(Reason.CHANGING, f"another controller, at {holder}, is changing this cluster") if holder else None
         )
 
-    async def _await_clearance(self, action: Action) -> Optional[Obstacle]:
+    async def _wait_until_action_is_allowed(self, action: Action) -> Optional[Obstacle]:
         """Observe until the rules allow the action, or refuse it for a reason that gossip does not clear."""
         now = asyncio.get_running_loop().time
         deadline = now() + GOSSIP
         while True:
             obstacle = self._rules.step_obstacle(action, await self.observe(self._desired, lambda _name: True))
-            if action.kind == PRUNE and _identity(self.table, action.node) != _identity(self._planned_on, action.node):
+            if action.kind == PRUNE and _member_id_and_is_dead(self.table, action.node) != _member_id_and_is_dead(
+                self._planned_on, action.node
+            ):
                 return Obstacle(Reason.CHANGING, f"{action.node} has changed since the step was planned")
             if not obstacle or obstacle.reason not in _CLEAR_BY_GOSSIP or now() > deadline:
                 return obstacle
             await asyncio.sleep(_POLL)
 
-    def _changes(self, table: MemberTable) -> Changes:
-        return Changes(self._nodes, self._rules, table, self._responding, self._jobs)
+    def _create_changer(self, table: MemberTable) -> ClusterChanger:
+        return ClusterChanger(self._nodes, self._rules, table, self._responding, self._jobs)
 
-    async def _perform(self, action: Action, table: MemberTable) -> Outcome:
-        changes, name, interrupted = self._changes(table), action.node, shards_of(table).interrupted
+    async def _perform_step(self, action: Action, table: MemberTable) -> Outcome:
+        changes, name, interrupted = self._create_changer(table), action.node, get_shard_map(table).interrupted
         if action.kind == PRUNE:
             return await changes.remove(name)
         if action.operation == Operation.MEET:
-            return await (changes.reintroduce() if action.reason == Reason.REPAIR else changes.join(name))
+            return await (changes.reconnect_members() if action.reason == Reason.REPAIR else changes.join(name))
         if action.operation == Operation.FAILOVER:
             return await changes.fail_over(name, "FORCE" if table.can_commit else "TAKEOVER")
         if action.operation == Operation.REPLICATE:
@@ -233,7 +241,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         return await (changes.finish_migration(interrupted) if interrupted else changes.rebalance(name))
 
 
-def _identity(table: Optional[MemberTable], name: str) -> Optional[tuple[str, bool]]:
+def _member_id_and_is_dead(table: Optional[MemberTable], name: str) -> Optional[tuple[str, bool]]:
     """Return a member's id and whether it is dead, or None if the table has no member of this name.
 
     The planner's decision to remove a member is valid only while both values stay the same.

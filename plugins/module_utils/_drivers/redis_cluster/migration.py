@@ -11,9 +11,9 @@ from __future__ import annotations
 import asyncio
 from typing import Iterator, Mapping, NamedTuple, Optional, Sequence
 
-from ..._model.shards import highest_slots, slot_count, slot_list, slot_ranges, slots_text
-from .connection import Access, Command, NoAnswer, NodeConnection, Refused
-from .replies import Job, own_line, parse_jobs, parse_keys, parse_nodes
+from ..._model.shards import describe_slots, slot_count, slot_list, slot_ranges, take_highest_numbered_slots
+from .connection import Command, CommandRefusedError, ConnectionSettings, NodeConnection, NoReplyError
+from .replies import MigrationJob, find_own_line, parse_keys, parse_migration_jobs, parse_nodes
 from .table_builder import BATCH
 
 _KEYS_PER_CALL = 100
@@ -25,7 +25,7 @@ _MIGRATE_TIMEOUT = 60
 _JOB_POLL = 0.05
 
 
-class End(NamedTuple):
+class MigrationEndpoint(NamedTuple):
     """The source or the target of a migration."""
 
     id: str
@@ -35,7 +35,7 @@ class End(NamedTuple):
 class KeyMigration:
     """Migrates slots key by key, which every release supports."""
 
-    def __init__(self, source: End, target: End, access: Access) -> None:
+    def __init__(self, source: MigrationEndpoint, target: MigrationEndpoint, access: ConnectionSettings) -> None:
         self._source = source
         self._target = target
         self._access = access
@@ -46,7 +46,7 @@ class KeyMigration:
         deadline, moved = now() + seconds, 0
         while slots and now() < deadline:
             # A batch of one slot would look like an operator's if the run were killed.
-            batch = highest_slots(slots, BATCH - (slot_count(slots) == BATCH + 1))
+            batch = take_highest_numbered_slots(slots, BATCH - (slot_count(slots) == BATCH + 1))
             await self.move_batch(batch)
             slots &= ~batch
             moved += slot_count(batch)
@@ -62,28 +62,34 @@ class KeyMigration:
             source.call("CLUSTER", "NODES"), target.call("CLUSTER", "NODES")
         )
         lines = {line.id: line for line in parse_nodes(source_view)}
-        giver, taker, address = own_line(source_view), own_line(target_view), lines.get(self._target.id)
+        giver, taker, address = find_own_line(source_view), find_own_line(target_view), lines.get(self._target.id)
         is_open = any((giver.migrating, giver.importing, taker.migrating, taker.importing))
         owned = giver.slots | (taker.slots if is_resumed else 0)
         is_same = (giver.id, taker.id) == (self._source.id, self._target.id) and not (giver.primary or taker.primary)
         if not address or not is_same or slots & ~owned or (is_open and not is_resumed):
-            raise Refused(f"a failover or another tool has changed {source} or {target} during the migration")
+            raise CommandRefusedError(
+                f"a failover or another tool has changed {source} or {target} during the migration"
+            )
         remaining = slot_list(slots & ~taker.slots)[::-1]
-        await target.change([("CLUSTER", "SETSLOT", slot, "IMPORTING", giver.id) for slot in remaining], self._patient)
-        await source.change([("CLUSTER", "SETSLOT", slot, "MIGRATING", taker.id) for slot in remaining], self._patient)
+        await target.run_status_commands(
+            [("CLUSTER", "SETSLOT", slot, "IMPORTING", giver.id) for slot in remaining], self._setslot_timeout
+        )
+        await source.run_status_commands(
+            [("CLUSTER", "SETSLOT", slot, "MIGRATING", taker.id) for slot in remaining], self._setslot_timeout
+        )
         await self._move_keys(remaining, address.ip, address.port)
         # The target goes first. Otherwise each node would redirect clients to the other.
         closing = [("CLUSTER", "SETSLOT", slot, "NODE", taker.id) for slot in slot_list(slots)[::-1]]
-        await target.change(closing, self._patient)
+        await target.run_status_commands(closing, self._setslot_timeout)
         try:
-            await source.change(closing, self._patient)
-        except Refused:
+            await source.run_status_commands(closing, self._setslot_timeout)
+        except CommandRefusedError:
             # A primary turns into a replica when it hears that it has lost its last slot.
-            if not own_line(await source.call("CLUSTER", "NODES")).primary:
+            if not find_own_line(await source.call("CLUSTER", "NODES")).primary:
                 raise
 
     @property
-    def _patient(self) -> float:
+    def _setslot_timeout(self) -> float:
         """The longer timeout for a pipeline of CLUSTER SETSLOT commands.
 
         Valkey waits for the node's replicas in each of these commands.
@@ -102,12 +108,12 @@ class KeyMigration:
         while slots:
             replies = await source.pipeline([("CLUSTER", "GETKEYSINSLOT", slot, _KEYS_PER_CALL) for slot in slots])
             keys = {slot: found for slot, found in zip(slots, map(parse_keys, replies)) if found}
-            for calls in _pipelines(migrate, keys):
-                await source.change(calls, _MIGRATE_TIMEOUT + self._access.timeout)
+            for calls in _split_into_pipelines(migrate, keys):
+                await source.run_status_commands(calls, _MIGRATE_TIMEOUT + self._access.timeout)
             slots = list(keys)
 
 
-def _pipelines(migrate: Command, keys: Mapping[int, Sequence[bytes]]) -> Iterator[list[Command]]:
+def _split_into_pipelines(migrate: Command, keys: Mapping[int, Sequence[bytes]]) -> Iterator[list[Command]]:
     calls: list[Command] = []
     count = 0
     for names in keys.values():
@@ -123,7 +129,7 @@ def _pipelines(migrate: Command, keys: Mapping[int, Sequence[bytes]]) -> Iterato
 class AtomicMigration:
     """One CLUSTER MIGRATESLOTS of Valkey 9. The source keeps all keys unless it succeeds, even if the run ends."""
 
-    def __init__(self, source: End, target: End, slots: int, route: str) -> None:
+    def __init__(self, source: MigrationEndpoint, target: MigrationEndpoint, slots: int, route: str) -> None:
         self._route = route
         self._source = source.connection
         self._target = target
@@ -136,26 +142,28 @@ class AtomicMigration:
     async def wait(self, seconds: float) -> bool:
         """Start the migration unless it has been started, and wait. Return False if it is still running."""
         if self._earlier is None:
-            self._earlier = frozenset(job.name for job in await self._jobs())
+            self._earlier = frozenset(job.name for job in await self._list_migration_jobs())
             bounds = [bound for pair in slot_ranges(self._slots) for bound in pair]
-            await self._source.change([("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", *bounds, "NODE", self._target.id)])
+            await self._source.run_status_commands(
+                [("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", *bounds, "NODE", self._target.id)]
+            )
         now = asyncio.get_running_loop().time
         deadline = now() + seconds
         while True:
-            jobs = [job for job in await self._jobs() if job.name not in self._earlier]
+            jobs = [job for job in await self._list_migration_jobs() if job.name not in self._earlier]
             # The list may be gone once the source has lost its last slot and has become a replica.
             if not any(job.is_active for job in jobs):
                 break
             if now() > deadline:
                 return False
             await asyncio.sleep(_JOB_POLL)
-        if not own_line(await self._source.call("CLUSTER", "NODES")).slots & self._slots:
+        if not find_own_line(await self._source.call("CLUSTER", "NODES")).slots & self._slots:
             return True
         if not jobs:
-            raise NoAnswer(f"{self._source} does not list the migration of {slots_text(self._slots)}")
-        raise Refused(
-            f"{self._source} keeps {slots_text(self._slots)}, because the migration failed: {jobs[0].message}"
+            raise NoReplyError(f"{self._source} does not list the migration of {describe_slots(self._slots)}")
+        raise CommandRefusedError(
+            f"{self._source} keeps {describe_slots(self._slots)}, because the migration failed: {jobs[0].message}"
         )
 
-    async def _jobs(self) -> tuple[Job, ...]:
-        return parse_jobs(await self._source.call("CLUSTER", "GETSLOTMIGRATIONS"))
+    async def _list_migration_jobs(self) -> tuple[MigrationJob, ...]:
+        return parse_migration_jobs(await self._source.call("CLUSTER", "GETSLOTMIGRATIONS"))

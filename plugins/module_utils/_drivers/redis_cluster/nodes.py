@@ -11,14 +11,14 @@ import re
 import secrets
 from typing import Any, Iterable, Mapping, NamedTuple, Optional, Sequence
 
-from ..._model.addresses import canonical, normalize_host
+from ..._model.addresses import canonical_ip, normalize_host
 from ..._model.endpoints import try_parse_endpoint
 from ..._model.errors import OptionError, UnreachableError
 from ..._model.nodes import Node
-from ..common.member_lists import host_of
+from ..common.member_lists import node_host
 from ..common.tls_config import load_tls
-from .connection import Access, NoAnswer, NodeConnection, Refused, client_class
-from .replies import NodeReport, jobs_command, node_report, parse_info, why_unsupported
+from .connection import CommandRefusedError, ConnectionSettings, NodeConnection, NoReplyError, build_client_class
+from .replies import NodeReport, build_node_report, list_migrations_command, parse_info, why_server_is_unsupported
 
 DEFAULT_PORT = 6379
 _LOCK_PREFIX = "selfheal-cluster-"
@@ -28,7 +28,7 @@ _INFO = ("INFO", "server", "replication", "keyspace")
 _CLUSTER_VIEW = (("CLUSTER", "NODES"), ("CLUSTER", "INFO"))
 
 
-class Place(NamedTuple):
+class NodeEndpoint(NamedTuple):
     """Where a node is queried. ``names``: other hosts for which its certificate may have been issued."""
 
     host: str
@@ -36,7 +36,7 @@ class Place(NamedTuple):
     names: tuple[str, ...] = ()
 
 
-def port_of(node: Node, config: Mapping[str, Any]) -> int:
+def node_client_port(node: Node, config: Mapping[str, Any]) -> int:
     """Return a node's client port: the port from the source, or else ``driver_config.port``, or else 6379.
 
     A port that the source gives only as a hint is ignored.
@@ -56,7 +56,7 @@ def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
             raise OptionError(option, "is an HTTP URL: write host:port, and set driver_config.tls for TLS")
         if node.peer_port or node.peer_address:
             raise OptionError(option, "has peer_port or peer_address. Remove it: the driver reads both from the node")
-        first = seen.setdefault((normalize_host(host_of(node)), port_of(node, config)), node)
+        first = seen.setdefault((normalize_host(node_host(node)), node_client_port(node, config)), node)
         if first is not node:
             raise OptionError(option, f"{node.name!r} has the address and port of {first.name!r}: list each node once")
     if config["port"] and nodes and all(node.known_port not in (None, config["port"]) for node in nodes):
@@ -71,22 +71,22 @@ class RedisNodes:
     """
 
     def __init__(self, config: Mapping[str, Any]) -> None:
-        client_class()
+        build_client_class()
         # A YAML block and ansible-vault both end a value with a newline.
         password = config["password"] and config["password"].rstrip("\r\n")
-        self.access = Access(config["timeout"], load_tls(config), config["username"], password)
+        self.access = ConnectionSettings(config["timeout"], load_tls(config), config["username"], password)
         self._config = config
-        self._connections: dict[Place, NodeConnection] = {}
+        self._connections: dict[NodeEndpoint, NodeConnection] = {}
         self._lock_name = _LOCK_PREFIX + secrets.token_hex(8)
         self._locked: set[NodeConnection] = set()
 
-    def place_of(self, node: Node) -> Place:
+    def connection_key(self, node: Node) -> NodeEndpoint:
         named = try_parse_endpoint(node.name) if self.access.tls else None
-        names = (named.host,) if named and named.host != host_of(node) and not canonical(named.host) else ()
-        return Place(host_of(node), port_of(node, self._config), names)
+        names = (named.host,) if named and named.host != node_host(node) and not canonical_ip(named.host) else ()
+        return NodeEndpoint(node_host(node), node_client_port(node, self._config), names)
 
     def connection(self, node: Node) -> NodeConnection:
-        place = self.place_of(node)
+        place = self.connection_key(node)
         if place not in self._connections:
             self._connections[place] = NodeConnection(place.host, place.port, self.access, place.names)
         return self._connections[place]
@@ -103,18 +103,18 @@ class RedisNodes:
         try:
             if connection.is_open:
                 try:
-                    return await _read(connection)
-                except NoAnswer as error:  # the node may have restarted, or closed an idle connection
+                    return await _read_node_report(connection)
+                except NoReplyError as error:  # the node may have restarted, or closed an idle connection
                     if error.silent:
                         raise
             await connection.open()
-            return await _read(connection)
-        except Refused as error:
+            return await _read_node_report(connection)
+        except CommandRefusedError as error:
             connection.close()
-            raise NoAnswer(f"{connection} is loading its data" if error.code == "LOADING" else str(error)) from None
+            raise NoReplyError(f"{connection} is loading its data" if error.code == "LOADING" else str(error)) from None
         except ValueError as error:
             connection.close()
-            raise NoAnswer(f"the reply from {connection} is not from Redis: {error}") from None
+            raise NoReplyError(f"the reply from {connection} is not from Redis: {error}") from None
 
     async def lock(self, nodes: Iterable[Node]) -> Optional[str]:
         """Lock the cluster against controllers that do not share the state directory.
@@ -129,7 +129,7 @@ class RedisNodes:
         deadline, connections = now() + _LOCK_WAIT, [self.connection(node) for node in nodes]
         while True:
             self._locked.update(connections)
-            holder = next(filter(None, await asyncio.gather(*map(self._other_holder, connections))), None)
+            holder = next(filter(None, await asyncio.gather(*map(self._find_other_lock_holder, connections))), None)
             if not holder:
                 return None
             await self.unlock()
@@ -138,44 +138,44 @@ class RedisNodes:
             await asyncio.sleep(random.uniform(0.05, 0.5))  # noqa: S311 - two controllers must not retry in step
 
     async def unlock(self) -> None:
-        async def release(connection: NodeConnection) -> None:
+        async def release_node_lock(connection: NodeConnection) -> None:
             try:
                 await connection.call("CLIENT", "SETNAME", "")
-            except (UnreachableError, Refused):
+            except (UnreachableError, CommandRefusedError):
                 connection.close()
 
         locked, self._locked = self._locked, set()
-        await asyncio.gather(*map(release, locked))
+        await asyncio.gather(*map(release_node_lock, locked))
 
-    def keep_only(self, nodes: Iterable[Node]) -> None:
+    def close_connections_except(self, nodes: Iterable[Node]) -> None:
         """Close the connections to all nodes except ``nodes``, so that unused ones do not pile up in a long loop."""
-        for place in self._connections.keys() - set(map(self.place_of, nodes)):
+        for place in self._connections.keys() - set(map(self.connection_key, nodes)):
             self._connections.pop(place).close()
 
-    async def _other_holder(self, connection: NodeConnection) -> Optional[str]:
+    async def _find_other_lock_holder(self, connection: NodeConnection) -> Optional[str]:
         commands = [("CLIENT", "SETNAME", self._lock_name), ("CLIENT", "LIST", "TYPE", "normal")]
         try:
             _named, clients = await connection.pipeline(commands)
         except UnreachableError as error:
-            raise Refused(f"the cluster could not be locked: {error}") from None
+            raise CommandRefusedError(f"the cluster could not be locked: {error}") from None
         holders = _LOCK_HOLDER.findall(clients.decode("utf-8", "replace")) if isinstance(clients, bytes) else []
         if not any(name == self._lock_name for _address, name in holders):
-            raise Refused(f"{connection} does not list the controller's connection in CLIENT LIST")
+            raise CommandRefusedError(f"{connection} does not list the controller's connection in CLIENT LIST")
         return next((address for address, name in holders if name != self._lock_name), None)
 
 
-async def _read(connection: NodeConnection) -> NodeReport:
+async def _read_node_report(connection: NodeConnection) -> NodeReport:
     try:
         text, nodes, state = await connection.pipeline([_INFO, *_CLUSTER_VIEW])
-    except Refused:
+    except CommandRefusedError:
         # INFO tells a Sentinel, a standalone server and an old release apart.
-        problem = why_unsupported(parse_info(await connection.call("INFO", "server")))
+        problem = why_server_is_unsupported(parse_info(await connection.call("INFO", "server")))
         if not problem:
             raise
-        raise Refused(f"{connection} {problem}") from None
+        raise CommandRefusedError(f"{connection} {problem}") from None
     info = parse_info(text)
-    problem = why_unsupported(info)
+    problem = why_server_is_unsupported(info)
     if problem:
-        raise Refused(f"{connection} {problem}")
-    command = jobs_command(info) if info.get("role") == "master" else None
-    return node_report(info, nodes, state, await connection.call(*command) if command else [], connection.peer_ip)
+        raise CommandRefusedError(f"{connection} {problem}")
+    command = list_migrations_command(info) if info.get("role") == "master" else None
+    return build_node_report(info, nodes, state, await connection.call(*command) if command else [], connection.peer_ip)

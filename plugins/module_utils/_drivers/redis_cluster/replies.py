@@ -11,7 +11,7 @@ from functools import cached_property, lru_cache
 from typing import Any, Mapping, NamedTuple, Optional
 
 from ..._model.endpoints import Endpoint
-from ..._model.member_table import Details
+from ..._model.member_table import MemberDetails
 from ..._model.shards import SLOT_COUNT, slot_count, slot_set
 from ..common.member_lists import Member, MemberReport
 
@@ -26,7 +26,7 @@ OpenSlots = Mapping[int, str]
 """The id of the node at the other end of each open slot."""
 
 
-class Line(NamedTuple):
+class ClusterNodesLine(NamedTuple):
     """What one node knows about another, or about itself: one line of CLUSTER NODES.
 
     ``primary``: the id of the node that it replicates. ``awaits_pong``: a ping to it has not been answered yet.
@@ -48,7 +48,7 @@ class Line(NamedTuple):
     importing: OpenSlots
 
     @property
-    def is_reached(self) -> bool:
+    def has_bus_link(self) -> bool:
         """Whether the reporting node has a working cluster bus link to the node of this line.
 
         The flag ``fail`` alone does not count as a broken link, because it stays set for a while after a node has
@@ -69,7 +69,7 @@ class Line(NamedTuple):
         return Member(self.id, clients[-1] if clients else "", clients=clients, voter=bool(self.slots))
 
 
-class Job(NamedTuple):
+class MigrationJob(NamedTuple):
     """An atomic slot migration, as Valkey 9 and Redis 8.4 list it."""
 
     name: str
@@ -85,11 +85,11 @@ class Job(NamedTuple):
 class NodeReport(MemberReport):
     """What one node reported. ``lines``: by id, without handshakes. ``peer_ip``: where the controller reached it."""
 
-    lines: Mapping[str, Line] = field(default_factory=dict)
+    lines: Mapping[str, ClusterNodesLine] = field(default_factory=dict)
     info: Mapping[str, str] = field(default_factory=dict)
     is_ok: bool = False
     keys: int = 0
-    jobs: tuple[Job, ...] = ()
+    jobs: tuple[MigrationJob, ...] = ()
     peer_ip: str = ""
 
     @cached_property
@@ -97,15 +97,15 @@ class NodeReport(MemberReport):
         return frozenset(self.lines)
 
     @property
-    def own(self) -> Line:
+    def own_line(self) -> ClusterNodesLine:
         return self.lines[self.id]
 
     @property
     def is_synced(self) -> bool:
-        return bool(self.own.primary) and self.info.get("master_link_status") == "up"
+        return bool(self.own_line.primary) and self.info.get("master_link_status") == "up"
 
     @property
-    def offset(self) -> int:
+    def replication_offset(self) -> int:
         """The position in the replication stream, in bytes."""
         return int(self.info.get("master_repl_offset", 0))
 
@@ -114,39 +114,45 @@ class NodeReport(MemberReport):
         return any(key != "db0" for key in self.info if re.fullmatch("db[0-9]+", key))
 
 
-def parse_nodes(reply: Any) -> list[Line]:
+def parse_nodes(reply: Any) -> list[ClusterNodesLine]:
     """Parse CLUSTER NODES."""
     lines = []
-    for text in _text(reply).splitlines():
+    for text in _decode_reply(reply).splitlines():
         found = _LINE.fullmatch(text)
         if not found:
             raise ValueError("CLUSTER NODES has a malformed line")
         number, ip, port, bus_port, hostname, flags, primary, ping, epoch, link, slots = found.groups("")
         address = ip, int(port), int(bus_port), hostname
-        state = _flags(flags), None if primary == "-" else primary, ping != "0", int(epoch), link == "connected"
-        lines.append(Line._make((number, *address, *state, *_parse_slots(slots))))
+        state = _parse_flags(flags), None if primary == "-" else primary, ping != "0", int(epoch), link == "connected"
+        lines.append(ClusterNodesLine._make((number, *address, *state, *_parse_slots(slots))))
     if sum("myself" in line.flags for line in lines) != 1:
         raise ValueError("CLUSTER NODES does not have exactly one line for the node itself")
     return lines
 
 
-def own_line(reply: Any) -> Line:
+def find_own_line(reply: Any) -> ClusterNodesLine:
     """Return a node's line about itself in CLUSTER NODES."""
     return next(line for line in parse_nodes(reply) if "myself" in line.flags)
 
 
 def parse_info(reply: Any) -> dict[str, str]:
     """Parse INFO or CLUSTER INFO."""
-    return {key: value for key, colon, value in (line.partition(":") for line in _text(reply).splitlines()) if colon}
+    return {
+        key: value for key, colon, value in (line.partition(":") for line in _decode_reply(reply).splitlines()) if colon
+    }
 
 
-def parse_jobs(reply: Any) -> tuple[Job, ...]:
+def parse_migration_jobs(reply: Any) -> tuple[MigrationJob, ...]:
     """Parse CLUSTER GETSLOTMIGRATIONS or CLUSTER MIGRATION STATUS ALL."""
     if not isinstance(reply, list) or not all(isinstance(job, list) for job in reply):
         raise ValueError("the list of slot migrations is malformed")
-    jobs = [{_text(key): value for key, value in zip(job[::2], job[1::2])} for job in reply]
+    jobs = [{_decode_reply(key): value for key, value in zip(job[::2], job[1::2])} for job in reply]
     return tuple(
-        Job(_text(job.get("name", job.get("id"))), _text(job.get("state")), _text(job.get("message", b"")))
+        MigrationJob(
+            _decode_reply(job.get("name", job.get("id"))),
+            _decode_reply(job.get("state")),
+            _decode_reply(job.get("message", b"")),
+        )
         for job in jobs
     )
 
@@ -159,17 +165,17 @@ def parse_keys(reply: Any) -> list[bytes]:
 
 
 def has_migrateslots(info: Mapping[str, str]) -> bool:
-    return _version(info.get("valkey_version", "0")) >= (9,)
+    return _parse_version(info.get("valkey_version", "0")) >= (9,)
 
 
-def jobs_command(info: Mapping[str, str]) -> Optional[tuple[str, ...]]:
+def list_migrations_command(info: Mapping[str, str]) -> Optional[tuple[str, ...]]:
     """Return the command that lists atomic slot migrations, if the server has them."""
     if has_migrateslots(info):
         return ("CLUSTER", "GETSLOTMIGRATIONS")
-    return ("CLUSTER", "MIGRATION", "STATUS", "ALL") if _version(info["redis_version"]) >= (8, 4) else None
+    return ("CLUSTER", "MIGRATION", "STATUS", "ALL") if _parse_version(info["redis_version"]) >= (8, 4) else None
 
 
-def why_unsupported(info: Mapping[str, str]) -> str:
+def why_server_is_unsupported(info: Mapping[str, str]) -> str:
     """Return why this server cannot be in a cluster that the driver manages, or an empty string."""
     mode = info.get("redis_mode") or info.get("server_mode")
     if not mode or "redis_version" not in info:
@@ -178,10 +184,10 @@ def why_unsupported(info: Mapping[str, str]) -> str:
         return "is a Sentinel. This driver manages only Redis Cluster: list servers that have cluster-enabled yes"
     if mode != "cluster":
         return "does not run in cluster mode: start it with cluster-enabled yes"
-    return "" if _version(info["redis_version"]) >= (7,) else "is older than Redis 7.0: upgrade it"
+    return "" if _parse_version(info["redis_version"]) >= (7,) else "is older than Redis 7.0: upgrade it"
 
 
-def node_report(info: Mapping[str, str], nodes: Any, cluster_info: Any, jobs: Any, peer_ip: str) -> NodeReport:
+def build_node_report(info: Mapping[str, str], nodes: Any, cluster_info: Any, jobs: Any, peer_ip: str) -> NodeReport:
     """Build a node's report from its replies."""
     listed = parse_nodes(nodes)
     own = next(line for line in listed if "myself" in line.flags)
@@ -194,28 +200,28 @@ def node_report(info: Mapping[str, str], nodes: Any, cluster_info: Any, jobs: An
         own.id,
         (own.member,),
         blank=len(listed) == 1 and not (own.slots or keys or own.importing),
-        details=Details(version=version, holds={"slots": slot_count(own.slots), "keys": keys}),
+        details=MemberDetails(version=version, holds={"slots": slot_count(own.slots), "keys": keys}),
         lines={line.id: line for line in listed if "handshake" not in line.flags or line is own},
         info=info,
         is_ok=state["cluster_state"] == "ok",
         keys=keys,
-        jobs=parse_jobs(jobs),
+        jobs=parse_migration_jobs(jobs),
         peer_ip=peer_ip,
     )
 
 
-def _text(reply: Any) -> str:
+def _decode_reply(reply: Any) -> str:
     if not isinstance(reply, bytes):
         raise ValueError("a reply is not text")
     return reply.decode("utf-8", "replace")
 
 
-def _version(text: str) -> tuple[int, ...]:
+def _parse_version(text: str) -> tuple[int, ...]:
     return tuple(map(int, re.findall("[0-9]{1,9}", text)[:2]))
 
 
 @lru_cache(maxsize=64)
-def _flags(text: str) -> frozenset[str]:
+def _parse_flags(text: str) -> frozenset[str]:
     return frozenset(text.split(","))
 
 

@@ -15,12 +15,12 @@ from ..._model.observation import Observation, View
 from ..._model.plan import CONNECT, Action
 from ..._model.policy import REJOIN_WINDOW, format_minutes
 from ..._model.reasons import Reason
-from ..base import Obstacle, busy_message, refuse_connect
+from ..base import Obstacle, refuse_connect, unresponsive_member_message
 from .transitive import MeshIsland, TransitiveRules, merge_islands
 
 
 class ExclusiveRules(TransitiveRules):
-    def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
+    def member_removal_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
         """Return None, because an unsynchronised link never blocks a removal under these rules.
 
         Such a link counts as missing instead, and is repaired by making the member leave and rejoin.
@@ -38,7 +38,7 @@ class ExclusiveRules(TransitiveRules):
     ) -> Iterator[Action]:
         yield from merge_islands(mesh_islands, hub)
         for island in mesh_islands:
-            obstacle = _why_no_rejoin(island, views)
+            obstacle = _why_rejoin_is_unsafe(island, views)
             for node in island.rejoining:
                 if obstacle:
                     yield refuse_connect(node, Reason.UNSTEADY, obstacle)
@@ -48,7 +48,9 @@ class ExclusiveRules(TransitiveRules):
                     )
                     yield Action(CONNECT, node, Reason.REJOIN, hub, detail=detail, rejoin=True)
 
-    def _connect_partly_listed(self, node: str, lacking: Sequence[str], observation: Observation) -> Iterator[Action]:
+    def _connect_partly_linked_node(
+        self, node: str, lacking: Sequence[str], observation: Observation
+    ) -> Iterator[Action]:
         if lacking:
             yield refuse_connect(
                 node,
@@ -58,11 +60,11 @@ class ExclusiveRules(TransitiveRules):
             )
 
 
-def _why_no_rejoin(island: MeshIsland, views: Mapping[str, View]) -> Optional[str]:
+def _why_rejoin_is_unsafe(island: MeshIsland, views: Mapping[str, View]) -> Optional[str]:
     """Return why the island's members must not be made to leave and rejoin now, or None."""
     busy_members = [name for name in island.names if views[name].busy]
     if busy_members:
-        return busy_message(views[busy_members[0]])
+        return unresponsive_member_message(views[busy_members[0]])
     if len(island.rejoining) * 2 > len(island.names):
         lacking = f"{len(island.rejoining)} of the {len(island.names)} members of the node's island lack links"
         return f"{lacking}, too many to rejoin safely. If this persists, check the network between the members"

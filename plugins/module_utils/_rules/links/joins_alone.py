@@ -13,7 +13,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Iterator, Optional, Sequence
 
-from ..._model.graph import islands, missing_links, vertex_cover
+from ..._model.graph import find_islands, missing_links, vertex_cover
 from ..._model.nodes import TERMINATING, Discovery
 from ..._model.observation import DISAGREEMENT_TEXT, Observation
 from ..._model.plan import CONNECT, PRUNE, REFUSE, Action
@@ -27,7 +27,7 @@ _UNREACHABLE_MESSAGE = "the node is unreachable, so it cannot join. This clears 
 
 
 @dataclass(frozen=True)
-class JoinsAloneRules(Rules):
+class SingleNodeJoinRules(Rules):
     """Rules under which each connect adds exactly one node to the observer's island.
 
     ``accept_loss``: the value of ``policy.accept_loss``.
@@ -35,7 +35,7 @@ class JoinsAloneRules(Rules):
 
     accept_loss: tuple[str, ...] = ()
 
-    def additions(
+    def plan_additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:
         yield from _JoinPlanner(discovery, observation, wanted, staying).actions()
@@ -47,20 +47,22 @@ class JoinsAloneRules(Rules):
             Reason.PARTITIONED, f"no member is removed while {observation.disagreement}. Resolve the partition first"
         )
 
-    def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
+    def member_removal_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
         """Return an obstacle if the member holds the last replica of some data.
 
         The base class's check for half-added members is not needed, because the shared member list changes atomically.
         """
         return self._data_loss_obstacle(name, frozenset(), observation)
 
-    def removals(self, name: str, leaving: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
+    def plan_removals(
+        self, name: str, leaving: frozenset[str], observation: Observation, detail: str
+    ) -> Iterator[Action]:
         """Yield the calls that remove a member, or a refusal if all holders of some of its data would be removed."""
         obstacle = self._data_loss_obstacle(name, leaving, observation)
         if obstacle:
             yield Action(REFUSE, name, obstacle.reason, refused=PRUNE, detail=obstacle.detail)
         else:
-            yield from super().removals(name, leaving, observation, detail)
+            yield from super().plan_removals(name, leaving, observation, detail)
 
     def _data_loss_obstacle(self, name: str, leaving: frozenset[str], observation: Observation) -> Optional[Obstacle]:
         """Return an obstacle if removing this member together with ``leaving`` would lose data."""
@@ -78,10 +80,10 @@ class _JoinPlanner:
     ) -> None:
         self._discovery = discovery
         self._views = observation.views
-        self._parted, self._disagreement = observation.disagreeing, observation.disagreement
+        self._parted, self._disagreement = observation.disagreeing_members, observation.disagreement
         self._wanted = wanted
         self._staying = staying
-        parts = self._parts = islands(self._views, staying)
+        parts = self._parts = find_islands(self._views, staying)
         self._empty_nodes = [part[0] for part in parts if self._is_empty_node(part)]
         self._clusters = [part for part in parts if not self._is_empty_node(part)]
 
@@ -98,7 +100,7 @@ class _JoinPlanner:
                 if part is not main:
                     yield from (self._refuse_separate_node(node) for node in part if self._may_join(node))
         else:
-            yield from (self._refuse_tie(node) for node in sorted(self._wanted & self._views.keys()))
+            yield from (self._refuse_equal_clusters(node) for node in sorted(self._wanted & self._views.keys()))
         yield from self._refuse_unreachable(main)
 
     def _refuse_partitioned(self) -> Iterator[Action]:
@@ -184,17 +186,17 @@ class _JoinPlanner:
             return refuse_connect(
                 node,
                 Reason.DATA,
-                f"joining would delete the node's data ({_first_names(view.holds)}). Export the data first, "
+                f"joining would delete the node's data ({_join_first_three_names(view.holds)}). Export the data first, "
                 "then restart the node with an empty database",
             )
         return refuse_connect(
             node,
             Reason.SPLIT,
-            f"the node is in another cluster with {_first_names(view.peers)}, and clusters are never merged. Move "
-            "it by hand, or remove it from the source",
+            f"the node is in another cluster with {_join_first_three_names(view.peers)}, and clusters are never "
+            f"merged. Move it by hand, or remove it from the source",
         )
 
-    def _refuse_tie(self, node: str) -> Action:
+    def _refuse_equal_clusters(self, node: str) -> Action:
         largest = [part for part in self._clusters if len(part) == len(self._clusters[0])]
         tied = " and ".join(part[0] for part in largest)
         return refuse_connect(
@@ -216,5 +218,5 @@ class _JoinPlanner:
                 yield refuse_connect(node, Reason.NO_ANSWER, _UNREACHABLE_MESSAGE)
 
 
-def _first_names(names: frozenset[str]) -> str:
+def _join_first_three_names(names: frozenset[str]) -> str:
     return ", ".join(sorted(names)[:3])

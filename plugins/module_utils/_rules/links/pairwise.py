@@ -21,10 +21,10 @@ _NODE_FIELD_INDEX = Action._fields.index("node")
 
 
 class PairwiseRules(Rules):
-    def additions(
+    def plan_additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:
-        yield from self._refused_as_unsteady(wanted, observation)
+        yield from self._refuse_connects_in_transition(wanted, observation)
         answering = sorted(wanted & frozenset(observation.views))
         yield from connect_pairs(answering, observation.views)
         for node in sorted(wanted - frozenset(observation.views)):

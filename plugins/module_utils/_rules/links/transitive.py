@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Iterator, Mapping, NamedTuple, Optional, Sequence
 
-from ..._model.graph import islands
+from ..._model.graph import find_islands
 from ..._model.nodes import Discovery
 from ..._model.observation import Observation, View
 from ..._model.plan import CONNECT, Action
@@ -17,7 +17,7 @@ from .pairwise import NO_MEMBER_REACHABLE, connect_pairs, connect_unreachable
 
 
 class TransitiveRules(Rules):
-    def additions(
+    def plan_additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:
         views = observation.views
@@ -26,7 +26,7 @@ class TransitiveRules(Rules):
         mesh = [name for name in answering if name not in hidden]
         mesh_islands = self._islands(mesh, views, staying - hidden)
         hub = mesh_islands[0].sound[0] if mesh_islands else None
-        yield from self._refused_as_unsteady(wanted, observation)
+        yield from self._refuse_connects_in_transition(wanted, observation)
         yield from self._connect_within_and_across_islands(mesh_islands, hub, views)
         if hidden:
             single_links = connect_pairs(answering, views)
@@ -37,7 +37,7 @@ class TransitiveRules(Rules):
     def _islands(self, mesh: Sequence[str], views: Mapping[str, View], staying: frozenset[str]) -> list[MeshIsland]:
         """Return the islands of the wanted nodes that responded, those with the most ``sound`` nodes first."""
         wanted = frozenset(mesh)
-        parts = (tuple(name for name in part if name in wanted) for part in islands(views, staying))
+        parts = (tuple(name for name in part if name in wanted) for part in find_islands(views, staying))
         mesh_islands = [self._build_island(part, views) for part in parts if part]
         return sorted(mesh_islands, key=lambda island: (-len(island.sound), island.sound))
 
@@ -56,13 +56,15 @@ class TransitiveRules(Rules):
     ) -> Iterator[Action]:
         lacking = [name for name in answering if node not in observation.views[name].linked]
         if len(lacking) < len(answering):
-            yield from self._connect_partly_listed(node, lacking, observation)
+            yield from self._connect_partly_linked_node(node, lacking, observation)
             return
         yield from connect_unreachable(node, [hub] if hub else [], observation)
         if not hub:
             yield refuse_connect(node, Reason.NO_ANSWER, NO_MEMBER_REACHABLE)
 
-    def _connect_partly_listed(self, node: str, lacking: Sequence[str], observation: Observation) -> Iterator[Action]:
+    def _connect_partly_linked_node(
+        self, node: str, lacking: Sequence[str], observation: Observation
+    ) -> Iterator[Action]:
         yield from connect_unreachable(node, lacking, observation)
 
 

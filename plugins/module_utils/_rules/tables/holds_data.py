@@ -28,7 +28,7 @@ class DataTableRules(VotingRules):
     accept_loss: tuple[str, ...] = ()
     replicated: str = "data"
 
-    def additions(
+    def plan_additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:
         """Join the nodes that may join, and then add replicas on the members that lack some."""
@@ -57,10 +57,10 @@ class DataTableRules(VotingRules):
             return Operation.FORGET
         return Operation.ADD_REPLICA if table and node in table.needs_replicas else Operation.JOIN
 
-    def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
-        return self._last_replica_obstacle(name, observation) or super().member_obstacle(name, observation)
+    def member_removal_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
+        return self._last_replica_obstacle(name, observation) or super().member_removal_obstacle(name, observation)
 
-    def accepts_loss_of(self, name: str) -> bool:
+    def accepts_data_loss(self, name: str) -> bool:
         """Return True if the policy accepts the loss of this data, such as ``queue:shop/orders``."""
         return is_loss_accepted(name, self.accept_loss)
 
@@ -73,25 +73,25 @@ class DataTableRules(VotingRules):
             return Obstacle(
                 Reason.NO_ANSWER, "the source lists no ready member that responds, so there is none to join"
             )
-        return obstacle or _may_be_a_second_cluster(discovery, observation)
+        return obstacle or _second_cluster_obstacle(discovery, observation)
 
     def _last_replica_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
         """Return the refusal if the cluster would lose data with this member."""
         entry = observation.member_table.by_name.get(name) if observation.member_table else None
         return last_replica_obstacle(entry.sole_replicas, self.accept_loss) if entry else None
 
-    def _guard_obstacle(self, action: Action, observation: Observation) -> Optional[Obstacle]:
+    def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Optional[Obstacle]:
         table = observation.member_table
         if not table or action.observer not in table.alive:
             return Obstacle(Reason.CHANGING, f"{action.observer}, which was to make the change, no longer responds")
         if action.kind != CONNECT:
-            return super()._guard_obstacle(action, observation)
+            return super()._why_action_must_be_cancelled(action, observation)
         if action.node not in table.joinable | table.needs_replicas:
             return Obstacle(Reason.CHANGING, "it has stopped responding, received data or joined a cluster meanwhile")
         return self.removal_blocker(observation) or self._last_replica_obstacle(action.node, observation)
 
 
-def _may_be_a_second_cluster(discovery: Discovery, observation: Observation) -> Optional[Obstacle]:
+def _second_cluster_obstacle(discovery: Discovery, observation: Observation) -> Optional[Obstacle]:
     """Return an obstacle if a join would create a new cluster although one may already exist.
 
     An existing cluster cannot be ruled out while a listed node does not respond or the discovery is partial.

@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections import Counter
 from typing import AbstractSet, Iterable, Mapping, NamedTuple, Optional, Sequence
 
-from ..._model.shards import SLOT_COUNT, ShardMap, ShardMember, highest_slots, slot_count
+from ..._model.shards import SLOT_COUNT, ShardMap, ShardMember, slot_count, take_highest_numbered_slots
 
 _IMBALANCE = 0.02
 """The fraction of its share that a primary may lack before it is given slots."""
 
 
-class Move(NamedTuple):
+class SlotMove(NamedTuple):
     """The slots to migrate next. They are always the highest slots of the source."""
 
     source: str
@@ -22,7 +22,7 @@ class Move(NamedTuple):
     slots: int
 
 
-def first_primaries(members: Mapping[str, ShardMember], replicas: int) -> list[str]:
+def choose_initial_primaries(members: Mapping[str, ShardMember], replicas: int) -> list[str]:
     """Choose the primaries of a new cluster, on as many hosts as possible. Members that already own slots are kept."""
     chosen = [name for name in sorted(members) if members[name].slots]
     free = [name for name in sorted(members) if name not in chosen and not members[name].primary]
@@ -32,16 +32,16 @@ def first_primaries(members: Mapping[str, ShardMember], replicas: int) -> list[s
     return chosen
 
 
-def divide(slots: int, receivers: Sequence[str]) -> dict[str, int]:
+def divide_slots(slots: int, receivers: Sequence[str]) -> dict[str, int]:
     """Divide a set of slots evenly among ``receivers``. The first receiver gets the lowest slot numbers."""
     shares = {}
     for left in range(len(receivers), 0, -1):
-        shares[receivers[left - 1]] = highest_slots(slots, slot_count(slots) // left)
+        shares[receivers[left - 1]] = take_highest_numbered_slots(slots, slot_count(slots) // left)
         slots &= ~shares[receivers[left - 1]]
     return {name: share for name, share in shares.items() if share}
 
 
-def pair_replicas(
+def assign_replicas_to_primaries(
     members: Mapping[str, ShardMember], replicas: Mapping[str, Sequence[str]], free: Sequence[str], limit: float
 ) -> dict[str, str]:
     """Give each free node the primary with the fewest replicas, on another host where possible.
@@ -75,27 +75,31 @@ def pair_replicas(
     return pairs
 
 
-def is_below_share(count: int, primaries: int) -> bool:
+def has_too_few_slots(count: int, primaries: int) -> bool:
     """Return True if a primary with ``count`` slots should get more when the cluster is rebalanced."""
     return count < int(SLOT_COUNT // primaries * (1 - _IMBALANCE))
 
 
-def rebalancing_move(shards: ShardMap, target: str, receivers: Iterable[str]) -> Optional[Move]:
+def next_rebalancing_move(shards: ShardMap, target: str, receivers: Iterable[str]) -> Optional[SlotMove]:
     """Return the next move that brings ``target`` up to its share, or None if it has its share.
 
     :param receivers: all primaries that are to own slots, including those that have none yet.
     """
-    primaries = len({*shards.owners, *receivers, target})
-    lacking = SLOT_COUNT // primaries - shards.owners.get(target, 0)
-    source = max(sorted(shards.owners), key=shards.owners.__getitem__)
-    count = min(lacking, shards.owners[source] - SLOT_COUNT // primaries)
-    return Move(source, target, highest_slots(shards.members[source].slots, count)) if count > 0 else None
+    primaries = len({*shards.slot_counts_by_primary, *receivers, target})
+    lacking = SLOT_COUNT // primaries - shards.slot_counts_by_primary.get(target, 0)
+    source = max(sorted(shards.slot_counts_by_primary), key=shards.slot_counts_by_primary.__getitem__)
+    count = min(lacking, shards.slot_counts_by_primary[source] - SLOT_COUNT // primaries)
+    return (
+        SlotMove(source, target, take_highest_numbered_slots(shards.members[source].slots, count))
+        if count > 0
+        else None
+    )
 
 
-def draining_move(shards: ShardMap, source: str, targets: AbstractSet[str]) -> Move:
+def next_draining_move(shards: ShardMap, source: str, targets: AbstractSet[str]) -> SlotMove:
     """Return the next move that empties ``source`` and leaves the targets with slot counts as even as possible."""
-    counts = sorted((shards.owners[name], name) for name in targets)
-    left = shards.owners[source]
+    counts = sorted((shards.slot_counts_by_primary[name], name) for name in targets)
+    left = shards.slot_counts_by_primary[source]
     level = min(-(-(left + sum(count for count, _name in counts[:n])) // n) for n in range(1, len(counts) + 1))
     count, target = counts[0]
-    return Move(source, target, highest_slots(shards.members[source].slots, level - count))
+    return SlotMove(source, target, take_highest_numbered_slots(shards.members[source].slots, level - count))

@@ -14,14 +14,14 @@ import math
 from dataclasses import dataclass
 from typing import AbstractSet, ClassVar, Iterator, Mapping, Optional, Sequence
 
-from ..._model.member_table import DEAD, RUNS, SILENT, Entry, MemberTable, quorum_of
+from ..._model.member_table import DEAD, RUNS, SILENT, MemberEntry, MemberTable, quorum_size
 from ..._model.nodes import COMPLETE, Discovery
 from ..._model.observation import Observation
 from ..._model.plan import CONNECT, PRUNE, REFUSE, Action
 from ..._model.reasons import Operation, Reason
-from ..._model.shards import ShardMap, ShardMember, slots_text
+from ..._model.shards import ShardMap, ShardMember, describe_slots
 from ..base import Obstacle, last_replica_obstacle, refuse_connect
-from .placement import first_primaries, is_below_share, pair_replicas
+from .placement import assign_replicas_to_primaries, choose_initial_primaries, has_too_few_slots
 from .voting import VotingRules
 
 _FEWEST_PRIMARIES = 3
@@ -57,10 +57,10 @@ class ShardedRules(VotingRules):
     def operation(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
         if verb == CONNECT:
             return Operation.MEET
-        has_slots = table and node in table.alive and node in shards_of(table).owners
+        has_slots = table and node in table.alive and node in get_shard_map(table).slot_counts_by_primary
         return Operation.DRAIN if has_slots else Operation.FORGET
 
-    def is_outdated(self, action: Action, table: Optional[MemberTable]) -> bool:
+    def is_action_outdated(self, action: Action, table: Optional[MemberTable]) -> bool:
         return False  # a node has several steps in one plan, and step_obstacle checks each
 
     def step_obstacle(self, action: Action, observation: Observation) -> Optional[Obstacle]:
@@ -69,62 +69,76 @@ class ShardedRules(VotingRules):
         if not table:
             return _NO_LIST
         if action.kind == PRUNE:
-            return _change_obstacle(table) or self._obstacle_to_leave(name, table)
+            return _change_obstacle(table) or self._why_removal_is_unsafe(name, table)
         if action.reason == Reason.REPAIR:
-            is_planned = any((one.node, one.operation) == (name, operation) for one in _repairs(table))
-            return None if is_planned else _changed(name)
+            is_planned = any((one.node, one.operation) == (name, operation) for one in _plan_most_urgent_repair(table))
+            return None if is_planned else _shard_changed_obstacle(name)
         if operation == Operation.MEET:
-            return _change_obstacle(table) if name in table.joinable else _changed(name)
-        shards = shards_of(table)
+            return _change_obstacle(table) if name in table.joinable else _shard_changed_obstacle(name)
+        shards = get_shard_map(table)
         if operation == Operation.ADD_SLOTS:
-            return _change_obstacle(table) if shards.is_forming and table.alive == shards.desired else _changed(name)
-        obstacle = _change_obstacle(table) or _coverage_obstacle(table)
+            return (
+                _change_obstacle(table)
+                if shards.is_being_created and table.alive == shards.desired
+                else _shard_changed_obstacle(name)
+            )
+        obstacle = _change_obstacle(table) or _unassigned_slots_obstacle(table)
         if obstacle:
             return obstacle
         primary = str(action.observer) if operation == Operation.REPLICATE else name
         if not table.alive >= {name, primary} or shards.members[primary].primary:
-            return _changed(name)
-        has_role = name in shards.owners or shards.replicas_of(name)
-        if operation == Operation.REPLICATE and (has_role or not (primary in shards.owners or self.rebalance)):
-            return _changed(name)
+            return _shard_changed_obstacle(name)
+        has_role = name in shards.slot_counts_by_primary or shards.replicas_of_primary(name)
+        if operation == Operation.REPLICATE and (
+            has_role or not (primary in shards.slot_counts_by_primary or self.rebalance)
+        ):
+            return _shard_changed_obstacle(name)
         return None
 
     # Additions.
 
-    def additions(
+    def plan_additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:
         table = observation.member_table
         if not table:
             return
-        repairs = _repairs(table)
+        repairs = _plan_most_urgent_repair(table)
         yield from repairs
         for node in sorted(wanted.intersection(table.foreign_nodes)):
             yield refuse_connect(node, Reason.OTHER_CLUSTER, table.foreign_nodes[node])
         for node in sorted(wanted & table.missing - table.joinable):
             yield refuse_connect(node, Reason.NO_ANSWER, "it is not a member, and can join only when it responds")
-        shards, joining = shards_of(table), sorted(wanted & table.joinable)
-        is_new = not shards.owners or (self.create and shards.is_forming)
-        obstacle = (self._creation_obstacle(discovery, table, wanted) if is_new else None) or _change_obstacle(table)
+        shards, joining = get_shard_map(table), sorted(wanted & table.joinable)
+        is_new = not shards.slot_counts_by_primary or (self.create and shards.is_being_created)
+        obstacle = (self._cluster_creation_obstacle(discovery, table, wanted) if is_new else None) or _change_obstacle(
+            table
+        )
         if obstacle:
             waiting = sorted(wanted & table.alive) if is_new else []
             yield from (refuse_connect(node, *obstacle) for node in (*waiting, *joining))
             return
         for node in joining:
-            yield _connect(Operation.MEET, node, _via(table, node), "it is empty and is not a member")
+            yield _connect_action(
+                Operation.MEET, node, _choose_member_to_call(table, node), "it is empty and is not a member"
+            )
         members = {**shards.members, **{node: ShardMember(shards.hosts.get(node, "")) for node in joining}}
         available = wanted & table.alive.union(joining)
         if is_new:
-            primaries = first_primaries(members, self.replicas or 0)
+            primaries = choose_initial_primaries(members, self.replicas or 0)
             detail = f"the slots are divided among {len(primaries)} primaries"
-            yield _connect(Operation.ADD_SLOTS, primaries[0], _via(table, primaries[0]), detail)
+            yield _connect_action(
+                Operation.ADD_SLOTS, primaries[0], _choose_member_to_call(table, primaries[0]), detail
+            )
             free = [name for name in sorted(available) if name not in primaries and not members[name].primary]
-            pairs = pair_replicas(members, {name: shards.replicas_of(name) for name in primaries}, free, math.inf)
-            yield from (_replicate(node, primary) for node, primary in pairs.items())
+            pairs = assign_replicas_to_primaries(
+                members, {name: shards.replicas_of_primary(name) for name in primaries}, free, math.inf
+            )
+            yield from (_replicate_action(node, primary) for node, primary in pairs.items())
         elif not shards.uncovered:
-            yield from self._roles(table, members, available, discovery.status == COMPLETE)
+            yield from self._plan_replicas_and_slots(table, members, available, discovery.status == COMPLETE)
 
-    def _creation_obstacle(
+    def _cluster_creation_obstacle(
         self, discovery: Discovery, table: MemberTable, wanted: frozenset[str]
     ) -> Optional[Obstacle]:
         """Return why no cluster is formed from empty nodes now."""
@@ -138,7 +152,7 @@ class ShardedRules(VotingRules):
             return Obstacle(Reason.NO_CLUSTER, detail)
         if discovery.status != COMPLETE:
             return Obstacle(Reason.PARTIAL, "the source did not list all nodes, and another one may be in the cluster")
-        if not shards_of(table).is_forming or not wanted.issuperset(table.by_name):
+        if not get_shard_map(table).is_being_created or not wanted.issuperset(table.by_name):
             detail = (
                 "the members have keys but no slots, or know unlisted nodes. Run CLUSTER RESET HARD on each of them"
             )
@@ -156,9 +170,9 @@ class ShardedRules(VotingRules):
         """Return how many replicas each primary should have: the option, or else the most that any primary has."""
         if self.replicas is not None:
             return self.replicas
-        return max((len(shards.replicas_of(name)) for name in shards.owners), default=0)
+        return max((len(shards.replicas_of_primary(name)) for name in shards.slot_counts_by_primary), default=0)
 
-    def _roles(
+    def _plan_replicas_and_slots(
         self, table: MemberTable, members: Mapping[str, ShardMember], available: AbstractSet[str], is_complete: bool
     ) -> Iterator[Action]:
         """Yield the steps that give replicas to the primaries that lack them, and then slots to new primaries.
@@ -166,33 +180,35 @@ class ShardedRules(VotingRules):
         :param members: includes the nodes that join in this plan.
         :param available: the wanted nodes that run and are members, or join in this plan.
         """
-        shards = shards_of(table)
+        shards = get_shard_map(table)
         limit = self.replica_limit(shards)
         empty = [name for name in sorted(available) if members[name].is_empty_primary]
-        primaries = [name for name in shards.owners if name in available]
-        primaries += [name for name in empty if self.rebalance and shards.replicas_of(name)]
+        primaries = [name for name in shards.slot_counts_by_primary if name in available]
+        primaries += [name for name in empty if self.rebalance and shards.replicas_of_primary(name)]
         # A desired replica counts while it is down, so that a restart does not move other replicas.
-        replicas = {name: [one for one in shards.replicas_of(name) if one in shards.desired] for name in primaries}
-        free = [name for name in empty if not shards.replicas_of(name)]
+        replicas = {
+            name: [one for one in shards.replicas_of_primary(name) if one in shards.desired] for name in primaries
+        }
+        free = [name for name in empty if not shards.replicas_of_primary(name)]
         may_move = (
             self.replicas is not None and is_complete and table.alive >= shards.desired.intersection(table.by_name)
         )
         movable = [one for names in replicas.values() for one in sorted(names)[limit:] if may_move and one in available]
         while True:
             for candidates in (free, movable):
-                for node, primary in pair_replicas(members, replicas, candidates, limit).items():
-                    yield _replicate(node, primary)
+                for node, primary in assign_replicas_to_primaries(members, replicas, candidates, limit).items():
+                    yield _replicate_action(node, primary)
                     replicas[primary].append(node)
                     candidates.remove(node)
             if not (free and self.rebalance):
                 break
             hosts = [members[name].host for name in replicas]
             replicas[free.pop(min(range(len(free)), key=lambda index: hosts.count(members[free[index]].host)))] = []
-        total = len({*shards.owners, *replicas})
+        total = len({*shards.slot_counts_by_primary, *replicas})
         for name in sorted(replicas) if self.rebalance else ():
-            if is_below_share(shards.owners.get(name, 0), total):
-                detail = f"it has {shards.owners.get(name, 0)} slots, which is less than its share"
-                yield _connect(Operation.MIGRATE_SLOTS, name, _via(table, name), detail)
+            if has_too_few_slots(shards.slot_counts_by_primary.get(name, 0), total):
+                detail = f"it has {shards.slot_counts_by_primary.get(name, 0)} slots, which is less than its share"
+                yield _connect_action(Operation.MIGRATE_SLOTS, name, _choose_member_to_call(table, name), detail)
 
     # Removals.
 
@@ -200,51 +216,57 @@ class ShardedRules(VotingRules):
         table = observation.member_table
         return _cluster_obstacle(table) if table else _NO_LIST
 
-    def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
+    def member_removal_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
         table = observation.member_table
         if not table or name not in table.by_name:
             return None
-        return super().member_obstacle(name, observation) or self._dead_owner_obstacle(table.by_name[name], table)
+        return super().member_removal_obstacle(name, observation) or self._dead_primary_obstacle(
+            table.by_name[name], table
+        )
 
-    def _dead_owner_obstacle(self, entry: Entry, table: MemberTable) -> Optional[Obstacle]:
+    def _dead_primary_obstacle(self, entry: MemberEntry, table: MemberTable) -> Optional[Obstacle]:
         """Return why a dead primary that still owns slots stays. Forgetting it would also stop its failover."""
-        member = shards_of(table).members[entry.name]
+        member = get_shard_map(table).members[entry.name]
         if entry.state != DEAD or not member.slots:
             return None
         if member.heir:
             return Obstacle(
                 Reason.OWNS_SLOTS,
-                f"it still owns {slots_text(member.slots)}, and stays until its replica {member.heir} has taken over. "
-                "If that does not happen within a minute, run CLUSTER FAILOVER FORCE on the replica",
+                f"it still owns {describe_slots(member.slots)}, and stays until its replica {member.heir} has taken "
+                f"over. If that does not happen within a minute, run CLUSTER FAILOVER FORCE on the replica",
             )
         obstacle = last_replica_obstacle(entry.sole_replicas, self.accept_loss)
-        shards = shards_of(table)
-        for name in shards.replicas_of(entry.name):
+        shards = get_shard_map(table)
+        for name in shards.replicas_of_primary(entry.name):
             if obstacle and (name not in table.alive or shards.members[name].has_keys):
                 advice = f"Its replica {name} may have an older copy. To use that, run CLUSTER FAILOVER FORCE on it"
                 return obstacle._replace(detail=f"{obstacle.detail}. {advice}")
         return obstacle
 
-    def removals(self, name: str, leaving: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
+    def plan_removals(
+        self, name: str, leaving: frozenset[str], observation: Observation, detail: str
+    ) -> Iterator[Action]:
         table = observation.member_table
         if not table or name not in table.by_name:
             return
-        obstacle = self._obstacle_to_leave(name, table, leaving) or self._order_obstacle(name, leaving, table)
+        obstacle = self._why_removal_is_unsafe(name, table, leaving) or self._why_removal_must_wait(
+            name, leaving, table
+        )
         if obstacle:
             yield Action(REFUSE, name, obstacle.reason, refused=PRUNE, detail=obstacle.detail)
         else:
-            yield Action(PRUNE, name, Reason.NOT_DESIRED, _via(table, name), detail=detail)
+            yield Action(PRUNE, name, Reason.NOT_DESIRED, _choose_member_to_call(table, name), detail=detail)
 
-    def _obstacle_to_leave(
+    def _why_removal_is_unsafe(
         self, name: str, table: MemberTable, leaving: Optional[AbstractSet[str]] = None
     ) -> Optional[Obstacle]:
         """Return why removing a member is unsafe.
 
         :param leaving: the members that the plan removes. None after planning, when any undesired member counts.
         """
-        shards, entry = shards_of(table), table.by_name.get(name)
+        shards, entry = get_shard_map(table), table.by_name.get(name)
         if not entry or entry.may_be or name in shards.desired:
-            return _changed(name)
+            return _shard_changed_obstacle(name)
         for other in table.entries:
             is_leaving = other.name not in shards.desired if leaving is None else other.name in leaving
             if other.state == SILENT or (other.state == DEAD and not other.lost and not is_leaving):
@@ -254,30 +276,34 @@ class ShardedRules(VotingRules):
                     f"member must forget it. Start {other.name}, or remove it too",
                 )
         primary = shards.members[name].primary
-        if primary in shards.owners and primary not in table.alive:
+        if primary in shards.slot_counts_by_primary and primary not in table.alive:
             return Obstacle(
                 Reason.LAST_COPY, f"its primary {primary} is down, so it may have the only copy of the shard"
             )
         if entry.state == DEAD:
-            return self._dead_owner_obstacle(entry, table)
-        if name in shards.owners and not self.drain:
-            detail = f"it owns {slots_text(shards.members[name].slots)}. To move them, set policy.drain: true"
+            return self._dead_primary_obstacle(entry, table)
+        if name in shards.slot_counts_by_primary and not self.drain:
+            detail = f"it owns {describe_slots(shards.members[name].slots)}. To move them, set policy.drain: true"
             return Obstacle(Reason.DRAIN, detail)
-        if name in shards.owners and not staying_owners(table):
+        if name in shards.slot_counts_by_primary and not remaining_primaries(table):
             detail = (
                 "no listed primary has slots. Add a node with driver_config.rebalance: true, or list a primary again"
             )
             return Obstacle(Reason.LAST_COPY, detail)
-        if name not in shards.owners and not shards.members[name].primary and shards.members[name].has_keys:
+        if (
+            name not in shards.slot_counts_by_primary
+            and not shards.members[name].primary
+            and shards.members[name].has_keys
+        ):
             detail = f"it has keys but no slots. Run {self.repair_command} to keep the keys, or delete them"
             return Obstacle(Reason.DATA, detail)
-        return _coverage_obstacle(table)
+        return _unassigned_slots_obstacle(table)
 
-    def _order_obstacle(self, name: str, leaving: frozenset[str], table: MemberTable) -> Optional[Obstacle]:
+    def _why_removal_must_wait(self, name: str, leaving: frozenset[str], table: MemberTable) -> Optional[Obstacle]:
         """Return why a member has to wait for other changes, or why the cluster cannot spare it."""
-        shards = shards_of(table)
+        shards = get_shard_map(table)
         if table.by_name[name].state == DEAD:
-            if name in shards.owners and table.joinable:
+            if name in shards.slot_counts_by_primary and table.joinable:
                 return Obstacle(
                     Reason.CHANGING, f"it is removed after {min(table.joinable)} has joined to take its slots"
                 )
@@ -285,20 +311,20 @@ class ShardedRules(VotingRules):
         if table.missing:
             return Obstacle(Reason.CHANGING, f"it is removed after {min(table.missing)} has joined")
         # Primaries go before replicas, so that a shard keeps its replicas for as long as it has data.
-        first = min(leaving, key=lambda one: (one in table.alive, one not in shards.owners, one))
+        first = min(leaving, key=lambda one: (one in table.alive, one not in shards.slot_counts_by_primary, one))
         if first != name:
             return Obstacle(Reason.CHANGING, f"members are removed one at a time, and {first} is removed first")
         primary = shards.members[name].primary
-        if primary in shards.owners:
+        if primary in shards.slot_counts_by_primary:
             return self._replica_obstacle(name, str(primary), shards)
-        tolerance = len(shards.owners) - 1 - quorum_of(len(shards.owners) - 1)
-        if name in shards.owners and tolerance < min(self.min_tolerance, table.tolerance):
+        tolerance = len(shards.slot_counts_by_primary) - 1 - quorum_size(len(shards.slot_counts_by_primary) - 1)
+        if name in shards.slot_counts_by_primary and tolerance < min(self.min_tolerance, table.tolerance):
             detail = f"without it {tolerance} primaries could fail, and policy.min_tolerance is {self.min_tolerance}"
             return Obstacle(Reason.MIN_TOLERANCE, f"{detail}: add a primary first, or lower the option")
         return None
 
     def _replica_obstacle(self, name: str, primary: str, shards: ShardMap) -> Optional[Obstacle]:
-        others = [one for one in shards.replicas_of(primary) if one != name]
+        others = [one for one in shards.replicas_of_primary(primary) if one != name]
         for one in others:
             if one in shards.desired and not shards.members[one].is_synced:
                 return Obstacle(Reason.CHANGING, f"it is removed after {one} has copied the data of {primary}")
@@ -310,61 +336,77 @@ class ShardedRules(VotingRules):
         return None
 
 
-def shards_of(table: MemberTable) -> ShardMap:
+def get_shard_map(table: MemberTable) -> ShardMap:
     return table.shards or ShardMap({})
 
 
-def staying_owners(table: MemberTable) -> frozenset[str]:
+def remaining_primaries(table: MemberTable) -> frozenset[str]:
     """Return the primaries that may receive the slots and the replicas of a member that leaves."""
-    shards = shards_of(table)
-    return shards.desired.intersection(shards.owners, table.alive)
+    shards = get_shard_map(table)
+    return shards.desired.intersection(shards.slot_counts_by_primary, table.alive)
 
 
 def empty_primaries(table: MemberTable) -> list[str]:
     """Return the desired, running primaries that have neither slots nor keys."""
-    shards = shards_of(table)
+    shards = get_shard_map(table)
     return [name for name in sorted(shards.desired & table.alive) if shards.members[name].is_empty_primary]
 
 
-def _repairs(table: MemberTable) -> list[Action]:
+def _plan_most_urgent_repair(table: MemberTable) -> list[Action]:
     """Return the actions of the most urgent repair: reconnecting members, a failover, or finishing a migration.
 
     A repair never adds or removes a member.
     """
-    shards = shards_of(table)
+    shards = get_shard_map(table)
     cut_off = [name for name in shards.cut_off if name in shards.desired]
     if cut_off:
         detail = f"some members do not reach {', '.join(cut_off)}"
-        return [_connect(Operation.MEET, cut_off[0], _via(table, cut_off[0]), detail, Reason.REPAIR)]
+        return [
+            _connect_action(
+                Operation.MEET, cut_off[0], _choose_member_to_call(table, cut_off[0]), detail, Reason.REPAIR
+            )
+        ]
     if table.blocker:
         return []
     # Members do not fail over a primary at whose address another node answers.
     heirs = {shards.members[one.name].heir: one for one in table.voters if one.lost and not one.may_be}
     failovers = [
-        _connect(Operation.FAILOVER, heir, _via(table, heir), f"its primary {one.name} lost its data", Reason.REPAIR)
+        _connect_action(
+            Operation.FAILOVER,
+            heir,
+            _choose_member_to_call(table, heir),
+            f"its primary {one.name} lost its data",
+            Reason.REPAIR,
+        )
         for heir, one in heirs.items()
         if heir
     ]
-    if failovers or not shards.interrupted or shards.uncovered or _silent_obstacle(table):
+    if failovers or not shards.interrupted or shards.uncovered or _unresponsive_member_obstacle(table):
         return failovers
     source, _target, slots = shards.interrupted
-    detail = f"an interrupted run left {slots_text(slots)} open"
-    return [_connect(Operation.FINISH_MIGRATION, source, _via(table, source), detail, Reason.REPAIR)]
+    detail = f"an interrupted run left {describe_slots(slots)} open"
+    return [
+        _connect_action(
+            Operation.FINISH_MIGRATION, source, _choose_member_to_call(table, source), detail, Reason.REPAIR
+        )
+    ]
 
 
 def _cluster_obstacle(table: MemberTable) -> Optional[Obstacle]:
     """Return what blocks every change except a repair."""
-    shards = shards_of(table)
+    shards = get_shard_map(table)
     if table.blocker:
         return Obstacle(Reason.PARTITIONED if table.is_partitioned else Reason.NO_QUORUM, table.blocker)
     if shards.resharding:
         return Obstacle(Reason.CHANGING, shards.resharding)
     if shards.interrupted:
-        return Obstacle(Reason.CHANGING, f"the migration of {slots_text(shards.interrupted.slots)} is finished first")
+        return Obstacle(
+            Reason.CHANGING, f"the migration of {describe_slots(shards.interrupted.slots)} is finished first"
+        )
     return Obstacle(Reason.UNSTEADY, shards.unsettled) if shards.unsettled else None
 
 
-def _silent_obstacle(table: MemberTable) -> Optional[Obstacle]:
+def _unresponsive_member_obstacle(table: MemberTable) -> Optional[Obstacle]:
     for entry in table.entries:
         if entry.state == SILENT:
             return Obstacle(Reason.NO_ANSWER, f"member {entry.name} does not respond, but {entry.why}")
@@ -372,28 +414,30 @@ def _silent_obstacle(table: MemberTable) -> Optional[Obstacle]:
 
 
 def _change_obstacle(table: MemberTable) -> Optional[Obstacle]:
-    return _cluster_obstacle(table) or _silent_obstacle(table)
+    return _cluster_obstacle(table) or _unresponsive_member_obstacle(table)
 
 
-def _coverage_obstacle(table: MemberTable) -> Optional[Obstacle]:
-    uncovered = shards_of(table).uncovered
-    detail = f"no running primary serves {slots_text(uncovered)}, and that has to be fixed first"
+def _unassigned_slots_obstacle(table: MemberTable) -> Optional[Obstacle]:
+    uncovered = get_shard_map(table).uncovered
+    detail = f"no running primary serves {describe_slots(uncovered)}, and that has to be fixed first"
     return Obstacle(Reason.CHANGING, detail) if uncovered else None
 
 
-def _changed(name: str) -> Obstacle:
+def _shard_changed_obstacle(name: str) -> Obstacle:
     return Obstacle(Reason.CHANGING, f"{name} or its shard has changed since the step was planned")
 
 
-def _via(table: MemberTable, node: str) -> str:
+def _choose_member_to_call(table: MemberTable, node: str) -> str:
     """Return the running member through which a step on ``node`` is made, preferring a primary other than ``node``."""
-    running: Sequence[Entry] = [entry for entry in table.entries if entry.state == RUNS]
+    running: Sequence[MemberEntry] = [entry for entry in table.entries if entry.state == RUNS]
     return min(running, key=lambda entry: (entry.name == node, not entry.voter, entry.name)).name
 
 
-def _connect(operation: Operation, node: str, observer: str, detail: str, reason: Reason = Reason.MISSING) -> Action:
+def _connect_action(
+    operation: Operation, node: str, observer: str, detail: str, reason: Reason = Reason.MISSING
+) -> Action:
     return Action(CONNECT, node, reason, observer, detail=detail, operation=operation)
 
 
-def _replicate(node: str, primary: str) -> Action:
-    return _connect(Operation.REPLICATE, node, primary, f"it becomes a replica of {primary}")
+def _replicate_action(node: str, primary: str) -> Action:
+    return _connect_action(Operation.REPLICATE, node, primary, f"it becomes a replica of {primary}")

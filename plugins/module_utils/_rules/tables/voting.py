@@ -13,7 +13,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import AbstractSet, ClassVar, Iterable, Iterator, Mapping, Optional, Sequence
 
-from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, Entry, MemberTable, quorum_of
+from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberEntry, MemberTable, quorum_size
 from ..._model.nodes import Discovery
 from ..._model.observation import Observation
 from ..._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Stage
@@ -46,7 +46,7 @@ class VotingRules(Rules):
         entry = next((one for one in table.entries if called_member in (one.id, one.name)), None)
         return not entry or entry.state in _NO_REQUEST_IN_FLIGHT
 
-    def additions(
+    def plan_additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:
         table = observation.member_table
@@ -69,7 +69,7 @@ class VotingRules(Rules):
             elif obstacle:
                 yield refuse_connect(node, *obstacle)
             elif not entry and learner:
-                yield refuse_connect(node, Reason.CHANGING, _waits_for_learner(learner))
+                yield refuse_connect(node, Reason.CHANGING, _describe_pending_learner(learner))
             else:
                 learner = node
                 why = "it is a learner" if entry else "it is not a member"
@@ -101,7 +101,9 @@ class VotingRules(Rules):
         for entry in table.voters:
             if entry.state == UNSTARTED:
                 problem = f"voting member {entry.name} has never started, which blocks all other changes"
-                return Obstacle(Reason.UNSTARTED, _with_remedy(f"{problem}: {entry.start_instructions}", entry))
+                return Obstacle(
+                    Reason.UNSTARTED, _append_removal_advice(f"{problem}: {entry.start_instructions}", entry)
+                )
         return None
 
     def _addition_obstacle(self, observation: Observation, staying: AbstractSet[str]) -> Optional[Obstacle]:
@@ -112,28 +114,32 @@ class VotingRules(Rules):
         obstacle, table = self.removal_blocker(observation), observation.member_table
         for entry in table.voters if table and not obstacle else ():
             if entry.name in staying and (entry.state != RUNS or entry.peer_problem):
-                return Obstacle(Reason.CHANGING, _waits_for_voter(entry))
+                return Obstacle(Reason.CHANGING, _describe_blocking_voter(entry))
         return obstacle
 
-    def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
+    def member_removal_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
         """Return why this member may not be removed now: it may be a listed node, or may be running."""
         entry = _table_entry(name, observation)
         if not entry:
             return None
         if entry.state == UNSTARTED and not (entry.added_by_run and not entry.voter):
             detail = f"another tool or an operator added it (id {entry.id}) and may be about to start it"
-            return Obstacle(Reason.UNSTARTED, _with_remedy(detail, entry))
+            return Obstacle(Reason.UNSTARTED, _append_removal_advice(detail, entry))
         if entry.may_be:
             detail = (
                 f"it may be the listed node {entry.may_be}, which is unreachable, so it stays until that node responds "
                 "or is no longer listed"
             )
-            return Obstacle(Reason.UNIDENTIFIED, detail if entry.state == RUNS else _with_remedy(detail, entry))
+            return Obstacle(
+                Reason.UNIDENTIFIED, detail if entry.state == RUNS else _append_removal_advice(detail, entry)
+            )
         if entry.state == SILENT:
             return Obstacle(Reason.NO_ANSWER, f"it does not respond, but {entry.why}")
         return None
 
-    def removals(self, name: str, leaving: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
+    def plan_removals(
+        self, name: str, leaving: frozenset[str], observation: Observation, detail: str
+    ) -> Iterator[Action]:
         table, entry = observation.member_table, _table_entry(name, observation)
         if not table or not entry:
             return
@@ -143,12 +149,14 @@ class VotingRules(Rules):
         else:
             yield Action(PRUNE, name, Reason.NOT_DESIRED, member_to_call(table, name), detail=detail)
 
-    def _live_removal_obstacle(self, entry: Entry, leaving: frozenset[str], table: MemberTable) -> Optional[Obstacle]:
+    def _live_removal_obstacle(
+        self, entry: MemberEntry, leaving: frozenset[str], table: MemberTable
+    ) -> Optional[Obstacle]:
         """Return why a running member is not removed now."""
         if not self.drain:
             return Obstacle(Reason.DRAIN, "it is running: stop it, or set policy.drain: true to drain and remove it")
         leaving_entries = [one for one in table.entries if one.name in leaving]
-        first = min(leaving_entries, key=lambda one: _removal_order(one, table), default=entry)
+        first = min(leaving_entries, key=lambda one: _removal_sort_key(one, table), default=entry)
         if first != entry:
             return Obstacle(Reason.CHANGING, f"members are removed one at a time, and {first.name} is removed first")
         if not entry.voter:
@@ -157,11 +165,11 @@ class VotingRules(Rules):
             return Obstacle(Reason.CHANGING, f"it is removed after {min(table.missing)} has been added")
         for other in table.entries:
             if not other.voter:
-                return Obstacle(Reason.CHANGING, _waits_for_learner(other.name))
+                return Obstacle(Reason.CHANGING, _describe_pending_learner(other.name))
             if other.peer_problem and other.state == RUNS and not entry.peer_problem:
                 return Obstacle(Reason.CHANGING, f"it is removed once the other members can reach {other.name}")
         voters, running = len(table.voters) - 1, len(table.running) - 1
-        tolerance = running - quorum_of(voters)
+        tolerance = running - quorum_size(voters)
         if tolerance < 0:
             detail = f"without it only {running} of {voters} voters would run, which is not a quorum"
             return Obstacle(Reason.NO_QUORUM, f"{detail}: start or remove the unreachable voters first")
@@ -170,7 +178,7 @@ class VotingRules(Rules):
             return Obstacle(Reason.MIN_TOLERANCE, f"{detail}: add a member first, or lower the option")
         return None
 
-    def with_operations(self, actions: Iterable[Action], observation: Observation) -> Iterator[Action]:
+    def assign_operations(self, actions: Iterable[Action], observation: Observation) -> Iterator[Action]:
         for action in actions:
             if action.kind == KEEP or action.operation:
                 yield action
@@ -187,7 +195,7 @@ class VotingRules(Rules):
             return Operation.ADD_LEARNER
         return Operation.UPDATE_PEER_URL if entry.voter and entry.peer_problem else Operation.PROMOTE
 
-    def is_outdated(self, action: Action, table: Optional[MemberTable]) -> bool:
+    def is_action_outdated(self, action: Action, table: Optional[MemberTable]) -> bool:
         """Return True if the node of a planned action needs another operation by now."""
         return action.operation != self.operation(action.kind, action.node, table)
 
@@ -196,12 +204,12 @@ class VotingRules(Rules):
         prunes = [(action,) for action in actions if action.kind == PRUNE]
         return (*prunes, *((action,) for action in actions if action.kind == CONNECT))
 
-    def guard(self, stage: Stage, observation: Observation) -> Mapping[Action, Obstacle]:
+    def find_actions_to_cancel(self, stage: Stage, observation: Observation) -> Mapping[Action, Obstacle]:
         """Return the actions of a later stage that a new observation no longer allows."""
-        found = {action: self._guard_obstacle(action, observation) for action in stage}
+        found = {action: self._why_action_must_be_cancelled(action, observation) for action in stage}
         return {action: obstacle for action, obstacle in found.items() if obstacle}
 
-    def _guard_obstacle(self, action: Action, observation: Observation) -> Optional[Obstacle]:
+    def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Optional[Obstacle]:
         if action.operation == Operation.UPDATE_PEER_URL:
             return self.removal_blocker(observation)
         if action.kind == CONNECT:
@@ -210,14 +218,14 @@ class VotingRules(Rules):
         # A running member is only ever removed in the first stage, so this one was dead when the plan was made.
         if entry and entry.state == RUNS:
             return Obstacle(Reason.PRUNE_LIVE, "it is responding again")
-        return self.removal_blocker(observation) or self.member_obstacle(action.node, observation)
+        return self.removal_blocker(observation) or self.member_removal_obstacle(action.node, observation)
 
 
-def _table_entry(name: str, observation: Observation) -> Optional[Entry]:
+def _table_entry(name: str, observation: Observation) -> Optional[MemberEntry]:
     return observation.member_table.by_name.get(name) if observation.member_table else None
 
 
-def _removal_order(entry: Entry, table: MemberTable) -> tuple[bool, bool, bool, bool, str]:
+def _removal_sort_key(entry: MemberEntry, table: MemberTable) -> tuple[bool, bool, bool, bool, str]:
     """Sort stopped members first, then learners, then voters that their peers cannot reach.
 
     The leader is last, because writes stall while the leader changes.
@@ -225,16 +233,16 @@ def _removal_order(entry: Entry, table: MemberTable) -> tuple[bool, bool, bool, 
     return entry.state == RUNS, entry.voter, not entry.peer_problem, entry.name == table.leader, entry.name
 
 
-def _waits_for_learner(name: str) -> str:
+def _describe_pending_learner(name: str) -> str:
     return f"one change is made at a time, and learner {name} must first be promoted or removed"
 
 
-def _waits_for_voter(entry: Entry) -> str:
+def _describe_blocking_voter(entry: MemberEntry) -> str:
     problem = "cannot be reached by the other members" if entry.peer_problem else "is unreachable"
     return f"voting member {entry.name} {problem}. No member is added or promoted until that is fixed or it is removed"
 
 
-def _with_remedy(detail: str, entry: Entry) -> str:
+def _append_removal_advice(detail: str, entry: MemberEntry) -> str:
     return f"{detail}. {entry.to_remove}" if entry.to_remove else detail
 
 

@@ -32,11 +32,11 @@ def discover_with_pattern(config: Mapping[str, Any], discover: Callable[[Mapping
     pattern = config["node_basename"]
     found = discover({**config, "node_basename": _PLACEHOLDER})
     unlisted = [Node(name) for name in sorted(found.still_running)]
-    hosts = list(dict.fromkeys(_host_of(node) for node in (*found.nodes, *unlisted) if _is_unnamed(node)))
+    hosts = list(dict.fromkeys(_node_host(node) for node in (*found.nodes, *unlisted) if _is_unnamed(node)))
     timeout = min(config["timeout"], _MAX_TIMEOUT)
     answers = dict(zip(hosts, asyncio.run(query_epmds(hosts, config["epmd_port"], timeout))))
-    nodes, problems = _with_names(found.nodes, pattern, answers)
-    still_running, more_problems = _with_names(unlisted, pattern, answers)
+    nodes, problems = _resolve_node_names(found.nodes, pattern, answers)
+    still_running, more_problems = _resolve_node_names(unlisted, pattern, answers)
     reasons = [*(reason.replace(_PLACEHOLDER, pattern) for reason in found.reasons), *problems, *more_problems]
     return replace(
         found,
@@ -52,17 +52,19 @@ async def query_epmds(hosts: Sequence[str], epmd_port: int, timeout: float) -> l
     """Query the epmd of each host concurrently. The timeout applies to each host."""
     slots = asyncio.Semaphore(_MAX_CONCURRENT)
 
-    async def query(host: str) -> EpmdAnswer:
+    async def query_one_epmd(host: str) -> EpmdAnswer:
         async with slots:
             try:
-                return await epmd.names(host, epmd_port, timeout)
+                return await epmd.list_registered_nodes(host, epmd_port, timeout)
             except UnreachableError as error:
                 return str(error)
 
-    return await asyncio.gather(*map(query, hosts))
+    return await asyncio.gather(*map(query_one_epmd, hosts))
 
 
-def _with_names(nodes: Sequence[Node], pattern: str, answers: Mapping[str, EpmdAnswer]) -> tuple[list[Node], list[str]]:
+def _resolve_node_names(
+    nodes: Sequence[Node], pattern: str, answers: Mapping[str, EpmdAnswer]
+) -> tuple[list[Node], list[str]]:
     """Return the nodes under their real names, and a reason for each node whose name is unknown."""
     named: list[Node] = []
     problems: list[str] = []
@@ -70,7 +72,7 @@ def _with_names(nodes: Sequence[Node], pattern: str, answers: Mapping[str, EpmdA
         if not _is_unnamed(node):
             named.append(node)
             continue
-        host, answer = node.name.partition("@")[2], answers[_host_of(node)]
+        host, answer = node.name.partition("@")[2], answers[_node_host(node)]
         if isinstance(answer, str):
             problems.append(f"the name of {pattern}@{host} is unknown: {answer}. Check the host and config.epmd_port")
             continue
@@ -93,5 +95,5 @@ def _is_unnamed(node: Node) -> bool:
     return node.name.startswith(f"{_PLACEHOLDER}@")
 
 
-def _host_of(node: Node) -> str:
+def _node_host(node: Node) -> str:
     return node.address or node.name.partition("@")[2]

@@ -11,12 +11,12 @@ from __future__ import annotations
 
 from typing import Any, Iterable, Mapping, Optional, Sequence
 
-from ..._model.addresses import canonical, parse_ip, why_unusable
+from ..._model.addresses import canonical_ip, parse_ip, why_address_is_unusable
 from ..._model.errors import OptionError
-from ..._model.names import check_node_name, why_not_a_host
+from ..._model.names import check_node_name, why_host_is_invalid
 from ..._model.nodes import Discovery, Node
-from .node_entries import name_key, parse_node
-from .programs import safe_line
+from .node_entries import name_comparison_key, parse_node
+from .programs import sanitize_program_message
 
 _MAX_REASONS = 10
 
@@ -35,9 +35,11 @@ def discovery_from_entries(
         try:
             node = _parse_listed_node(label, entry, config["node_basename"], bool(config["verbatim"]))
         except OptionError as error:
-            reasons.append(f"{label} is skipped: {safe_line(str(error).replace(label, '', 1).lstrip('.: '))}")
+            reasons.append(
+                f"{label} is skipped: {sanitize_program_message(str(error).replace(label, '', 1).lstrip('.: '))}"
+            )
             continue
-        first, first_label = seen.setdefault(name_key(node.name), (node, label))
+        first, first_label = seen.setdefault(name_comparison_key(node.name), (node, label))
         if first is not node:
             reasons.append(f"{first_label} and {label} are both the node {node.name}. List each node once")
     nodes = [node for node, _label in seen.values()]
@@ -64,15 +66,19 @@ def _parse_listed_node(label: str, entry: Any, basename: Optional[str], verbatim
         host = node.name if verbatim else parse_node(label, node.name, verbatim).address
         node = node._replace(name=check_node_name(label, f"{basename}@{host}"))
     address = node.address or ""
-    if not verbatim and (problem := _why_not_an_address(address)):
+    if not verbatim and (problem := _why_address_is_invalid(address)):
         raise OptionError(label, f"its address {problem}")
     return node
 
 
-def _why_not_an_address(address: str) -> Optional[str]:
+def _why_address_is_invalid(address: str) -> Optional[str]:
     if any(character.isspace() or character in "/@{" for character in address):
         return "is not a host, host:port or URL"
-    if canonical(address):
-        return f"{address} is not a unicast address that can be reached" if why_unusable(parse_ip(address)) else None
-    problem = why_not_a_host(address)
+    if canonical_ip(address):
+        return (
+            f"{address} is not a unicast address that can be reached"
+            if why_address_is_unusable(parse_ip(address))
+            else None
+        )
+    problem = why_host_is_invalid(address)
     return f"{address!r} {problem}" if problem else None

@@ -120,7 +120,7 @@ def _parse_nameserver(option: str, entry: str, default_port: int) -> Nameserver:
     return Nameserver(address, port)
 
 
-def exchange(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: bool) -> Message:
+def query_nameserver(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: bool) -> Message:
     """Return the nameserver's complete response, whatever its rcode, with each record in an RRset of its own.
 
     A server that rejects EDNS is queried again without it (RFC 6891 section 6.2.2), within the same deadline.
@@ -139,7 +139,7 @@ def exchange(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: 
     started = time.monotonic()
     if not tcp:
         try:
-            response, query = _with_edns_fallback(_query_over_udp, server, queries, deadline)
+            response, query = _query_with_edns_fallback(_query_over_udp, server, queries, deadline)
         except OSError as error:
             raise NameserverError(
                 f"UDP: {_describe_os_error(error, started)}: check config.nameservers and its port"
@@ -150,7 +150,7 @@ def exchange(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: 
             queries = [query]
     context = "TCP" if tcp else "the UDP answer is truncated, and TCP failed"
     try:
-        response, _query = _with_edns_fallback(_query_over_tcp, server, queries, deadline)
+        response, _query = _query_with_edns_fallback(_query_over_tcp, server, queries, deadline)
     except OSError as error:
         raise NameserverError(
             f"{context}: {_describe_os_error(error, started)}: open TCP port {server.port} on the nameserver"
@@ -162,7 +162,7 @@ def exchange(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: 
     return response
 
 
-def _with_edns_fallback(
+def _query_with_edns_fallback(
     transport: Callable[[Nameserver, Sequence[Message], float], tuple[Message, Message]],
     server: Nameserver,
     queries: Sequence[Message],
@@ -216,7 +216,7 @@ def _receive_datagram(sock: socket.socket, queries: Sequence[Message], timeout: 
     import dns.message
     import dns.query
 
-    with _translated_errors():
+    with _translate_dns_errors():
         try:
             response = dns.query.receive_udp(
                 sock, expiration=time.time() + timeout, one_rr_per_rrset=True, raise_on_truncation=True
@@ -235,7 +235,7 @@ def _query_over_tcp(server: Nameserver, queries: Sequence[Message], deadline: fl
 
     query, *fallback = queries
     try:
-        with _translated_errors():
+        with _translate_dns_errors():
             timeout = deadline - time.monotonic()
             return dns.query.tcp(query, server.address, timeout, server.port, one_rr_per_rrset=True), query
     except (NameserverError, ConnectionResetError, BrokenPipeError):
@@ -245,7 +245,7 @@ def _query_over_tcp(server: Nameserver, queries: Sequence[Message], deadline: fl
 
 
 @contextlib.contextmanager
-def _translated_errors() -> Iterator[None]:
+def _translate_dns_errors() -> Iterator[None]:
     """Turn each error of dnspython into a :class:`NameserverError` or an ``OSError``."""
     import dns.exception
     import dns.query

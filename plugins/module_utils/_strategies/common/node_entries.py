@@ -23,11 +23,11 @@ def parse_node(option: str, entry: Any, verbatim: bool) -> Node:
     :raises OptionError: the entry is not a node.
     """
     if isinstance(entry, Mapping):
-        return _node_of_mapping(option, entry, verbatim)
-    return _node_of_name(option, entry, verbatim)
+        return _parse_node_from_mapping(option, entry, verbatim)
+    return _parse_node_from_name(option, entry, verbatim)
 
 
-def _node_of_name(option: str, text: Any, verbatim: bool) -> Node:
+def _parse_node_from_name(option: str, text: Any, verbatim: bool) -> Node:
     """Parse a node from its name. The port stays in a name without ``@``, to distinguish nodes on one host."""
     if not isinstance(text, str):
         check_name(option, text)
@@ -44,24 +44,26 @@ def _node_of_name(option: str, text: Any, verbatim: bool) -> Node:
     return Node(name, endpoint.host, port=endpoint.port, scheme=endpoint.scheme)
 
 
-def _node_of_mapping(option: str, entry: Mapping[str, Any], verbatim: bool) -> Node:
+def _parse_node_from_mapping(option: str, entry: Mapping[str, Any], verbatim: bool) -> Node:
     for key in entry:
         if key not in _KEYS:
             raise OptionError(f"{option}.{key}", f"is not a key of a node (its keys: {', '.join(_KEYS)})")
     given = {key: value for key, value in entry.items() if value is not None}
     if "name" not in given:
         raise OptionError(f"{option}.name", "is required")
-    node = _node_of_name(f"{option}.name", given["name"], verbatim)
+    node = _parse_node_from_name(f"{option}.name", given["name"], verbatim)
     if "address" in given:
-        node = _with_address(f"{option}.address", node, given["address"], verbatim)
-    node = _with_port(f"{option}.port", node, _port(option, given, "port"))
+        node = _set_node_address(f"{option}.address", node, given["address"], verbatim)
+    node = _set_node_port(f"{option}.port", node, _parse_port_key(option, given, "port"))
     state = given.get("state", READY)
     if state not in NODE_STATES:
         raise OptionError(f"{option}.state", f"{state!r} is not one of {', '.join(NODE_STATES)}")
     attributes = given.get("attributes", {})
     if not isinstance(attributes, Mapping):
         raise OptionError(f"{option}.attributes", f"{attributes!r} is not a dictionary")
-    node = node._replace(peer_port=_port(option, given, "peer_port"), peer_address=_peer_address(option, given))
+    node = node._replace(
+        peer_port=_parse_port_key(option, given, "peer_port"), peer_address=_peer_address(option, given)
+    )
     return node._replace(state=state, attributes=dict(attributes))
 
 
@@ -78,7 +80,7 @@ def _peer_address(option: str, given: Mapping[str, Any]) -> Optional[str]:
     return ",".join(texts)
 
 
-def _with_address(option: str, node: Node, address: Any, verbatim: bool) -> Node:
+def _set_node_address(option: str, node: Node, address: Any, verbatim: bool) -> Node:
     """Set a node's address. An address that is not a host, host:port or URL, such as a socket path, is kept as is."""
     if not isinstance(address, str) or not address.strip():
         raise OptionError(option, f"{address!r} is not an address")
@@ -92,22 +94,22 @@ def _with_address(option: str, node: Node, address: Any, verbatim: bool) -> Node
     # If the node also has an address, a name such as kv:1 may be only a label, not host:port.
     is_label = node.port is not None and has_port(node.name.rpartition("@")[2]) and not node.scheme
     node = node._replace(address=address if verbatim else host, scheme=scheme or node.scheme, port_is_hint=is_label)
-    return _with_port(option, node, port)
+    return _set_node_port(option, node, port)
 
 
-def _with_port(option: str, node: Node, port: Optional[int]) -> Node:
+def _set_node_port(option: str, node: Node, port: Optional[int]) -> Node:
     if port and node.known_port not in (None, port):
         raise OptionError(option, f"gives port {port} to {node.name!r}, which already has port {node.port}: keep one")
     return node._replace(port=port, port_is_hint=False) if port else node
 
 
-def _port(option: str, given: Mapping[str, Any], key: str) -> Optional[int]:
+def _parse_port_key(option: str, given: Mapping[str, Any], key: str) -> Optional[int]:
     if key in given and parse_port(given[key]) is None:
         raise OptionError(f"{option}.{key}", "is not a number from 1 to 65535")
     return parse_port(given.get(key))
 
 
-def name_key(name: str) -> str:
+def name_comparison_key(name: str) -> str:
     """Return a key that is equal for all spellings of the host after an ``@``, of an IP address, or of ``host:port``.
 
     Any other name is its own key, since the case of its letters may matter.

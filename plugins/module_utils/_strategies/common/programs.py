@@ -11,7 +11,7 @@ import re
 from typing import Any, Mapping, Optional, Sequence
 
 from ..._io import process
-from ..._io.text import masked, one_line
+from ..._io.text import mask_credentials, truncate_to_one_line
 from ..._model.errors import DiscoveryError, UnreachableError
 
 NESTED_VARIABLE = "SELFHEAL_CLUSTER_IN_DISCOVERY"
@@ -30,7 +30,7 @@ def run_program(
     directory: Optional[str],
     max_output: int,
     environment: Optional[Mapping[str, str]] = None,
-) -> process.Finished:
+) -> process.FinishedCommand:
     """Run a program until it exits, with any exit code.
 
     :param label: the program's name in messages.
@@ -44,23 +44,23 @@ def run_program(
     variables = {**os.environ, **(environment or {}), NESTED_VARIABLE: "1"}
     try:
         return asyncio.run(process.run_to_exit(label, argv, timeout, directory, variables, max_output))
-    except process.TimedOut as error:
+    except process.CommandTimeoutError as error:
         raise DiscoveryError(f"{error}. Check the source, or raise config.timeout") from None
     except UnreachableError as error:
         raise DiscoveryError(str(error)) from None
 
 
-def path_in(config: Mapping[str, Any], path: str) -> str:
+def resolve_config_path(config: Mapping[str, Any], path: str) -> str:
     """Return the absolute form of a path that may be relative to ``config.directory``."""
     return os.path.abspath(os.path.join(config["directory"] or "", os.path.expanduser(path)))
 
 
-def safe_line(text: str) -> str:
+def sanitize_program_message(text: str) -> str:
     """Return a program's message as one short line, without credentials or the secrets of the environment."""
     secrets = [value for name, value in os.environ.items() if _SECRET_VARIABLE.search(name)]
     # A long path looks like a key to ``masked``, but users need to see which file is meant.
     words = [word for word in re.findall(r"/[\w./-]*\w", text[:4096]) if os.path.exists(word)]
     for index, word in enumerate(words):
         text = text.replace(word, f"\0{index}\0", 1) if not any(one and one in word for one in secrets) else text
-    text = masked(text[:4096], secrets)
-    return one_line(re.sub(r"\0(\d+)\0", lambda found: "".join(words[int(found[1]) :][:1]), text))
+    text = mask_credentials(text[:4096], secrets)
+    return truncate_to_one_line(re.sub(r"\0(\d+)\0", lambda found: "".join(words[int(found[1]) :][:1]), text))

@@ -21,8 +21,8 @@ from typing import TYPE_CHECKING, Any, Mapping, NamedTuple, Optional, Sequence, 
 from ..._io.threads import start_daemon_thread
 from ..._model.errors import OptionError
 from ..._model.nodes import Discovery, Node, SourceAnswer
-from ..._model.options import Option, port, seconds
-from .nameservers import Nameserver, NameserverError, choose_nameservers, exchange, require_dnspython
+from ..._model.options import Option, duration_option, port_option
+from .nameservers import Nameserver, NameserverError, choose_nameservers, query_nameserver, require_dnspython
 
 if TYPE_CHECKING:
     from dns.message import Message
@@ -31,8 +31,8 @@ if TYPE_CHECKING:
 
 RESOLVER_OPTIONS: Mapping[str, Option] = {
     "nameservers": Option("list", elements="str"),
-    "port": port(53),
-    "timeout": seconds(5.0),
+    "port": port_option(53),
+    "timeout": duration_option(5.0),
     "tcp": Option("bool", False),
 }
 ADDRESS_TYPES = Option("list", ("A", "AAAA"), elements="str", choices=("A", "AAAA"))
@@ -55,7 +55,7 @@ _RCODE_ADVICE = {
 }
 
 
-class Srv(NamedTuple):
+class SrvRecord(NamedTuple):
     """The data of an SRV record (RFC 2782)."""
 
     priority: int
@@ -79,7 +79,7 @@ class RecordsAnswer:
     cache_ttl: int = 0
 
 
-class Alias(NamedTuple):
+class CnameTarget(NamedTuple):
     """The target of a CNAME chain in a response that has no records for it, and the chain's lowest TTL in seconds."""
 
     target: str
@@ -136,7 +136,7 @@ class QueryResult:
             discovery, ttl=min(ttls, default=None), answers=self._cacheable_answers(), notes=self._answer_warnings()
         )
 
-    def query_optional(self, answered: str, query: str, rdtype: str, tcp: bool) -> tuple[Any, ...]:
+    def send_extra_query(self, answered: str, query: str, rdtype: str, tcp: bool) -> tuple[Any, ...]:
         """Send an extra query to the nameserver that answered the record type ``answered``.
 
         :returns: the record data; empty if there is no answer within a second or by the discovery's deadline.
@@ -253,7 +253,7 @@ def _follow_aliases(server: Nameserver, name: Name, rdtype: str, deadline: float
 
     ttls = []
     for _alias in range(_MAX_ALIASES):
-        response = _query_fresh(server, name, rdtype, deadline, tcp)
+        response = _query_and_reject_stale(server, name, rdtype, deadline, tcp)
         outcome = interpret_response(response)
         ttls.append(outcome.ttl or 0)
         if isinstance(outcome, RecordsAnswer):
@@ -264,11 +264,11 @@ def _follow_aliases(server: Nameserver, name: Name, rdtype: str, deadline: float
     raise NameserverError(_ALIAS_LOOP)
 
 
-def _query_fresh(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: bool) -> Message:
-    response = exchange(server, name, rdtype, deadline, tcp)
+def _query_and_reject_stale(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: bool) -> Message:
+    response = query_nameserver(server, name, rdtype, deadline, tcp)
     if _is_stale(response) and time.monotonic() + _CACHE_REFRESH_DELAY < deadline:
         time.sleep(_CACHE_REFRESH_DELAY)
-        response = exchange(server, name, rdtype, deadline, tcp)
+        response = query_nameserver(server, name, rdtype, deadline, tcp)
     if _is_stale(response):
         raise NameserverError(
             "the cached answer has expired, and the server cannot reach the zone's authoritative nameservers; check"
@@ -283,7 +283,7 @@ def _is_stale(response: Message) -> bool:
     return any(int.from_bytes(error[:2], "big") in _STALE_CODES for error in errors)
 
 
-def interpret_response(response: Message) -> Union[RecordsAnswer, Alias]:
+def interpret_response(response: Message) -> Union[RecordsAnswer, CnameTarget]:
     """Return the answer in a response, or the alias to follow if the response ends at a CNAME.
 
     :raises NameserverError: the response is an error, a referral or a CNAME loop.
@@ -310,7 +310,7 @@ def interpret_response(response: Message) -> Union[RecordsAnswer, Alias]:
         ttl = min(rrset.ttl for rrset in rrsets)
         return RecordsAnswer(records, _additional_addresses(response), min([ttl, *ttls]), ttl)
     if ttls:
-        return Alias(name.to_text().lower(), min(ttls))
+        return CnameTarget(name.to_text().lower(), min(ttls))
     if _is_referral(response):
         raise NameserverError("the response is only a referral; set config.nameservers to a recursive nameserver")
     # RFC 2308 section 5; without an SOA record, the default of other resolvers.
@@ -327,10 +327,10 @@ def _select_rrsets(section: Sequence[RRset], rdtype: str, owner: Optional[Name] 
     return [rrset for rrset in section if (rrset.rdclass, rrset.rdtype) == wanted and owner in (None, rrset.name)]
 
 
-def _record_data(rdtype: str, rdata: Any) -> Union[str, Srv]:
-    """Return the data of an SRV record as an :class:`Srv`, and an address or a name as text."""
+def _record_data(rdtype: str, rdata: Any) -> Union[str, SrvRecord]:
+    """Return the data of an SRV record as an :class:`SrvRecord`, and an address or a name as text."""
     if rdtype == "SRV":
-        return Srv(rdata.priority, rdata.weight, rdata.port, rdata.target.to_text())
+        return SrvRecord(rdata.priority, rdata.weight, rdata.port, rdata.target.to_text())
     return str(rdata.to_text())
 
 

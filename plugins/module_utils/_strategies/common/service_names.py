@@ -25,7 +25,7 @@ def service_from_dns_name(query: str) -> Optional[str]:
     return ".".join(labels) if len(labels) > 3 and labels[2] == "svc" else None
 
 
-def cluster_ip_of(result: QueryResult, service: str, tcp: bool) -> Optional[str]:
+def service_cluster_ip(result: QueryResult, service: str, tcp: bool) -> Optional[str]:
     """Return the ClusterIP of a Service that is not headless, or None.
 
     An address is a ClusterIP if the Service has at most one address per family and the address's PTR record is the
@@ -35,7 +35,7 @@ def cluster_ip_of(result: QueryResult, service: str, tcp: bool) -> Optional[str]
     if any(len(addresses) > 1 for addresses in records.values()):
         return None
     for rdtype, (address,) in records.items():
-        names = result.query_optional(rdtype, f"{ipaddress.ip_address(address).reverse_pointer}.", "PTR", tcp)
+        names = result.send_extra_query(rdtype, f"{ipaddress.ip_address(address).reverse_pointer}.", "PTR", tcp)
         if any(normalize_host(name) == service for name in names):
             return str(address)
     return None

@@ -29,7 +29,7 @@ _MEMINFO_DROPS = 8
 
 
 @dataclass(frozen=True)
-class Channel:
+class GossipChannel:
     """The multicast group or broadcast address, and the port, to which nodes send heartbeats.
 
     ``interface``: the address of the interface on which to join the group; None for the default interface and for
@@ -49,7 +49,7 @@ class Channel:
         return f"multicast group {self.address}, port {self.port}, {interface}"
 
 
-def parse_channel(config: Mapping[str, Any]) -> Channel:
+def parse_channel(config: Mapping[str, Any]) -> GossipChannel:
     """Validate the gossip options and return the address, port and interface to listen on.
 
     :raises OptionError: an address is not IPv4 or of the wrong kind, or options contradict each other.
@@ -62,7 +62,7 @@ def parse_channel(config: Mapping[str, Any]) -> Channel:
     }
     if config["broadcast_only"]:
         _check_broadcast(address, interfaces)
-        return Channel(address, config["port"], is_group=False)
+        return GossipChannel(address, config["port"], is_group=False)
     if not ipaddress.IPv4Address(address).is_multicast:
         raise OptionError(
             "config.multicast_addr",
@@ -74,11 +74,11 @@ def parse_channel(config: Mapping[str, Any]) -> Channel:
             "config.if_addr", f"{interfaces['if_addr']!r} differs from config.multicast_if; set only one of them"
         )
     for option, interface in interfaces.items():
-        return Channel(address, config["port"], True, interface, f"config.{option}")
-    return Channel(address, config["port"], True)
+        return GossipChannel(address, config["port"], True, interface, f"config.{option}")
+    return GossipChannel(address, config["port"], True)
 
 
-def open_socket(channel: Channel) -> socket.socket:
+def open_socket(channel: GossipChannel) -> socket.socket:
     """Open a non-blocking UDP socket that receives the channel's heartbeats.
 
     :raises OptionError: this machine cannot listen on an address.
@@ -158,29 +158,29 @@ def _receive_joined_groups_only(sock: socket.socket) -> None:
         sock.setsockopt(socket.IPPROTO_IP, _IP_MULTICAST_ALL, 0)
 
 
-def _bind(sock: socket.socket, channel: Channel) -> None:
+def _bind(sock: socket.socket, channel: GossipChannel) -> None:
     try:
         sock.bind((channel.address, channel.port))
     except OSError as error:
         if error.errno == errno.EADDRNOTAVAIL and not channel.is_group:
-            raise _no_broadcast_address(channel) from error
+            raise _not_broadcast_address_error(channel) from error
         advice = {
             errno.EADDRINUSE: ": another program uses the port and does not share it (SO_REUSEADDR)",
             errno.EACCES: ": ports below 1024 may require root",
         }.get(error.errno or 0, "")
         raise DiscoveryError(f"config.port: cannot listen on {channel}: {error.strerror}{advice}") from error
     if not channel.is_group and not _is_broadcast(channel):
-        raise _no_broadcast_address(channel)
+        raise _not_broadcast_address_error(channel)
 
 
-def _no_broadcast_address(channel: Channel) -> OptionError:
+def _not_broadcast_address_error(channel: GossipChannel) -> OptionError:
     return OptionError(
         "config.multicast_addr",
         f"{channel.address!r} is not the broadcast address of any network that this machine is in",
     )
 
 
-def _is_broadcast(channel: Channel) -> bool:
+def _is_broadcast(channel: GossipChannel) -> bool:
     """Return True if the channel's address is a broadcast address, or if that cannot be checked.
 
     Linux refuses to connect to a broadcast address without SO_BROADCAST. Other systems offer no such test.
@@ -197,7 +197,7 @@ def _is_broadcast(channel: Channel) -> bool:
     return False
 
 
-def _join_multicast_group(sock: socket.socket, channel: Channel) -> None:
+def _join_multicast_group(sock: socket.socket, channel: GossipChannel) -> None:
     group, interface = (socket.inet_aton(address) for address in (channel.address, channel.interface or _ANY_ADDRESS))
     try:
         sock.setsockopt(socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP, group + interface)

@@ -15,7 +15,7 @@ from typing import Any, Mapping
 
 from ..._model.errors import DiscoveryError, OptionError
 from ..._model.nodes import Discovery
-from ..._model.options import Option, StrategyOptions, port, seconds
+from ..._model.options import Option, StrategyOptions, duration_option, port_option
 from .collector import HeartbeatCollector
 from .listener import dropped_packets, open_socket, parse_channel
 from .packet import MAX_BYTES, packet_parser
@@ -30,12 +30,12 @@ OPTIONS = StrategyOptions(
     {
         "broadcast_only": Option("bool", False),
         "if_addr": Option(default="0.0.0.0"),  # noqa: S104 - libcluster's own default
-        "listen": seconds(6.0),
+        "listen": duration_option(6.0),
         "multicast_addr": Option(default="233.252.1.32"),
         "multicast_if": Option(),
         # Only senders use this libcluster option, so it is accepted and ignored.
         "multicast_ttl": Option("int", 1, check=_check_ttl),
-        "port": port(45892),
+        "port": port_option(45892),
         "secret": Option(no_log=True),
     },
     source=("multicast_addr", "port"),

@@ -17,7 +17,7 @@ import sys
 from typing import Any, Iterator, Mapping, NamedTuple
 
 from ..._model.errors import DiscoveryError
-from ..common.programs import NESTED_PROBLEM, path_in, run_program, safe_line
+from ..common.programs import NESTED_PROBLEM, resolve_config_path, run_program, sanitize_program_message
 
 _PROGRAM = "ansible-inventory"
 _MAX_OUTPUT_BYTES = 256 << 20
@@ -92,7 +92,7 @@ def list_hosts(config: Mapping[str, Any]) -> HostListing:
     # The verbose log precedes the JSON document, in which only the outer braces are not indented.
     log, brace, document = done.stdout.decode(errors="replace").rpartition("\n{\n")
     hosts = _parse_hosts(brace + document)
-    doubts = list(_reasons_from_warnings(messages))
+    doubts = list(_problems_from_ansible_warnings(messages))
     if done.is_stderr_cut:
         doubts.append(f"{_PROGRAM} printed too many warnings to check. Run it by hand, and fix them")
     parsed = _PARSED.findall(log)
@@ -114,7 +114,7 @@ def _find_ansible_inventory() -> str:
 
 def _source_paths(config: Mapping[str, Any]) -> Iterator[str]:
     for source in config["sources"]:
-        path = path_in(config, source)
+        path = resolve_config_path(config, source)
         # Ansible would read a missing path that contains a comma as a list of hosts.
         if not os.path.exists(path):
             raise DiscoveryError(f"config.sources: {path} does not exist")
@@ -126,15 +126,15 @@ def _failure_reason(failure: str, messages: str) -> str:
         return NESTED_PROBLEM
     if unmatched := _UNMATCHED.search(messages):
         return (
-            f"config.hosts: {safe_line(unmatched[1])!r} matches no group or host in the sources. To list the groups, "
-            f"run {_PROGRAM} --graph"
+            f"config.hosts: {sanitize_program_message(unmatched[1])!r} matches no group or host in the sources. To "
+            f"list the groups, run {_PROGRAM} --graph"
         )
     # Ansible reports the error of each plugin that tried the file. The later plugins are for other formats, and their
     # errors quote the file, which may hold secrets.
     lines = [line for line in _MESSAGE.findall(messages) if "no root 'plugin' key" not in line]
     later_plugins = [line for line in lines if line.startswith("Failed to parse inventory with")][1:]
     *causes, conclusion = [line for line in lines if line not in later_plugins] or messages.splitlines()[-1:] or [""]
-    reason = ": ".join(safe_line(line).rstrip(".") for line in (conclusion, *causes[-2:]))
+    reason = ": ".join(sanitize_program_message(line).rstrip(".") for line in (conclusion, *causes[-2:]))
     return f"{_PROGRAM} {failure}" + (f": {reason}" if reason else "")
 
 
@@ -149,10 +149,10 @@ def _parse_hosts(document: str) -> dict[str, Mapping[str, Any]]:
         raise DiscoveryError(f"{_PROGRAM} printed invalid or incomplete JSON. Run it by hand to see why") from None
 
 
-def _reasons_from_warnings(messages: str) -> Iterator[str]:
+def _problems_from_ansible_warnings(messages: str) -> Iterator[str]:
     """Yield a reason for each warning. Only its first line is shown, since the others may quote secrets in a file."""
     for line in dict.fromkeys(_MESSAGE.findall(messages) or messages.splitlines()[:1]):
-        yield f"{_PROGRAM} printed a warning, so hosts may be missing: {safe_line(line)}"
+        yield f"{_PROGRAM} printed a warning, so hosts may be missing: {sanitize_program_message(line)}"
 
 
 def _source_file_problems(path: str, plugin: str) -> Iterator[str]:

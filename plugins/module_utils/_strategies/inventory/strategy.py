@@ -12,7 +12,7 @@ from ..._model.addresses import normalize_address
 from ..._model.endpoints import parse_endpoint, parse_port
 from ..._model.errors import OptionError
 from ..._model.nodes import NODE_STATES, NOT_READY, Discovery
-from ..._model.options import BASENAME_OPTIONS, Option, StrategyOptions, seconds
+from ..._model.options import BASENAME_OPTIONS, Option, StrategyOptions, duration_option
 from ..common.listed_nodes import discovery_from_entries
 from .listing import list_hosts
 
@@ -41,7 +41,7 @@ OPTIONS = StrategyOptions(
         **BASENAME_OPTIONS,
         "ansible_directory": Option("path"),
         "directory": Option("path"),
-        "timeout": seconds(60.0),
+        "timeout": duration_option(60.0),
         "vault_ids": Option("list", elements="str", may_be_empty=True),
         "verbatim": Option("bool"),
     },

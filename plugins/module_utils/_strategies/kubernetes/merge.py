@@ -32,7 +32,7 @@ class Endpoint(NamedTuple):
     node: Node
 
     @property
-    def is_target(self) -> bool:
+    def has_target_reference(self) -> bool:
         return self.instance != f"{self.node.attributes['namespace']}/{self.node.address}"
 
     @property
@@ -72,7 +72,7 @@ class PageContent:
     services: dict[tuple[str, str], bool] = field(default_factory=dict)
     problems: dict[str, list[str]] = field(default_factory=dict)
 
-    def problem(self, what: str, where: str) -> None:
+    def add_problem(self, what: str, where: str) -> None:
         self.problems.setdefault(what, []).append(where)
 
 
@@ -92,19 +92,21 @@ def merge_pages(page_contents: Sequence[PageContent]) -> tuple[list[Node], list[
         for what, where in page_content.problems.items():
             merged.problems.setdefault(what, []).extend(where)
     listed = [endpoint for page_content in page_contents for endpoint in page_content.endpoints]
-    single, repeated = _split_by_key(listed, [endpoint.instance for endpoint in listed])
-    kept = [*single, *(one for endpoints in repeated for one in _merge_instance(endpoints, merged))]
+    single, repeated = _split_unique_and_duplicate_endpoints(listed, [endpoint.instance for endpoint in listed])
+    kept = [*single, *(one for endpoints in repeated for one in _merge_pod_endpoints(endpoints, merged))]
     # Names that differ in case only are one name (RFC 4343).
-    alone, sharing = _split_by_key(kept, [endpoint.node.name.lower() for endpoint in kept])
+    alone, sharing = _split_unique_and_duplicate_endpoints(kept, [endpoint.node.name.lower() for endpoint in kept])
     nodes = [endpoint.node for endpoint in alone]
-    nodes += [_merge_name(endpoints, merged).node for endpoints in sharing]
+    nodes += [_merge_same_name_endpoints(endpoints, merged).node for endpoints in sharing]
     nodes.sort(key=attrgetter("name"))
-    _report_nameless(page_contents, listed, merged)
+    _report_unnamed_endpoints(page_contents, listed, merged)
     _report_fqdn_slices(page_contents, merged)
     return nodes, [_problem_message(what, where) for what, where in sorted(merged.problems.items())]
 
 
-def _split_by_key(endpoints: list[Endpoint], keys: Sequence[str]) -> tuple[list[Endpoint], list[list[Endpoint]]]:
+def _split_unique_and_duplicate_endpoints(
+    endpoints: list[Endpoint], keys: Sequence[str]
+) -> tuple[list[Endpoint], list[list[Endpoint]]]:
     """Split the endpoints into those with a unique key (nearly all) and groups that share a key.
 
     :param keys: the key of each endpoint, in the same order.
@@ -118,27 +120,27 @@ def _split_by_key(endpoints: list[Endpoint], keys: Sequence[str]) -> tuple[list[
     return alone, [group for group in groups.values() if len(group) > 1]
 
 
-def _merge_instance(endpoints: Sequence[Endpoint], merged: PageContent) -> Sequence[Endpoint]:
+def _merge_pod_endpoints(endpoints: Sequence[Endpoint], merged: PageContent) -> Sequence[Endpoint]:
     """Reduce the endpoints of one pod to one endpoint per address, preferring IPv4.
 
     Several addresses remain only if the pod's address has just changed and some slices lag behind. The current address
     is unknown, so all are kept and the discovery is partial.
     """
     if len({endpoint.node.name.partition("@")[0] for endpoint in endpoints if "@" in endpoint.node.name}) > 1:
-        merged.problem(SEVERAL_BASENAMES, min(map(_endpoint_location, endpoints)))
+        merged.add_problem(SEVERAL_BASENAMES, min(map(_endpoint_location, endpoints)))
     endpoints = [endpoint for endpoint in endpoints if not endpoint.is_ipv6] or endpoints
     if len(endpoints) == 1:
         return endpoints
     by_address: dict[Optional[str], list[Endpoint]] = {}
     for endpoint in endpoints:
         by_address.setdefault(endpoint.node.address, []).append(endpoint)
-    kept = [_merge_address(same) for same in by_address.values()]
+    kept = [_merge_same_address_endpoints(same) for same in by_address.values()]
     if len(kept) > 1:
-        merged.problem(SEVERAL_ADDRESSES, min(map(_endpoint_location, kept)))
+        merged.add_problem(SEVERAL_ADDRESSES, min(map(_endpoint_location, kept)))
     return kept
 
 
-def _merge_address(endpoints: Sequence[Endpoint]) -> Endpoint:
+def _merge_same_address_endpoints(endpoints: Sequence[Endpoint]) -> Endpoint:
     # The name is chosen before the state, so that a pod keeps its name when it becomes ready.
     name = min(endpoint.node.name for endpoint in endpoints)
     best = _preferred_endpoint([endpoint for endpoint in endpoints if endpoint.node.name == name])
@@ -148,7 +150,7 @@ def _merge_address(endpoints: Sequence[Endpoint]) -> Endpoint:
     return best._replace(node=best.node._replace(port=port, port_is_hint=is_hint))
 
 
-def _merge_name(endpoints: Sequence[Endpoint], merged: PageContent) -> Endpoint:
+def _merge_same_name_endpoints(endpoints: Sequence[Endpoint], merged: PageContent) -> Endpoint:
     """Choose among endpoints with the same node name: ready first, then not ready, then terminating.
 
     This order lets an address pass from an old pod to a new pod. Several instances in the same state are reported as a
@@ -158,7 +160,7 @@ def _merge_name(endpoints: Sequence[Endpoint], merged: PageContent) -> Endpoint:
     state = winner.node.state
     count = _count_instances([endpoint for endpoint in endpoints if endpoint.node.state == state])
     if count > 1 and state != TERMINATING:
-        merged.problem(f"{count} instances share one name, and only one of them can be listed", winner.node.name)
+        merged.add_problem(f"{count} instances share one name, and only one of them can be listed", winner.node.name)
     return winner
 
 
@@ -168,8 +170,8 @@ def _count_instances(endpoints: Sequence[Endpoint]) -> int:
     An address without a ``targetRef`` may belong to a known pod, or be one of the two addresses of a dual-stack
     instance.
     """
-    targets = {endpoint.instance for endpoint in endpoints if endpoint.is_target}
-    known = {endpoint.node.address for endpoint in endpoints if endpoint.is_target}
+    targets = {endpoint.instance for endpoint in endpoints if endpoint.has_target_reference}
+    known = {endpoint.node.address for endpoint in endpoints if endpoint.has_target_reference}
     others = {endpoint.node.address for endpoint in endpoints if endpoint.node.address} - known
     ipv6 = sum(":" in address for address in others)
     return len(targets) + max(ipv6, len(others) - ipv6)
@@ -194,7 +196,9 @@ def _preference_key(endpoint: Endpoint) -> tuple[int, bool, str, str, str]:
     )
 
 
-def _report_nameless(page_contents: Sequence[PageContent], listed: Sequence[Endpoint], merged: PageContent) -> None:
+def _report_unnamed_endpoints(
+    page_contents: Sequence[PageContent], listed: Sequence[Endpoint], merged: PageContent
+) -> None:
     """Report endpoints without a node name, unless another object provides a name for the same pod.
 
     Most charts have both a headless Service, whose endpoints have host names, and a ClusterIP Service, whose endpoints
@@ -207,7 +211,7 @@ def _report_nameless(page_contents: Sequence[PageContent], listed: Sequence[Endp
     places = {(endpoint.node.attributes["namespace"], endpoint.node.address) for endpoint in listed}
     for one in nameless:
         if one.instance not in named and one.place not in places:
-            merged.problem(one.problem, one.where)
+            merged.add_problem(one.problem, one.where)
 
 
 def _report_fqdn_slices(page_contents: Sequence[PageContent], merged: PageContent) -> None:
@@ -216,7 +220,7 @@ def _report_fqdn_slices(page_contents: Sequence[PageContent], merged: PageConten
     for page_content in page_contents:
         for one in page_content.names:
             if one.selected or services.get(one.service):
-                merged.problem(FQDN_SLICE_PROBLEM, one.where)
+                merged.add_problem(FQDN_SLICE_PROBLEM, one.where)
 
 
 def _endpoint_location(endpoint: Endpoint) -> str:

@@ -13,7 +13,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from typing import Any, Callable, Iterable, Mapping, Optional
 
-from ..._model.addresses import canonical
+from ..._model.addresses import canonical_ip
 from ..._model.endpoints import parse_port
 from ..._model.errors import OptionError
 from ..._model.names import check_name, is_basename
@@ -50,7 +50,7 @@ class NodeNamingRules:
     label_problem: Optional[str] = None
     port_name: Optional[str] = None
 
-    def of(self, labels: Mapping[str, Any]) -> NodeNamingRules:
+    def for_labels(self, labels: Mapping[str, Any]) -> NodeNamingRules:
         """Return the naming rules for one object, with the basename taken from its labels if so configured."""
         if not self.label:
             return self
@@ -60,7 +60,7 @@ class NodeNamingRules:
         what = f"is {value!r}, which is not a basename" if value else "is missing"
         return replace(self, label_problem=f"label {self.label!r} (config.node_basename_label) {what}"[:200])
 
-    def port_in(self, ports: Any, key: str = "port") -> Optional[int]:
+    def select_port(self, ports: Any, key: str = "port") -> Optional[int]:
         """Return the TCP port with the configured name, or else the only TCP port. ``key`` holds the number."""
         if not isinstance(ports, list):
             return None
@@ -121,7 +121,7 @@ def parse_page(lookup: str, items: Iterable[Any], naming: NodeNamingRules) -> Pa
         try:
             read(item, naming, page_content)
         except MALFORMED_OBJECT_ERRORS:
-            page_content.problem("an object is malformed", describe_object(item))
+            page_content.add_problem("an object is malformed", describe_object(item))
     return page_content
 
 
@@ -161,11 +161,11 @@ def _read_pod(pod: Any, naming: NodeNamingRules, page_content: PageContent) -> N
         "labels": labels,
         "annotations": metadata.get("annotations") or {},
     }
-    port = naming.port_in(_container_ports(spec), "containerPort")
+    port = naming.select_port(_container_ports(spec), "containerPort")
     if ip:
-        _add_address(page_content, naming.of(labels), ip, attributes, metadata, port)
+        _add_address(page_content, naming.for_labels(labels), ip, attributes, metadata, port)
     else:
-        _add_endpoint(page_content, naming.of(labels), "", attributes, metadata, port)
+        _add_endpoint(page_content, naming.for_labels(labels), "", attributes, metadata, port)
 
 
 def _container_ports(spec: Mapping[str, Any]) -> list[Any]:
@@ -177,19 +177,19 @@ def _container_ports(spec: Mapping[str, Any]) -> list[Any]:
 
 def _read_slice(slice_: Any, naming: NodeNamingRules, page_content: PageContent) -> None:
     metadata = slice_["metadata"]
-    _check_capacity(metadata, page_content)
+    _check_endpoints_truncated(metadata, page_content)
     namespace, labels = metadata["namespace"], metadata.get("labels") or {}
     own_service = labels.get(SERVICE_LABEL)
-    endpoints = _list_in(slice_, "endpoints")
+    endpoints = _get_list(slice_, "endpoints")
     has_addresses = slice_["addressType"] in ("IPv4", "IPv6")
     if own_service:
-        _note_service(page_content, namespace, own_service, has_addresses and bool(endpoints))
+        _record_service(page_content, namespace, own_service, has_addresses and bool(endpoints))
     if not has_addresses:
         if endpoints and own_service:
             page_content.names.append(FqdnSlice((namespace, own_service), naming.selects, describe_object(slice_)))
         return
-    naming, service = naming.of(labels), own_service or naming.service_name
-    port = naming.port_in(slice_.get("ports"))
+    naming, service = naming.for_labels(labels), own_service or naming.service_name
+    port = naming.select_port(slice_.get("ports"))
     for endpoint in endpoints:
         try:
             conditions = endpoint.get("conditions") or {}
@@ -215,23 +215,23 @@ def _read_slice(slice_: Any, naming: NodeNamingRules, page_content: PageContent)
             # The API specifies that only the first address is used.
             _add_address(page_content, naming, endpoint["addresses"][0], attributes, target, port)
         except MALFORMED_OBJECT_ERRORS:
-            page_content.problem("an endpoint is malformed", describe_object(slice_))
+            page_content.add_problem("an endpoint is malformed", describe_object(slice_))
 
 
 def _read_endpoints(endpoints: Any, naming: NodeNamingRules, page_content: PageContent) -> None:
     metadata = endpoints["metadata"]
-    _check_capacity(metadata, page_content)
+    _check_endpoints_truncated(metadata, page_content)
     namespace, service = metadata["namespace"], metadata["name"]
-    naming, subsets = naming.of(metadata.get("labels") or {}), _list_in(endpoints, "subsets")
-    _note_service(page_content, namespace, service, bool(subsets))
+    naming, subsets = naming.for_labels(metadata.get("labels") or {}), _get_list(endpoints, "subsets")
+    _record_service(page_content, namespace, service, bool(subsets))
     for key, ready in (("addresses", True), ("notReadyAddresses", False)):
         for subset in subsets:
             try:
-                addresses = _list_in(subset, key)
+                addresses = _get_list(subset, key)
             except MALFORMED_OBJECT_ERRORS:
-                page_content.problem("a subset is malformed", describe_object(endpoints))
+                page_content.add_problem("a subset is malformed", describe_object(endpoints))
                 continue
-            port = naming.port_in(subset.get("ports"))
+            port = naming.select_port(subset.get("ports"))
             for address in addresses:
                 try:
                     target = address.get("targetRef") or _NO_TARGET
@@ -250,10 +250,10 @@ def _read_endpoints(endpoints: Any, naming: NodeNamingRules, page_content: PageC
                     }
                     _add_address(page_content, naming, address["ip"], attributes, target, port)
                 except MALFORMED_OBJECT_ERRORS:
-                    page_content.problem("an address is malformed", describe_object(endpoints))
+                    page_content.add_problem("an address is malformed", describe_object(endpoints))
 
 
-def _list_in(object_: Any, key: str) -> Any:
+def _get_list(object_: Any, key: str) -> Any:
     """Return the list under ``key``, empty if it is missing; raise TypeError if the value is not a list."""
     value = object_.get(key) or ()
     if not isinstance(value, (list, tuple)):
@@ -261,7 +261,7 @@ def _list_in(object_: Any, key: str) -> Any:
     return value
 
 
-def _note_service(page_content: PageContent, namespace: str, name: str, has_addresses: bool) -> None:
+def _record_service(page_content: PageContent, namespace: str, name: str, has_addresses: bool) -> None:
     if not isinstance(namespace, str) or not isinstance(name, str):
         raise TypeError("metadata")
     service = namespace, name
@@ -277,10 +277,10 @@ def _add_address(
     port: Optional[int],
 ) -> None:
     """Validate an address from the payload, and add its endpoint to the page's content."""
-    address = canonical(ip)
+    address = canonical_ip(ip)
     if address is None:
         place = f"{attributes['namespace']}/{attributes['pod_name'] or ip}"[:200]
-        page_content.problem("the address is not an IP address", place)
+        page_content.add_problem("the address is not an IP address", place)
         return
     _add_endpoint(page_content, naming, address, attributes, target, port)
 
@@ -314,9 +314,9 @@ def _add_endpoint(
     page_content.endpoints.append(Endpoint(instance, Node(name, address or None, state, attributes, port, is_hint)))
 
 
-def _check_capacity(metadata: Mapping[str, Any], page_content: PageContent) -> None:
+def _check_endpoints_truncated(metadata: Mapping[str, Any], page_content: PageContent) -> None:
     if (metadata.get("annotations") or {}).get(OVER_CAPACITY) == "truncated":
-        page_content.problem(
+        page_content.add_problem(
             f"some addresses were left out ({OVER_CAPACITY}: truncated)", describe_object({"metadata": metadata})
         )
 

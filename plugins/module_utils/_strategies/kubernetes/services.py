@@ -14,8 +14,8 @@ from functools import partial
 from typing import Any, Callable, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence, TypeVar
 
 from ..._kubernetes.auth import ApiConnection
-from ..._kubernetes.list_requests import ApiError, ListRequest, list_all
-from ..._model.addresses import canonical
+from ..._kubernetes.list_requests import ApiError, ListRequest, list_all_pages
+from ..._model.addresses import canonical_ip
 from ..._model.errors import ClusterError, DiscoveryError
 from ..._model.nodes import Discovery
 from .parse import GONE_PHASES, MALFORMED_OBJECT_ERRORS, NamingError, NodeNamingRules, describe_object, is_ready
@@ -71,7 +71,7 @@ class ApiReader(NamedTuple):
         pages: Optional[int],
     ) -> list[T]:
         listing = ListRequest(what, namespace, labels, fields, self.config["page_size"], self.config["timeout"])
-        kept = list_all(self.connection, _NO_SELECTORS, listing, lambda items: list(take(items)), pages)
+        kept = list_all_pages(self.connection, _NO_SELECTORS, listing, lambda items: list(take(items)), pages)
         return [one for page in kept for one in page]
 
 
@@ -95,15 +95,15 @@ def unlisted_live_pods(
             for service in reader.services(namespace, owners[0] if len(owners) == 1 else None):
                 if service.name in owners and service.selector:
                     labels = ",".join(f"{key}={value}" for key, value in service.selector.items())
-                    service_naming = naming.of(service.labels)
-                    names.update(reader.pods(namespace, labels, partial(_running_names, service_naming, service)))
+                    service_naming = naming.for_labels(service.labels)
+                    names.update(reader.pods(namespace, labels, partial(_live_pod_node_names, service_naming, service)))
         except ApiError as error:
             if error.status != _FORBIDDEN:
                 raise
     return frozenset(names) - listed.names
 
 
-def _running_names(naming: NodeNamingRules, service: Service, pods: Iterable[Any]) -> Iterator[str]:
+def _live_pod_node_names(naming: NodeNamingRules, service: Service, pods: Iterable[Any]) -> Iterator[str]:
     """Yield the node names that this Service's slices would give its live pods.
 
     Pods that are already listed are included: a pod listed under one of its addresses may be a member under the name of
@@ -133,7 +133,7 @@ def _running_names(naming: NodeNamingRules, service: Service, pods: Iterable[Any
 def _pod_addresses(status: Mapping[str, Any]) -> list[str]:
     """Return the pod's IP addresses, IPv4 first, which is the preference used for slices."""
     pod_ips = [one["ip"] for one in status.get("podIPs") or ()] or [status.get("podIP")]
-    return sorted(filter(None, map(canonical, pod_ips)), key=_ip_family)
+    return sorted(filter(None, map(canonical_ip, pod_ips)), key=_ip_family)
 
 
 def _ip_family(address: str) -> str:

@@ -13,14 +13,14 @@ from typing import Any, Callable, Mapping, Optional, Sequence
 
 from ..._io.threads import to_thread
 from ..._kubernetes.auth import ApiConnection, build_api_connection
-from ..._kubernetes.list_requests import ApiError, ListRequest, list_all
+from ..._kubernetes.list_requests import ApiError, ListRequest, list_all_pages
 from ..._kubernetes.resources import is_dns_label
 from ..._kubernetes.shared_watches import watch_list
 from ..._kubernetes.stream import Backoff
-from ..._kubernetes.watch import WatchErrorReporter, until_one_fails
+from ..._kubernetes.watch import WatchErrorReporter, run_until_first_error
 from ..._model.errors import DiscoveryError, OptionError
 from ..._model.nodes import Discovery
-from ..._model.options import BASENAME_OPTIONS, Option, StrategyOptions, count, seconds
+from ..._model.options import BASENAME_OPTIONS, Option, StrategyOptions, count_option, duration_option
 from .merge import PageContent, merge_pages, merge_services
 from .parse import NodeNamingRules, parse_page
 from .services import ApiReader, service_suggestion, unlisted_live_pods
@@ -34,7 +34,7 @@ def _check_label_key(option: str, value: str) -> None:
         raise OptionError(option, f"{value!r} is not a valid label key")
 
 
-def _check_combination(config: dict[str, Any]) -> dict[str, Any]:
+def _check_option_combination(config: dict[str, Any]) -> dict[str, Any]:
     if config["namespace"] and config["namespaces"]:
         raise OptionError("config.namespaces", "set namespace or namespaces, not both")
     if config["node_basename"] and config["node_basename_label"]:
@@ -66,11 +66,11 @@ OPTIONS = StrategyOptions(
         "namespaces": Option("list", elements="str"),
         **BASENAME_OPTIONS,
         "node_basename_label": Option(check=_check_label_key),
-        "page_size": count(500),
+        "page_size": count_option(500),
         "port_name": Option(),
         "selector": Option(),
         "service_name": Option(),
-        "timeout": seconds(10.0),
+        "timeout": duration_option(10.0),
         "validate_certs": Option("bool"),
     },
     source=(
@@ -84,7 +84,7 @@ OPTIONS = StrategyOptions(
         "node_basename",
         "node_basename_label",
     ),
-    check_combination=_check_combination,
+    check_combination=_check_option_combination,
     watchable=True,
     has_cross_check=_has_cross_check,
     uses_kubernetes_api=True,
@@ -177,7 +177,7 @@ def _read_namespace(reader: ApiReader, namespace: str) -> list[PageContent]:
     connection, config = reader
     lookup, naming = config["lookup"], _naming_rules(config)
     listing = _list_request(config, namespace)
-    page_contents = list_all(connection, config, listing, lambda items: parse_page(lookup, items, naming))
+    page_contents = list_all_pages(connection, config, listing, lambda items: parse_page(lookup, items, naming))
     if lookup != "pods" and not any(page_content.objects for page_content in page_contents):
         raise DiscoveryError(_empty_namespace_reason(reader, namespace, listing.resource.plural))
     return page_contents
@@ -222,7 +222,7 @@ async def watch(config: Mapping[str, Any], changed: Callable[[], None], on_messa
     reporter = WatchErrorReporter(on_message)
     connection = await _connect_with_retries(config, reporter)
     listings = [replace(_list_request(config, namespace), page_size=1) for namespace in connection.namespaces(config)]
-    await until_one_fails(watch_list(config, listing, changed, reporter) for listing in listings)
+    await run_until_first_error(watch_list(config, listing, changed, reporter) for listing in listings)
 
 
 async def _connect_with_retries(config: Mapping[str, Any], reporter: WatchErrorReporter) -> ApiConnection:
@@ -234,5 +234,5 @@ async def _connect_with_retries(config: Mapping[str, Any], reporter: WatchErrorR
             reporter.report_error("watch", error)
             await asyncio.sleep(backoff.delay())
         else:
-            reporter.report_working("watch")
+            reporter.report_recovery("watch")
             return connection

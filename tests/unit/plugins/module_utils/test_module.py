@@ -19,19 +19,19 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
     RoundError,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
-from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
+from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest, run_as_module
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.debug_log import log
 
 SECRET = "a-secret-nobody-may-see"
 SPEC = {"topology": {"type": "str", "default": "default"}, "secret": {"type": "str", "no_log": True}}
 
-Work = Callable[[Request], ModuleResult]
+Work = Callable[[CommandRequest], ModuleResult]
 
 
 def outcome(capsys: pytest.CaptureFixture[str], work: Work, **options: Any) -> tuple[dict[str, Any], str]:
     """Run a module. Return its result and all of its output."""
     with patch_module_args({"topology": "chat", "secret": SECRET, **options}), pytest.raises(SystemExit):
-        run(Command(SPEC, work))
+        run_as_module(Command(SPEC, work))
     captured = capsys.readouterr()
     result = json.loads(captured.out)
     # By this key ansible-core 2.22 hands a module's secrets to the controller, which removes it and masks them.
@@ -40,7 +40,7 @@ def outcome(capsys: pytest.CaptureFixture[str], work: Work, **options: Any) -> t
 
 
 def raising(error: BaseException) -> Work:
-    def work(request: Request) -> ModuleResult:
+    def work(request: CommandRequest) -> ModuleResult:
         raise error
 
     return work
@@ -98,7 +98,7 @@ def test_secret_in_the_topology_name_is_masked(capsys: pytest.CaptureFixture[str
 
 
 def test_ctrl_c_gives_a_clean_error(capsys: pytest.CaptureFixture[str]) -> None:
-    def work(request: Request) -> ModuleResult:
+    def work(request: CommandRequest) -> ModuleResult:
         signal.raise_signal(signal.SIGINT)
         return ModuleResult({})
 
@@ -112,7 +112,7 @@ def test_ctrl_c_gives_a_clean_error(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 def test_debug_log_of_a_failed_module_is_masked(capsys: pytest.CaptureFixture[str]) -> None:
-    def work(request: Request) -> ModuleResult:
+    def work(request: CommandRequest) -> ModuleResult:
         log.debug("rejected %s", SECRET)
         raise OptionError("config.query", "is empty")
 

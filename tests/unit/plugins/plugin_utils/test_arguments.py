@@ -14,19 +14,22 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
-from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
+from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import (
-    request_of,
+    build_validated_request,
     short_secret_warnings,
 )
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import can_stand_in_for, run_command
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import (
+    is_equivalent_interpreter,
+    run_command,
+)
 
 SECRET = "True"
 """The secret looks like the boolean True, which must not be masked."""
 
 
 def result(work: Any) -> dict[str, Any]:
-    return run_command(Command({}, work), Request({"topology": "chat"}, False, {SECRET}))
+    return run_command(Command({}, work), CommandRequest({"topology": "chat"}, False, {SECRET}))
 
 
 def test_secrets_are_masked_in_text_but_not_in_other_values() -> None:
@@ -57,12 +60,12 @@ def test_only_a_short_secret_causes_a_warning() -> None:
 )
 def test_unserializable_argument_is_reported_without_its_value(config: Any, expected: str) -> None:
     with pytest.raises(TypeError) as error:
-        request_of({"topology": "chat", "driver_config": config}, {}, False)
+        build_validated_request({"topology": "chat", "driver_config": config}, {}, False)
     assert str(error.value).startswith(expected)
 
 
 def test_failed_run_keeps_its_result_and_masked_warnings() -> None:
-    def work(request: Request) -> ModuleResult:
+    def work(request: CommandRequest) -> ModuleResult:
         raise RoundError(f"nobody answered {SECRET}", {"changed": False}, [f"is it {SECRET}?"])
 
     assert result(work) == {
@@ -75,8 +78,10 @@ def test_failed_run_keeps_its_result_and_masked_warnings() -> None:
 
 def test_secrets_are_collected_for_masking() -> None:
     spec = {"driver_config": {"type": "dict", "options": {"cookie": {"type": "str", "no_log": True}, "port": {}}}}
-    assert request_of({"driver_config": {"cookie": 123456, "port": "1"}}, spec, False).secrets == {"123456"}
-    assert "sesame" in request_of({"driver_config": "cookie=sesame"}, spec, False).secrets
+    assert build_validated_request({"driver_config": {"cookie": 123456, "port": "1"}}, spec, False).secrets == {
+        "123456"
+    }
+    assert "sesame" in build_validated_request({"driver_config": "cookie=sesame"}, spec, False).secrets
 
 
 @pytest.mark.parametrize(
@@ -94,9 +99,9 @@ def test_runner_is_used_only_with_the_controllers_own_python(
     monkeypatch: pytest.MonkeyPatch, platform: str, interpreter: str, expected: bool
 ) -> None:
     monkeypatch.setattr(sys, "platform", platform)
-    can_stand_in_for.cache_clear()
-    assert can_stand_in_for(interpreter) is expected
-    can_stand_in_for.cache_clear()
+    is_equivalent_interpreter.cache_clear()
+    assert is_equivalent_interpreter(interpreter) is expected
+    is_equivalent_interpreter.cache_clear()
 
 
 @pytest.fixture
@@ -108,9 +113,9 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     (tmp_path / "other" / "python3").symlink_to(sys.executable)
     monkeypatch.setenv("PATH", str(here))
     monkeypatch.chdir(tmp_path)
-    can_stand_in_for.cache_clear()
+    is_equivalent_interpreter.cache_clear()
     yield tmp_path
-    can_stand_in_for.cache_clear()
+    is_equivalent_interpreter.cache_clear()
 
 
 @pytest.mark.parametrize(
@@ -128,9 +133,9 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
 def test_interpreter_is_compared_by_environment_not_by_path_spelling(
     folder: Path, interpreter: str, expected: bool
 ) -> None:
-    assert can_stand_in_for(interpreter.format(folder=folder)) is expected
+    assert is_equivalent_interpreter(interpreter.format(folder=folder)) is expected
 
 
 def test_other_environment_on_path_does_not_use_the_runner(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", str(folder / "other"), prepend=os.pathsep)
-    assert not can_stand_in_for("python3")
+    assert not is_equivalent_interpreter("python3")

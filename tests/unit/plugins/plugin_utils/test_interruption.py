@@ -13,8 +13,8 @@ from collections.abc import Iterator
 import pytest
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import interruption as _interruption
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.interruption import (
-    _active_run,
-    install_handler,
+    _track_active_run,
+    install_signal_handler,
     is_interrupted,
 )
 
@@ -28,8 +28,8 @@ def ansible_signals(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[int]]:
     monkeypatch.setattr(_interruption, "_play", None)
     monkeypatch.setattr(atexit, "register", lambda *_arguments: None)
     try:
-        install_handler()
-        install_handler()
+        install_signal_handler()
+        install_signal_handler()
         yield got
     finally:
         for number, handler in before.items():
@@ -37,14 +37,14 @@ def ansible_signals(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[int]]:
 
 
 def test_signal_without_an_active_run_reaches_ansible(ansible_signals: list[int]) -> None:
-    with _active_run(lambda: None):
+    with _track_active_run(lambda: None):
         pass
     os.kill(os.getpid(), signal.SIGINT)
     assert (ansible_signals, is_interrupted()) == ([signal.SIGINT], False)
 
 
 def test_first_signal_stops_the_runs_and_second_reaches_ansible(ansible_signals: list[int]) -> None:
-    with _active_run(lambda: None):
+    with _track_active_run(lambda: None):
         os.kill(os.getpid(), signal.SIGINT)
         assert (ansible_signals, is_interrupted()) == ([], True)
         os.kill(os.getpid(), signal.SIGTERM)

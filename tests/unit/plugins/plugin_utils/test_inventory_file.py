@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import (
     check_keys,
-    check_top_level,
+    check_top_level_keys,
 )
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
 
@@ -93,4 +93,4 @@ def test_valid_or_templated_options_are_accepted(options: dict[str, Any]) -> Non
 
 def test_misspelt_top_level_key_gets_a_suggestion() -> None:
     with pytest.raises(PluginError, match=r"topologys: is not an option; did you mean topologies\?"):
-        check_top_level({"topologys": {}}, ["plugin", "topologies", "discover"])
+        check_top_level_keys({"topologys": {}}, ["plugin", "topologies", "discover"])

@@ -38,9 +38,11 @@ def test_error_gives_the_line_of_the_most_specific_key_in_the_file(
 ) -> None:
     file = tmp_path / "app.cluster.yml"
     file.write_text(CONTENT)
-    assert InventoryProblems(str(file)).text(PluginError("odd", option), topology) == f"odd ({file}{line})"
+    assert (
+        InventoryProblems(str(file)).format_with_location(PluginError("odd", option), topology) == f"odd ({file}{line})"
+    )
 
 
 def test_error_for_an_unreadable_file_has_no_line_number_and_names_the_file_once() -> None:
-    assert InventoryProblems("/none").text(PluginError("odd", "plugin")) == "odd (/none)"
-    assert InventoryProblems("/none").text(PluginError("/none and /other")) == "/none and /other"
+    assert InventoryProblems("/none").format_with_location(PluginError("odd", "plugin")) == "odd (/none)"
+    assert InventoryProblems("/none").format_with_location(PluginError("/none and /other")) == "/none and /other"

@@ -12,11 +12,11 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import FailedWithResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
-from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
+from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import Backoff
 from ansible_collections.selfheal.cluster.plugins.modules.membership import COMMAND
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import loop_supervisor
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import request_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import build_validated_request
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import run_command
 
 
@@ -44,13 +44,13 @@ def clock(monkeypatch: pytest.MonkeyPatch) -> _Clock:
     return virtual
 
 
-def _request(events: Path, **options: Any) -> Request:
+def _request(events: Path, **options: Any) -> CommandRequest:
     given = {"topology": "chat", "strategy": "static", "config": {"nodes": []}, "events_file": str(events), **options}
-    return request_of(given, COMMAND.spec, check_mode=False)
+    return build_validated_request(given, COMMAND.spec, check_mode=False)
 
 
 def _failing(results: Iterator[dict[str, Any]], seen: list[Any]) -> Command:
-    def run(request: Request) -> ModuleResult:
+    def run(request: CommandRequest) -> ModuleResult:
         seen.append(request.params)
         result = dict(next(results))
         if "msg" in result:

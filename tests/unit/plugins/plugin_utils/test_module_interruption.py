@@ -20,7 +20,7 @@ pytestmark = pytest.mark.filterwarnings("ignore:.*multi-threaded:DeprecationWarn
 def _work(sending: Connection) -> None:
     """Act as an Ansible worker in its own session, which gets the signal before it starts the module."""
     os.setsid()
-    with interruption.supervising_module():
+    with interruption.stop_module_on_interrupt():
         os.kill(os.getpid(), signal.SIGTERM)
         sending.send(subprocess.run(["sleep", "60"], check=False).returncode)
 

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.rolling import (
     failure_message,
-    inventory_host_of,
-    order_of,
+    find_delegate_host,
+    plan_member_order,
 )
 
 
@@ -30,11 +30,11 @@ def nodes(names: str) -> list[dict[str, str]]:
 
 
 def test_restart_order_is_members_in_maintenance_then_down_members_and_the_leader_last() -> None:
-    assert order_of(info("a", down="d", in_maintenance="e"), nodes("abcde"), []) == (nodes("edbca"), {})
+    assert plan_member_order(info("a", down="d", in_maintenance="e"), nodes("abcde"), []) == (nodes("edbca"), {})
 
 
 def test_unlisted_members_other_nodes_and_skipped_members_are_left_out() -> None:
-    ordered, left_out = order_of(info("a"), nodes("abcdx"), ["b"])
+    ordered, left_out = plan_member_order(info("a"), nodes("abcdx"), ["b"])
     assert (ordered, left_out.keys()) == (nodes("cda"), {"b", "e", "x"})
 
 
@@ -45,7 +45,7 @@ def test_unlisted_members_other_nodes_and_skipped_members_are_left_out() -> None
 def test_user_defined_inventory_host_is_preferred_to_the_discovered_host_and_the_address(
     hosts: list[str], expected: str
 ) -> None:
-    assert inventory_host_of({"name": "rabbit@mq1", "address": "10.0.0.1"}, "queue", hosts) == expected
+    assert find_delegate_host({"name": "rabbit@mq1", "address": "10.0.0.1"}, "queue", hosts) == expected
 
 
 def test_failure_of_the_tasks_names_the_member_and_the_option_to_resume() -> None:

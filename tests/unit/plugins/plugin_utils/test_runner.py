@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
-from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
+from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import signals as interruption
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import runner
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.role_options import HOOKS, RoleOptions
@@ -26,13 +26,13 @@ from tests.harness.waiting import wait_until
 
 
 def test_queued_run_does_not_start_after_an_interruption(monkeypatch: pytest.MonkeyPatch) -> None:
-    def run(_request: Request) -> ModuleResult:
+    def run(_request: CommandRequest) -> ModuleResult:
         os.kill(os.getpid(), signal.SIGTERM)
         wait_until(lambda: interruption._thread_runs.is_cancelled, 20, "the main thread to handle the signal")
         return ModuleResult({"verdict": "whole"})
 
     monkeypatch.setattr(runner, "_MAX_THREADS", 1)
-    requests = {name: Request({"topology": name}, False, set()) for name in ("first", "second")}
+    requests = {name: CommandRequest({"topology": name}, False, set()) for name in ("first", "second")}
     results: dict[str, Any] = {}
     runner.run_in_threads(Command({}, run), requests, results.__setitem__)
     assert results["first"] == {"verdict": "whole"}
@@ -53,10 +53,10 @@ def test_two_simultaneous_signals_count_as_one() -> None:
 
     async def main() -> None:
         task = asyncio.ensure_future(work())
-        with interruption.interruptible(task):
+        with interruption.cancel_on_signal(task):
             await task
 
-    def run(request: Request) -> ModuleResult:
+    def run(request: CommandRequest) -> ModuleResult:
         if request.params["topology"] == "chat":
             asyncio.run(main())
             return ModuleResult({"verdict": "whole"})
@@ -66,7 +66,7 @@ def test_two_simultaneous_signals_count_as_one() -> None:
             wait_until(lambda: bool(seen), 20, "the run to be cancelled")
         return ModuleResult({})
 
-    requests = {name: Request({"topology": name}, False, set()) for name in ("chat", "killer")}
+    requests = {name: CommandRequest({"topology": name}, False, set()) for name in ("chat", "killer")}
     runner.run_in_threads(Command({}, run), requests, lambda _name, _result: None)
     assert seen == ["cancelled"]
 
@@ -86,7 +86,7 @@ def _threads_at_most(number: int, monkeypatch: pytest.MonkeyPatch) -> None:
 def test_run_waits_for_other_runs_if_no_thread_is_available(monkeypatch: pytest.MonkeyPatch) -> None:
     _threads_at_most(1, monkeypatch)
     results: dict[str, Any] = {}
-    requests = {name: Request({"topology": name}, False, set()) for name in ("chat", "shop", "web")}
+    requests = {name: CommandRequest({"topology": name}, False, set()) for name in ("chat", "shop", "web")}
     runner.run_in_threads(
         Command({}, lambda _request: ModuleResult({"verdict": "whole"})), requests, results.__setitem__
     )
@@ -96,15 +96,15 @@ def test_run_waits_for_other_runs_if_no_thread_is_available(monkeypatch: pytest.
 def test_loop_that_cannot_get_a_thread_fails_at_once(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     events = tmp_path / "events"
 
-    def run(_request: Request) -> ModuleResult:
+    def run(_request: CommandRequest) -> ModuleResult:
         wait_until(events.exists, 20, "the other loop's failure to be reported")
         return ModuleResult({"verdict": "whole"})
 
-    monkeypatch.setattr(runner, "_shared_watches", lambda _is_needed: nullcontext())
+    monkeypatch.setattr(runner, "_share_kubernetes_watches", lambda _is_needed: nullcontext())
     _threads_at_most(1, monkeypatch)
     results: dict[str, Any] = {}
     given = {"duration": 60, "events_file": str(events), "strategy": "static"}
-    requests = {name: Request({"topology": name, **given}, False, set()) for name in ("chat", "web")}
+    requests = {name: CommandRequest({"topology": name, **given}, False, set()) for name in ("chat", "web")}
     runner.run_in_threads(Command({}, run), requests, results.__setitem__, restart_loops=True)
     assert results["chat"] == {"verdict": "whole"}
     assert results["web"]["msg"].startswith("topology 'web': ")
@@ -126,4 +126,4 @@ def test_role_and_plugin_have_the_same_hook_table() -> None:
     ],
 )
 def test_role_is_needed_only_for_an_event_with_a_hook(result, variables, expected) -> None:
-    assert RoleOptions(variables, variables.get).has_hook_for(result) is expected
+    assert RoleOptions(variables, variables.get).has_hook_for_events(result) is expected

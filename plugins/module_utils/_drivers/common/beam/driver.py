@@ -11,7 +11,14 @@ from ...._model.errors import OptionError
 from ...._model.names import check_node_name
 from ...._model.nodes import Node
 from ...._model.observation import Observation
-from ...._model.options import Option, StrategyOptions, count, overridden_port_warnings, port, seconds
+from ...._model.options import (
+    Option,
+    StrategyOptions,
+    count_option,
+    duration_option,
+    overridden_port_warnings,
+    port_option,
+)
 from ...base import Driver
 from ..polling import observe_until_settled
 from ..tls_config import TLS
@@ -21,17 +28,17 @@ from .node_transports import PORT_FORWARD
 BEAM_OPTIONS: Mapping[str, Option] = {
     "cookie": Option(no_log=True),
     "cookie_file": Option("path"),
-    "epmd_port": port(4369),
+    "epmd_port": port_option(4369),
     "node_name": Option(check=check_node_name),
-    "parallel": count(64),
-    "port": port(),
-    "timeout": seconds(5.0),
+    "parallel": count_option(64),
+    "port": port_option(),
+    "timeout": duration_option(5.0),
     "tls": TLS,
     "transport": Option(default="direct", choices=("direct", PORT_FORWARD)),
 }
 
 
-def check_source(config: Mapping[str, Any], strategy: str, options: StrategyOptions) -> None:
+def check_transport_fits_strategy(config: Mapping[str, Any], strategy: str, options: StrategyOptions) -> None:
     """Check that the transport can reach the nodes of the strategy.
 
     :raises OptionError: ``port_forward`` is used with a strategy other than ``kubernetes``.
@@ -44,7 +51,7 @@ def check_source(config: Mapping[str, Any], strategy: str, options: StrategyOpti
         )
 
 
-def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
+def warn_of_overridden_ports(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
     """Return a warning if ``port`` overrides the ports in a static list."""
     return overridden_port_warnings("port", config["port"], {node.name: node.known_port for node in nodes})
 

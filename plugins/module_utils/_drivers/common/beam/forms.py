@@ -18,73 +18,73 @@ Form = Tuple[Any, ...]
 EMPTY: Form = (Atom("nil"), 0)
 
 
-def atom(name: str) -> Form:
+def atom_form(name: str) -> Form:
     return (Atom("atom"), 0, Atom(name))
 
 
-def integer(value: int) -> Form:
+def integer_form(value: int) -> Form:
     return (Atom("integer"), 0, value)
 
 
-def variable(name: str) -> Form:
+def variable_form(name: str) -> Form:
     return (Atom("var"), 0, Atom(name))
 
 
-def tuple_of(*parts: Form) -> Form:
+def tuple_form(*parts: Form) -> Form:
     return (Atom("tuple"), 0, list(parts))
 
 
-def list_of(*parts: Form) -> Form:
+def list_form(*parts: Form) -> Form:
     form = EMPTY
     for part in reversed(parts):
         form = (Atom("cons"), 0, part, form)
     return form
 
 
-def call(module: str, function: str, *args: Form) -> Form:
-    return (Atom("call"), 0, (Atom("remote"), 0, atom(module), atom(function)), list(args))
+def call_form(module: str, function: str, *args: Form) -> Form:
+    return (Atom("call"), 0, (Atom("remote"), 0, atom_form(module), atom_form(function)), list(args))
 
 
-def length(value: Form) -> Form:
-    return call("erlang", "length", value)
+def length_form(value: Form) -> Form:
+    return call_form("erlang", "length", value)
 
 
-def operation(operator: str, one: Form, other: Form) -> Form:
+def operator_form(operator: str, one: Form, other: Form) -> Form:
     return (Atom("op"), 0, Atom(operator), one, other)
 
 
-def match(pattern: Form, value: Form) -> Form:
+def match_form(pattern: Form, value: Form) -> Form:
     return (Atom("match"), 0, pattern, value)
 
 
-def block(*expressions: Form) -> Form:
+def block_form(*expressions: Form) -> Form:
     return (Atom("block"), 0, list(expressions))
 
 
-def if_true(condition: Form, yes: Form, no: Form) -> Form:
+def if_form(condition: Form, yes: Form, no: Form) -> Form:
     clauses: list[Form] = [
-        (Atom("clause"), 0, [atom(name)], [], [body]) for name, body in (("true", yes), ("false", no))
+        (Atom("clause"), 0, [atom_form(name)], [], [body]) for name, body in (("true", yes), ("false", no))
     ]
     return (Atom("case"), 0, condition, clauses)
 
 
 def try_catch(body: Form, handler: Form) -> Form:
     """Build ``try Body catch _:_ -> Handler end``. Variables that the body binds are unbound in the handler."""
-    any_exception = tuple_of(variable("_"), variable("_"), variable("_"))
+    any_exception = tuple_form(variable_form("_"), variable_form("_"), variable_form("_"))
     return (Atom("try"), 0, [body], [], [(Atom("clause"), 0, [any_exception], [], [handler])], [])
 
 
-def fun(body: Form) -> Form:
+def fun_form(body: Form) -> Form:
     """Build an Erlang fun that takes no arguments."""
     return (Atom("fun"), 0, (Atom("clauses"), [(Atom("clause"), 0, [], [], [body])]))
 
 
 def list_filter(name: str, source: Form, *conditions: Form) -> Form:
     """Build the filtering list comprehension ``[Name || Name <- Source, Conditions...]``."""
-    return (Atom("lc"), 0, variable(name), [(Atom("generate"), 0, variable(name), source), *conditions])
+    return (Atom("lc"), 0, variable_form(name), [(Atom("generate"), 0, variable_form(name), source), *conditions])
 
 
-def for_each(pattern: Form, source: Form, value: Form) -> Form:
+def list_comprehension(pattern: Form, source: Form, value: Form) -> Form:
     """Build the list comprehension ``[Value || Pattern <- Source]``."""
     return (Atom("lc"), 0, value, [(Atom("generate"), 0, pattern, source)])
 
@@ -100,16 +100,18 @@ def eval_call(expression: Form, bindings: Mapping[str, Any]) -> RemoteCall:
     return RemoteCall("erl_eval", "expr", [expression, bound, no_handler, no_handler, Atom("value")])
 
 
-def script(source: str, bindings: Mapping[str, Any]) -> RemoteCall:
+def eval_script_call(source: str, bindings: Mapping[str, Any]) -> RemoteCall:
     """Build the call that parses and evaluates source text on a member. Long code is unreadable as forms.
 
     :param source: expressions, the last of which yields the answer. It never contains outside data.
     :param bindings: the values of its variables, by name.
     """
-    second, none = integer(2), atom("none")
-    tokens = call("erlang", "element", second, call("erl_scan", "string", variable("Source")))
-    parsed = call("erlang", "hd", call("erlang", "element", second, call("erl_parse", "parse_exprs", tokens)))
-    answer = call("erl_eval", "expr", parsed, variable("Bindings"), none, none, atom("value"))
+    second, none = integer_form(2), atom_form("none")
+    tokens = call_form("erlang", "element", second, call_form("erl_scan", "string", variable_form("Source")))
+    parsed = call_form(
+        "erlang", "hd", call_form("erlang", "element", second, call_form("erl_parse", "parse_exprs", tokens))
+    )
+    answer = call_form("erl_eval", "expr", parsed, variable_form("Bindings"), none, none, atom_form("value"))
     # erl_eval needs the bindings sorted by name.
     bound = [(Atom(name), bindings[name]) for name in sorted(bindings)]
     return eval_call(answer, {"Source": charlist(f"begin {source} end."), "Bindings": bound})

@@ -61,8 +61,8 @@ class BeamMembers:
         """
         if retry_unreachable:
             self._unreachable = {}
-            self.renew()
-        names = self.set_desired(desired)
+            self.clear_cache()
+        names = self.set_desired_nodes(desired)
         views = await self.views(desired, names)
         listed = frozenset().union(*(view.peers for view in views.values())) - names
         undesired = sorted(name for name in listed if in_scope(name))
@@ -71,37 +71,37 @@ class BeamMembers:
         views.update(await self.views([Node(name) for name in undesired[:limit]], names))
         relevant = names.union(undesired)
         if retry_unreachable:
-            self.keep_only(relevant)
+            self.close_connections_except(relevant)
         return Observation(views, {name: why for name, why in self._unreachable.items() if name in relevant})
 
     async def views(self, nodes: Sequence[Node], desired: frozenset[str]) -> dict[str, View]:
         """Return the views of the ``nodes`` that respond."""
         to_query = [node for node in nodes if node.name not in self._unreachable]
-        await self.prepare(to_query, desired)
+        await self.prepare_queries(to_query, desired)
         results = await asyncio.gather(*map(self._view_or_mark_unreachable, to_query))
         return {view.observer: view for view in results if view}
 
-    def set_desired(self, desired: Sequence[Node]) -> frozenset[str]:
+    def set_desired_nodes(self, desired: Sequence[Node]) -> frozenset[str]:
         """Keep the desired nodes, to locate nodes that are given by name alone. Return their names."""
         self._desired = {node.name: node for node in desired}
         ports = {node.port for node in desired}
         self._common_port = ports.pop() if len(ports) == 1 else None
         return frozenset(self._desired)
 
-    def renew(self) -> None:
+    def clear_cache(self) -> None:
         """Discard cached data that may be stale in a new round, such as credentials."""
-        self._opener.transport.renew()
+        self._opener.transport.clear_cache()
 
-    def keep_only(self, names: AbstractSet[str]) -> None:
+    def close_connections_except(self, names: AbstractSet[str]) -> None:
         """Close the connections to all nodes that are not in ``names``."""
         for name in self._connections.keys() - names:
             self._connections.pop(name).close()
 
-    async def prepare(self, nodes: Sequence[Node], desired: frozenset[str]) -> None:
+    async def prepare_queries(self, nodes: Sequence[Node], desired: frozenset[str]) -> None:
         """Prepare to :meth:`read` these nodes concurrently: build the query, and look up their ports."""
         if self._query.desired != desired:
             self._query = self._query_for(desired)
-        await self._opener.look_up([node for node in nodes if not self.answers(node.name)])
+        await self._opener.look_up_ports([node for node in nodes if not self.is_responding(node.name)])
         self._slots = asyncio.Semaphore(self._parallel)
 
     async def read(self, node: Node) -> View:
@@ -139,7 +139,7 @@ class BeamMembers:
             raise answer
         return answer
 
-    def answers(self, name: str) -> bool:
+    def is_responding(self, name: str) -> bool:
         connection = self._connections.get(name)
         return connection is not None and not connection.closed
 
@@ -165,15 +165,15 @@ class BeamMembers:
 
     async def _read_view(self, node: Node, slots: asyncio.Semaphore) -> View:
         query = self._query
-        if self.answers(node.name):
+        if self.is_responding(node.name):
             connection = self._connections[node.name]
             answers = await connection.call_all(query.calls, self._timeout)
         else:
             connection = self._connections[node.name] = await self._open_connection(node, query.calls, slots)
-            answers = await connection.first_answers(self._timeout)
+            answers = await connection.initial_call_results(self._timeout)
         return await query.view(connection, answers)
 
-    def _with_location(self, node: Node) -> Node:
+    def _add_address_and_port(self, node: Node) -> Node:
         """Add the address and port to a node that has only a name. An undesired member probably has the common port."""
         if node.address or node.port:
             return node
@@ -184,22 +184,22 @@ class BeamMembers:
     ) -> NodeConnection:
         await slots.acquire()
 
-        def release() -> None:
+        def release_slot() -> None:
             if not timer.cancelled():
                 timer.cancel()
                 slots.release()
 
-        timer = asyncio.get_running_loop().call_later(_SLOT_TIMEOUT, release)
+        timer = asyncio.get_running_loop().call_later(_SLOT_TIMEOUT, release_slot)
         try:
-            return await self._opener.open(self._with_location(node), calls)
+            return await self._opener.open(self._add_address_and_port(node), calls)
         except UnreachableError as error:
             error.phase = error.phase or HANDSHAKE
             raise
         finally:
-            release()
+            release_slot()
 
 
-class Removal(NamedTuple):
+class RemovalResult(NamedTuple):
     """The result of watching a removal.
 
     ``listed``: the pruned nodes that a remaining member still lists. ``answered``: whether any remaining member
@@ -215,18 +215,18 @@ class Removal(NamedTuple):
 
 async def watch_removal(
     members: BeamMembers, gone: frozenset[str], staying: Sequence[Node], watch_seconds: float = WATCH_SECONDS
-) -> Removal:
+) -> RemovalResult:
     """Poll the remaining members until none lists a node of ``gone``, then for ``watch_seconds`` seconds more."""
     names = frozenset(node.name for node in staying)
-    removal = Removal(gone, False)
+    removal = RemovalResult(gone, False)
 
-    async def all_are_out() -> bool:
+    async def are_all_removed() -> bool:
         nonlocal removal
         views = await members.views(staying, names)
         peers = frozenset().union(*(view.peers for view in views.values()))
         answered = bool(views) or not staying
-        removal = Removal(gone & peers if answered else gone, answered)
+        removal = RemovalResult(gone & peers if answered else gone, answered)
         return not removal.listed
 
-    await poll_until_stable(all_are_out, _REMOVAL_TIMEOUT, watch_seconds)
+    await poll_until_stable(are_all_removed, _REMOVAL_TIMEOUT, watch_seconds)
     return removal

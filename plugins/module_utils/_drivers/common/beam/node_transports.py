@@ -34,7 +34,7 @@ class Transport:
     def __init__(self) -> None:
         self._ports: dict[str, int] = {}
 
-    async def look_up(self, nodes: Sequence[Node], epmd_port: int) -> None:
+    async def look_up_ports(self, nodes: Sequence[Node], epmd_port: int) -> None:
         """Query each epmd that several of these nodes share once, for the ports of all of them.
 
         :meth:`open` looks up any port that is still missing, and reports errors. Each answer is used for one connection
@@ -65,7 +65,7 @@ class Transport:
             node.name, node.address, others=_all_addresses(node), timeout=timeout, cookie=cookie, port=port, **options
         )
 
-    def renew(self) -> None:
+    def clear_cache(self) -> None:
         """Discard cached data that may be stale in a new round."""
 
     async def close(self) -> None:
@@ -74,7 +74,7 @@ class Transport:
 
 async def _query_epmd_ports(host: str, epmd_port: int) -> dict[str, int]:
     try:
-        return dict(await epmd.names(host, epmd_port, _LOOKUP_TIMEOUT))
+        return dict(await epmd.list_registered_nodes(host, epmd_port, _LOOKUP_TIMEOUT))
     except UnreachableError:
         return {}
 
@@ -104,7 +104,7 @@ class PortForwardTransport(Transport):
         self._server: Optional[asyncio.Task[ApiServer]] = None
         self._forwards: set[PortForward] = set()
 
-    async def look_up(self, nodes: Sequence[Node], epmd_port: int) -> None:
+    async def look_up_ports(self, nodes: Sequence[Node], epmd_port: int) -> None:
         """Do nothing: no two pods share an epmd."""
 
     async def open(
@@ -114,25 +114,25 @@ class PortForwardTransport(Transport):
         opened: list[PortForward] = []
         try:
             server = await self._api_server(deadline)
-            pod = await self._pod_of(node, server, deadline)
+            pod = await self._pod_of_node(node, server, deadline)
         except PortForwardError as error:
             raise PortForwardError(f"{node.name}: {error.reason}", is_down=error.is_down) from None
 
-        async def dial(_address: Address, port: int, address_deadline: float) -> socket.socket:
+        async def open_forwarded_socket(_address: Address, port: int, address_deadline: float) -> socket.socket:
             forward = await self._open_port_forward(server, pod, port, address_deadline)
             opened.append(forward)
             return forward.socket
 
         remaining = round(deadline - asyncio.get_running_loop().time(), 1)
         try:
-            connect_options = {"dial": dial, "timeout": remaining, **options}
+            connect_options = {"dial": open_forwarded_socket, "timeout": remaining, **options}
             return await NodeConnection.open(node.name, _LOCALHOST, cookie=cookie, port=port, **connect_options)
         except PortForwardError as error:
             raise PortForwardError(f"{node.name}: {error.reason}", is_down=error.is_down) from None
         except UnreachableError as error:
-            raise _with_forward_error(error, node.name, pod, opened, port is None) from None
+            raise _add_port_forward_error(error, node.name, pod, opened, port is None) from None
 
-    def renew(self) -> None:
+    def clear_cache(self) -> None:
         # Authenticate again: tokens are short-lived, especially those from credential plugins.
         if self._server and self._server.done():
             self._server = None
@@ -151,7 +151,7 @@ class PortForwardTransport(Transport):
         """Return the API server, which is opened once for all members of a round."""
         if not self._server:
             self._server = asyncio.ensure_future(ApiServer.open(self._config, deadline))
-            self._server.add_done_callback(_retrieve_exception)
+            self._server.add_done_callback(_silence_task_exception)
         server = self._server
         await asyncio.wait([server], timeout=deadline - asyncio.get_running_loop().time())
         if not server.done():
@@ -167,18 +167,18 @@ class PortForwardTransport(Transport):
         forward.task.add_done_callback(lambda _task: self._forwards.discard(forward))
         return forward
 
-    async def _pod_of(self, node: Node, server: ApiServer, deadline: float) -> Pod:
+    async def _pod_of_node(self, node: Node, server: ApiServer, deadline: float) -> Pod:
         if not node.attributes:
-            return await self._pod_of_undesired(node.name, server, deadline)
+            return await self._find_undesired_member_pod(node.name, server, deadline)
         pod_name, namespace = node.attributes.get("pod_name"), node.attributes.get("namespace")
         if not is_pod_name(pod_name) or not is_pod_name(namespace):
             raise PortForwardError("discovery did not report the node's pod, so a port-forward is not possible")
         return Pod(str(namespace), str(pod_name))
 
-    async def _pod_of_undesired(self, name: str, server: ApiServer, deadline: float) -> Pod:
+    async def _find_undesired_member_pod(self, name: str, server: ApiServer, deadline: float) -> Pod:
         """Find the pod of an undesired member from its name, which is untrusted: members can list any name."""
         trace = pod_hints_from_node_name(name.partition("@")[2], self._config["mode"], self._config["cluster_domain"])
-        namespaces = trace.within(server.connection.namespaces(self._config)) if trace else []
+        namespaces = trace.candidate_namespaces(server.connection.namespaces(self._config)) if trace else []
         if not trace or not namespaces:
             raise PortForwardError("discovery does not list it, and its name does not contain the address of a pod")
         if trace.pod_name:
@@ -199,7 +199,7 @@ class PortForwardTransport(Transport):
         return pod
 
 
-def _retrieve_exception(server: asyncio.Task[ApiServer]) -> None:
+def _silence_task_exception(server: asyncio.Task[ApiServer]) -> None:
     """Keep asyncio from logging an exception as never retrieved where all tasks that waited for it are cancelled."""
     if not server.cancelled():
         server.exception()
@@ -209,7 +209,7 @@ def _format_namespaces(namespaces: list[str]) -> str:
     return "namespace " + " or ".join(map(repr, namespaces))
 
 
-def _with_forward_error(
+def _add_port_forward_error(
     error: UnreachableError, name: str, pod: Pod, forwards: list[PortForward], has_epmd: bool
 ) -> UnreachableError:
     """Add to an error the problem that the pod's end of a port-forward reported, if any."""

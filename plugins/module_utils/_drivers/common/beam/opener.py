@@ -15,7 +15,7 @@ from ...._io.secrets import may_be_altered_by_yaml, secret_variants
 from ...._model.errors import PortForwardError, UnreachableError
 from ...._model.nodes import Node
 from ...._model.options import Topology
-from ...base import Phase
+from ...base import ConnectionPhase
 from ..tls_config import load_tls
 from .cookie import load_cookie
 from .node_transports import PORT_FORWARD, PortForwardTransport, Transport
@@ -25,19 +25,19 @@ _QUOTE_COOKIE_HINT = (
     "rewrites such a value, for example by dropping zeros"
 )
 _NETWORK_GUIDE = "erlang.rst#what-has-to-be-reachable"
-_FORWARD_PHASE = Phase(
+_FORWARD_PHASE = ConnectionPhase(
     PortForwardError.phase, "check why the API server cannot forward a port to the pod", _NETWORK_GUIDE
 )
-_EPMD_PHASE = Phase(EPMD, "start the node, and check that this host can reach its epmd", _NETWORK_GUIDE)
+_EPMD_PHASE = ConnectionPhase(EPMD, "start the node, and check that this host can reach its epmd", _NETWORK_GUIDE)
 _NODE_PHASES = (
-    Phase(PORT, "start the node, and check that this host can reach its distribution port", _NETWORK_GUIDE),
-    Phase(
+    ConnectionPhase(PORT, "start the node, and check that this host can reach its distribution port", _NETWORK_GUIDE),
+    ConnectionPhase(
         HANDSHAKE,
         "check that the node name is correct, and that both sides use TLS or neither does",
         "erlang.rst#names",
     ),
-    Phase(COOKIE, "give the topology and the node the same cookie", "erlang.rst#the-cookie"),
-    Phase("view", "check the node's log", "troubleshooting.rst#an-erlang-node-is-unreachable"),
+    ConnectionPhase(COOKIE, "give the topology and the node the same cookie", "erlang.rst#the-cookie"),
+    ConnectionPhase("view", "check the node's log", "troubleshooting.rst#an-erlang-node-is-unreachable"),
 )
 
 
@@ -55,10 +55,12 @@ class ConnectionOpener:
         forwards = self._config["transport"] == PORT_FORWARD
         self.transport = PortForwardTransport(topology.source) if forwards else Transport()
 
-    async def look_up(self, nodes: Sequence[Node]) -> None:
+    async def look_up_ports(self, nodes: Sequence[Node]) -> None:
         """Look up the ports of nodes that are about to be opened, with one query for each shared epmd."""
         if not self._config["port"]:
-            await self.transport.look_up([node for node in nodes if not node.known_port], self._config["epmd_port"])
+            await self.transport.look_up_ports(
+                [node for node in nodes if not node.known_port], self._config["epmd_port"]
+            )
 
     async def open(self, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
         """Connect to a node, trying each spelling of the cookie.
@@ -108,7 +110,7 @@ class ConnectionOpener:
         )
 
 
-def connection_phases(config: Mapping[str, Any]) -> Sequence[Phase]:
+def connection_phases(config: Mapping[str, Any]) -> Sequence[ConnectionPhase]:
     """Return the phases of reading a member with this driver config."""
     forward = (_FORWARD_PHASE,) if config["transport"] == PORT_FORWARD else ()
     return (*forward, *(() if config["port"] else (_EPMD_PHASE,)), *_NODE_PHASES)

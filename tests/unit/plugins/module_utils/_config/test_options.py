@@ -20,8 +20,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.options im
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
 
 DECLARATIONS = [
-    *((name, strategies.options_of(name)) for name in strategies.NAMES),
-    *((name, drivers.options_of(name)) for name in drivers.NAMES),
+    *((name, strategies.get_declared_options(name)) for name in strategies.NAMES),
+    *((name, drivers.get_declared_options(name)) for name in drivers.NAMES),
 ]
 
 
@@ -40,7 +40,7 @@ def test_registries_list_every_strategy_and_driver() -> None:
 def test_registries_reject_an_unknown_name() -> None:
     for registry in (strategies, drivers):
         with pytest.raises(ValueError, match="zookeeper"):
-            registry.options_of("zookeeper")
+            registry.get_declared_options("zookeeper")
 
 
 def test_merged_specs_have_all_options_and_mark_secrets_no_log() -> None:
@@ -71,7 +71,7 @@ def test_default_value_of_each_option_passes_its_validation(name: str, options: 
 def test_drivers_refer_only_to_options_that_exist() -> None:
     known = {"connect", "disconnect", "list_nodes", "fence"}
     for name in drivers.NAMES:
-        options = drivers.options_of(name)
+        options = drivers.get_declared_options(name)
         assert set(options.supported) <= known
         assert set(options.builtin_calls) <= set(options.supported)
         assert {*options.conflicts, *sum(options.conflicts.values(), ())} <= known | options.names
@@ -81,7 +81,7 @@ def test_drivers_refer_only_to_options_that_exist() -> None:
 
 def test_each_capability_is_declared_by_the_expected_strategies() -> None:
     def strategies_with(capability: str) -> set[str]:
-        return {name for name in strategies.NAMES if getattr(strategies.options_of(name), capability)}
+        return {name for name in strategies.NAMES if getattr(strategies.get_declared_options(name), capability)}
 
     assert strategies_with("watchable") == strategies_with("uses_kubernetes_api") == {"kubernetes"}
     assert (
@@ -91,7 +91,7 @@ def test_each_capability_is_declared_by_the_expected_strategies() -> None:
     )
     assert strategies_with("samples") == {"dns", "dns_srv"}
     assert set(strategies.NAMES) - strategies_with("authoritative") == {"gossip"}
-    has_cross_check = strategies.options_of("kubernetes").has_cross_check
+    has_cross_check = strategies.get_declared_options("kubernetes").has_cross_check
     assert has_cross_check({"lookup": "endpoints"})
     assert not has_cross_check({"lookup": "pods"})
     assert not StrategyOptions().has_cross_check({})

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_params, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology, source_params
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
@@ -19,7 +19,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.discover
     discovery_to_result,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import dns_srv, rancher, registry
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import RecordsAnswer, Srv
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import (
+    RecordsAnswer,
+    SrvRecord,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.merge import merge_pages
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import (
     NodeNamingRules,
@@ -31,7 +34,7 @@ from tests.harness.kubernetes.objects import endpoint, endpoint_slice, pod
 
 def topology(nodes: Any, driver: str = "etcd", **options: Any) -> Topology:
     given = {"strategy": "static", "config": {"nodes": nodes}, "driver": driver, **options}
-    return topology_of(ArgumentSpecValidator(TOPOLOGY_SPEC).validate(given).validated_parameters)
+    return parse_topology(ArgumentSpecValidator(TOPOLOGY_SPEC).validate(given).validated_parameters)
 
 
 def listed(nodes: Any, driver: str = "etcd") -> tuple[Node, ...]:
@@ -151,7 +154,7 @@ def test_overridden_port_is_reported(driver: str, node: str, option: str) -> Non
 def test_srv_service_name_determines_the_kind_of_port(
     service: str, ports: list[int], expected: list[Any], is_complete: bool
 ) -> None:
-    answer = RecordsAnswer(tuple(Srv(0, 0, port, "a.test.") for port in ports), {})
+    answer = RecordsAnswer(tuple(SrvRecord(0, 0, port, "a.test.") for port in ports), {})
     nodes, problems = dns_srv.nodes_from_srv_records(None, answer, query=f"{service}._tcp.test")
     assert [(node.name, node.port, node.port_is_hint, node.peer_port) for node in nodes] == expected
     assert (not problems) == is_complete

@@ -4,8 +4,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import options_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import get_declared_options
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_node_name
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
@@ -15,13 +15,13 @@ DNS = {"query": "web.example.test", "node_basename": "web"}
 
 def error_of(**params):
     with pytest.raises(OptionError) as caught:
-        topology_of({"topology": "chat", "strategy": "dns", "config": DNS, **params})
+        parse_topology({"topology": "chat", "strategy": "dns", "config": DNS, **params})
     assert str(caught.value).startswith(f"{caught.value.option}: ")
     return caught.value
 
 
 def test_defaults_are_filled_in_and_the_scope_comes_from_the_basename() -> None:
-    topology = topology_of({"topology": "chat", "strategy": "dns", "config": DNS})
+    topology = parse_topology({"topology": "chat", "strategy": "dns", "config": DNS})
     assert topology.name == "chat"
     assert topology.driver == "erlang"
     assert topology.source.config["timeout"] == 5.0
@@ -30,25 +30,25 @@ def test_defaults_are_filled_in_and_the_scope_comes_from_the_basename() -> None:
 
 
 def test_scope_is_empty_without_a_basename() -> None:
-    topology = topology_of({"strategy": "static", "config": {"nodes": ["app@10.0.0.1"]}})
+    topology = parse_topology({"strategy": "static", "config": {"nodes": ["app@10.0.0.1"]}})
     assert topology.policy.scope == ()
     assert not topology.policy.in_scope("app@10.0.0.1")
 
 
 def test_scope_follows_discovered_nodes_with_node_basename_label() -> None:
     config = {"node_basename_label": "example.com/role"}
-    policy = topology_of({"strategy": "kubernetes", "config": config}).policy
+    policy = parse_topology({"strategy": "kubernetes", "config": config}).policy
     found = Discovery.complete([Node("worker@10.0.0.2"), Node("api@10.0.0.1"), Node("api@10.0.0.3")])
     assert not policy.in_scope("api@10.0.0.1")
-    assert policy.for_discovery(found).scope == ("api@*", "worker@*")
-    assert policy.for_discovery(Discovery.complete([])).scope == ()
-    own = topology_of({"strategy": "kubernetes", "config": config, "policy": {"scope": ["api@*"]}}).policy
-    assert own.for_discovery(found).scope == ("api@*",)
+    assert policy.with_resolved_scope(found).scope == ("api@*", "worker@*")
+    assert policy.with_resolved_scope(Discovery.complete([])).scope == ()
+    own = parse_topology({"strategy": "kubernetes", "config": config, "policy": {"scope": ["api@*"]}}).policy
+    assert own.with_resolved_scope(found).scope == ("api@*",)
 
 
 def test_include_not_ready_defaults_to_true_only_for_the_pods_lookup() -> None:
     for lookup, expected in (("pods", True), ("endpoints", False), ("endpoint_slices", False)):
-        topology = topology_of({"strategy": "kubernetes", "config": {"node_basename": "app", "lookup": lookup}})
+        topology = parse_topology({"strategy": "kubernetes", "config": {"node_basename": "app", "lookup": lookup}})
         assert topology.policy.include_not_ready is expected
 
 
@@ -134,7 +134,7 @@ def test_only_erlang_drivers_require_an_at_sign_in_names() -> None:
     by_name = {"strategy": "static", "config": {"nodes": ["agent-1"]}}
     by_address = {"strategy": "dns", "config": {"query": "web.example.test"}}
     for params in (by_name, by_address):
-        assert topology_of({**params, "driver": "exec"}).policy.scope == ()
+        assert parse_topology({**params, "driver": "exec"}).policy.scope == ()
 
 
 def test_source_options_are_valid_without_a_driver() -> None:
@@ -187,12 +187,12 @@ def test_option_that_the_driver_does_not_support_is_an_error(params, option, exp
     assert expected in str(error)
 
 
-@pytest.mark.parametrize("preset", options_of("erlang").options["preset"].choices)
+@pytest.mark.parametrize("preset", get_declared_options("erlang").options["preset"].choices)
 def test_preset_is_an_alias_for_a_driver(preset) -> None:
     names = {"strategy": "dns", "config": DNS}
     connection = {"cookie": "c", "port": 4370, "transport": "direct"}
-    old = topology_of({**names, "driver_config": {**connection, "preset": preset, "mesh_only": False}})
-    assert old == topology_of({**names, "driver": preset, "driver_config": connection})
+    old = parse_topology({**names, "driver_config": {**connection, "preset": preset, "mesh_only": False}})
+    assert old == parse_topology({**names, "driver": preset, "driver_config": connection})
 
 
 def test_supported_options_are_accepted_and_builtin_calls_are_treated_as_unset() -> None:
@@ -201,15 +201,17 @@ def test_supported_options_are_accepted_and_builtin_calls_are_treated_as_unset()
         "disconnect": ["erlang", "disconnect_node", []],
         "list_nodes": ["erlang", "nodes", ["connected"]],
     }
-    carried_over = topology_of({"strategy": "dns", "config": DNS, **builtin_calls, "policy": {"fence": True}})
+    carried_over = parse_topology({"strategy": "dns", "config": DNS, **builtin_calls, "policy": {"fence": True}})
     assert (carried_over.connect, carried_over.disconnect, carried_over.list_nodes) == (None, None, None)
-    own = topology_of({"strategy": "dns", "config": DNS, "connect": OWN, "policy": {"fence": True}})
+    own = parse_topology({"strategy": "dns", "config": DNS, "connect": OWN, "policy": {"fence": True}})
     assert own.connect == OWN
     words = {"connect": ["a"], "disconnect": ["b"], "list_nodes": ["c"]}
-    topology = topology_of({"strategy": "dns", "config": DNS, "driver": "exec", **words, "policy": {"fence": False}})
+    topology = parse_topology({"strategy": "dns", "config": DNS, "driver": "exec", **words, "policy": {"fence": False}})
     assert topology.list_nodes == ["c"]
 
 
 @pytest.mark.parametrize(("given", "seconds"), [("10m", 600), ("90", 90), (90, 90), ("0", 0)])
 def test_absent_for_accepts_seconds_or_a_unit(given, seconds) -> None:
-    assert topology_of({"strategy": "dns", "config": DNS, "policy": {"absent_for": given}}).policy.absent_for == seconds
+    assert (
+        parse_topology({"strategy": "dns", "config": DNS, "policy": {"absent_for": given}}).policy.absent_for == seconds
+    )

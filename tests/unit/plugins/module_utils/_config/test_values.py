@@ -8,8 +8,8 @@ from __future__ import annotations
 import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_fail_on, topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of, parse_time
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_fail_on, parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import parse_duration, parse_time
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import DURATION
@@ -30,12 +30,12 @@ def topology(**params):
     given = {"strategy": "static", "config": {"nodes": ["app@10.0.0.1"]}, **params}
     validated = ArgumentSpecValidator(TOPOLOGY_SPEC).validate(given)
     assert not validated.error_messages
-    return topology_of(validated.validated_parameters)
+    return parse_topology(validated.validated_parameters)
 
 
 @pytest.mark.parametrize(("seconds", "given"), [(key, one) for key, texts in DURATIONS.items() for one in texts])
 def test_duration_is_parsed(seconds, given):
-    assert duration_of("timeout", given) == seconds
+    assert parse_duration("timeout", given) == seconds
 
 
 @pytest.mark.parametrize(
@@ -43,7 +43,7 @@ def test_duration_is_parsed(seconds, given):
 )
 def test_wrong_duration_names_the_value_and_an_accepted_form(given):
     with pytest.raises(OptionError, match="1h30m") as error:
-        duration_of("timeout", given)
+        parse_duration("timeout", given)
     assert str(error.value).startswith(f"timeout: {given!r} ")
 
 
@@ -52,11 +52,11 @@ def test_wrong_duration_names_the_value_and_an_accepted_form(given):
 )
 def test_ambiguous_or_out_of_range_duration_is_refused(given, fact):
     with pytest.raises(OptionError, match=fact):
-        duration_of("timeout", given, most=60)
+        parse_duration("timeout", given, most=60)
 
 
 def test_every_option_of_strategies_and_drivers_that_takes_a_time_is_a_duration():
-    every = [*map(strategies.options_of, strategies.NAMES), *map(drivers.options_of, drivers.NAMES)]
+    every = [*map(strategies.get_declared_options, strategies.NAMES), *map(drivers.get_declared_options, drivers.NAMES)]
     kinds = {(name, option.type) for options in every for name, option in options.options.items()}
     assert {name for name, kind in kinds if kind in (DURATION, "float")} == {"timeout", "backup_timeout", "listen"}
     assert "float" not in {kind for _name, kind in kinds}

@@ -10,13 +10,13 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import (
-    atomic,
     run_concurrently,
+    run_uninterrupted,
     run_with_final_step,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import create_driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.table_driver import TableDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Outcome
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
@@ -60,7 +60,7 @@ def test_interruption_finishes_the_running_atomic_operation_and_starts_no_other(
 
     async def run_sequentially() -> None:
         for name in "abc":
-            await atomic(partial(log.part, name))
+            await run_uninterrupted(partial(log.part, name))
 
     assert run_interrupted(run_sequentially, *at) == end
     assert log.ended == ended
@@ -78,7 +78,7 @@ def test_interruption_finishes_running_atomic_operations_and_skips_queued_ones(
 
         async def one(name: str) -> None:
             async with slots:
-                await atomic(partial(log.part, name))
+                await run_uninterrupted(partial(log.part, name))
 
         await run_concurrently(partial(one, name) for name in "abcd")
 
@@ -105,7 +105,7 @@ def test_final_step_runs_after_an_interruption(at: tuple[float, ...], end: float
 
     async def begin() -> None:
         for name in "ab":
-            await atomic(partial(one, name))
+            await run_uninterrupted(partial(one, name))
 
     async def finish() -> None:
         await log.part("end of " + "".join(started))
@@ -120,7 +120,7 @@ def test_concurrent_operations_return_their_results_in_order() -> None:
         return 2 * number
 
     async def run() -> list[int]:
-        return await run_concurrently(partial(atomic, partial(double, number)) for number in (1, 2))
+        return await run_concurrently(partial(run_uninterrupted, partial(double, number)) for number in (1, 2))
 
     assert virtual_time.run(run()) == [2, 4]
 
@@ -135,7 +135,7 @@ def test_a_driver_reports_the_change_that_it_finishes_after_an_interruption(
 
     monkeypatch.setattr(TableDriver, "_apply_and_verify", done)
     params = {"strategy": "static", "config": {"nodes": ["kv@a"]}, "driver": driver, "driver_config": config}
-    performs = driver_for(topology_of(params)).perform
+    performs = create_driver(parse_topology(params)).perform
     first, second = (Action(PRUNE, name, "not_desired", "a") for name in "bc")
     reported: dict[Action, Outcome] = {}
     assert run_interrupted(lambda: performs((first, second), [], reported.__setitem__), 5) == 10

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import load_tls
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import Tls
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import TlsSettings
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 from tests.harness.certificates import CertificateAuthority
@@ -21,7 +21,7 @@ def authority(tmp_path: Path) -> CertificateAuthority:
     return CertificateAuthority(tmp_path)
 
 
-def build_tls(**tls: Any) -> Tls:
+def build_tls(**tls: Any) -> TlsSettings:
     found = load_tls({"tls": {key: str(value) if isinstance(value, Path) else value for key, value in tls.items()}})
     assert found
     return found

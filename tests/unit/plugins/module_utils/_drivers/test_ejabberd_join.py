@@ -11,7 +11,7 @@ from typing import Any, cast
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.changes import Joiner, Leaver
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.changes import NodeJoiner, NodeRemover
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import ConnectionLost
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
@@ -52,7 +52,7 @@ class FakeMembers:
         now = self._read()
         return {node.name: now[node.name] for node in nodes if node.name in now}
 
-    def answers(self, name: str) -> bool:
+    def is_responding(self, name: str) -> bool:
         return name in self._now
 
     def _read(self) -> dict[str, View]:
@@ -81,12 +81,12 @@ def run_action(work: Callable[..., Any], lists: FakeMembers, action: Action) -> 
 
 def join(lists: FakeMembers) -> str | None:
     action = Action("connect", TWO, "missing", ONE)
-    return run_action(lambda members, *rest: Joiner(members).connect(*rest), lists, action)
+    return run_action(lambda members, *rest: NodeJoiner(members).connect(*rest), lists, action)
 
 
 def leave(lists: FakeMembers, observer: str) -> str | None:
     action = Action("prune", THREE, "not_desired", observer)
-    return run_action(lambda members, *rest: Leaver(members).prune(*rest), lists, action)
+    return run_action(lambda members, *rest: NodeRemover(members).prune(*rest), lists, action)
 
 
 def test_join_succeeds_once_both_nodes_list_each_other() -> None:
@@ -135,14 +135,14 @@ class SlowMembers(FakeMembers):
 def test_interruption_takes_effect_between_two_joins() -> None:
     actions = [Action("connect", joiner, "missing", ONE) for joiner in (TWO, THREE)]
     lists = SlowMembers(alone(ONE, TWO, THREE), OK, {**table(ONE, TWO), **alone(THREE)})
-    assert outcomes_when_interrupted(5, Joiner(cast(BeamMembers, lists)).connect, actions) == {actions[0]: Done()}
+    assert outcomes_when_interrupted(5, NodeJoiner(cast(BeamMembers, lists)).connect, actions) == {actions[0]: Done()}
     assert len(lists.calls) == 1
 
 
 def test_interruption_takes_effect_between_two_leaves_and_the_first_is_verified() -> None:
     actions = [Action("prune", leaver, "not_desired", leaver) for leaver in (THREE, FOUR)]
     lists = SlowMembers(table(ONE, TWO, THREE, FOUR), OK, table(ONE, TWO, FOUR))
-    assert outcomes_when_interrupted(5, Leaver(cast(BeamMembers, lists)).prune, actions) == {actions[0]: Done()}
+    assert outcomes_when_interrupted(5, NodeRemover(cast(BeamMembers, lists)).prune, actions) == {actions[0]: Done()}
     assert len(lists.calls) == 1
 
 

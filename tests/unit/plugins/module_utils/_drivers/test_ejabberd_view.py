@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.changes import (
-    forget_problem,
-    join_problem,
-    leave_problem,
+    parse_forget_error,
+    parse_join_error,
+    parse_leave_error,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.view import parse_view
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
@@ -60,13 +60,13 @@ def test_malformed_reply_is_an_error_and_not_an_empty_view(answer: Any) -> None:
 
 
 def test_error_message_shows_only_the_leading_atoms_of_a_reply() -> None:
-    assert join_problem(Atom("ok")) is None
-    problem = join_problem((Atom("error"), (Atom("no_ping"), b"secret")))
+    assert parse_join_error(Atom("ok")) is None
+    problem = parse_join_error((Atom("error"), (Atom("no_ping"), b"secret")))
     assert "ejabberd_cluster:join returned error no_ping;" in str(problem)
     assert "secret" not in str(problem)
-    assert leave_problem((Atom("error"), b"secret")).endswith("returned error")
-    assert "unexpected value" in leave_problem([])
-    assert leave_problem(Atom("alone")).startswith("nothing was done")
+    assert parse_leave_error((Atom("error"), b"secret")).endswith("returned error")
+    assert "unexpected value" in parse_leave_error([])
+    assert parse_leave_error(Atom("alone")).startswith("nothing was done")
     aborted = (Atom("aborted"), (Atom("active"), b"Mnesia is running", ME))
-    assert forget_problem(aborted) == "mnesia:del_table_copy returned aborted active"
-    assert forget_problem((Atom("atomic"), Atom("ok"))) is None
+    assert parse_forget_error(aborted) == "mnesia:del_table_copy returned aborted active"
+    assert parse_forget_error((Atom("atomic"), Atom("ok"))) is None

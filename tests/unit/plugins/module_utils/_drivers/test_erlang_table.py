@@ -6,14 +6,14 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import (
     MNESIA,
     RABBITMQ,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.table_probe import parse_table
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.table_probe import parse_table_report
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.view import StateQuery
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import create_driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import TableReport
@@ -37,13 +37,13 @@ STATIC = {
     ],
 )
 def test_valid_probe_reply_is_parsed_into_a_table_report(answer, table) -> None:
-    assert parse_table(answer) == table
+    assert parse_table_report(answer) == table
 
 
 @pytest.mark.parametrize("answer", [None, 1, Atom("true"), b"mnesia", [1], (Atom("mnesia"),), [Atom("a\nb")]])
 def test_malformed_probe_reply_is_an_error(answer) -> None:
     with pytest.raises(UnreachableError):
-        parse_table(answer)
+        parse_table_report(answer)
 
 
 def test_mesh_only_skips_the_member_table_probe() -> None:
@@ -63,5 +63,5 @@ def test_mesh_only_skips_the_member_table_probe() -> None:
 )
 def test_custom_function_is_not_treated_as_a_link_operation(option, function) -> None:
     everything = {"connect", "disconnect", "list_nodes"}
-    assert driver_for(topology_of(STATIC)).rules.by_link == everything
-    assert driver_for(topology_of({**STATIC, option: function})).rules.by_link == everything - {option}
+    assert create_driver(parse_topology(STATIC)).rules.by_link == everything
+    assert create_driver(parse_topology({**STATIC, option: function})).rules.by_link == everything - {option}

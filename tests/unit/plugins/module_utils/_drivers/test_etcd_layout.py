@@ -105,7 +105,7 @@ def test_peer_address_of_another_member_is_refused() -> None:
 
 def start_options(found: MemberAddressing, node: Node, *others: Member) -> dict[str, str]:
     added = Member("4", peers=found.peer_urls(node), voter=False, started=False)
-    return found.start_options(added, [*found.members, *others, added], node.name, node)
+    return found.startup_environment(added, [*found.members, *others, added], node.name, node)
 
 
 def test_start_options_list_every_member_and_bracket_ipv6_addresses() -> None:
@@ -145,4 +145,4 @@ def test_peer_url_is_updated_only_if_the_new_url_is_unambiguous(
     cluster: dict[str, Any], peers: str, clients: str, expected: PeerUrlChange
 ) -> None:
     member = Member("3", "m3", tuple(peers.split(",")), (f"http://{clients}:2379",))
-    assert layout(**cluster).move(Node("kv3", "10.0.0.9"), member) == expected
+    assert layout(**cluster).guess_new_peer_urls(Node("kv3", "10.0.0.9"), member) == expected

@@ -14,7 +14,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.m
     ClusterSnapshot,
     Member,
     authoritative_report,
-    is_foreign,
+    is_foreign_node,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.driver import OPTIONS
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.layout import MemberAddressing
@@ -27,7 +27,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.tab
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,
     SILENT,
-    Details,
+    MemberDetails,
     MemberTable,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
@@ -59,8 +59,8 @@ def snapshot_of(reports: Mapping[str, MemberStatus], *more: Any, **named: Any) -
 
 
 def table(snapshot: Snapshot) -> MemberTable:
-    assert all(is_foreign(one, snapshot.main) for one in snapshot.foreign_nodes.values())
-    assert not any(is_foreign(one, snapshot.main) for one in snapshot.reports.values())
+    assert all(is_foreign_node(one, snapshot.main) for one in snapshot.foreign_nodes.values())
+    assert not any(is_foreign_node(one, snapshot.main) for one in snapshot.reports.values())
     desired = snapshot.reports.keys() | snapshot.silent.keys() | snapshot.foreign_nodes.keys()
     layout = MemberAddressing(dict.fromkeys(OPTIONS.names), snapshot.main.members)
     return annotate_table(snapshot.table("etcd", desired), snapshot, layout, {name: Node(name) for name in desired})
@@ -77,7 +77,9 @@ def test_responding_node_is_matched_by_its_id() -> None:
 
 def test_only_unsupported_versions_cause_a_warning() -> None:
     def note(version: str) -> str:
-        return table(snapshot_of({"a": replace(report(1), details=Details(version=version)), "b": report(2)})).note
+        return table(
+            snapshot_of({"a": replace(report(1), details=MemberDetails(version=version)), "b": report(2)})
+        ).note
 
     assert [version for version in ("3.3.27", "3.4.23", "3.5.30", "3.6.14", "3.7.1", "3.8.0") if note(version)] == [
         "3.3.27",
@@ -250,7 +252,9 @@ def test_members_with_the_same_name_are_displayed_with_their_ids() -> None:
 def test_lag_is_measured_against_the_leader_and_ignored_when_tables_are_compared() -> None:
     def with_indexes(*indexes: int) -> MemberTable:
         numbered = enumerate(indexes, start=1)
-        return table(snapshot_of({f"n{n}": replace(report(n), details=Details(raft_index=i)) for n, i in numbered}))
+        return table(
+            snapshot_of({f"n{n}": replace(report(n), details=MemberDetails(raft_index=i)) for n, i in numbered})
+        )
 
     assert [one.lag for one in with_indexes(90, 70, 91).details.values()] == [0, 20, 0]
     assert [one.lag for one in with_indexes(90, 70).details.values()] == [0, 20, None]
@@ -285,9 +289,9 @@ def test_member_without_a_dns_record_is_not_matched_to_a_refusing_node_with_anot
 
 def test_member_is_unreachable_for_its_peers_only_if_no_voter_is_connected_to_it() -> None:
     snapshot = snapshot_of({"a": report(1), "b": report(2), "c": report(3)})
-    assert replace(snapshot, connected={"1": {"2"}, "2": {"1"}, "3": {"1", "2"}}).cut_off_ids == {"3"}
-    assert not replace(snapshot, connected={"1": {"2"}, "2": {"1", "3"}, "3": {"1", "2"}}).cut_off_ids
-    assert not snapshot.cut_off_ids, "no metrics were read"
+    assert replace(snapshot, connected={"1": {"2"}, "2": {"1"}, "3": {"1", "2"}}).isolated_member_ids == {"3"}
+    assert not replace(snapshot, connected={"1": {"2"}, "2": {"1", "3"}, "3": {"1", "2"}}).isolated_member_ids
+    assert not snapshot.isolated_member_ids, "no metrics were read"
 
 
 def test_learner_is_dead_if_the_single_voter_has_no_connection_to_it() -> None:

@@ -19,7 +19,7 @@ VALUES = {"observer": "web1", "observer_address": "10.0.0.1", "node": "web2", "n
 
 
 def filled(*words, **values):
-    return parse_template("connect", ["echo", *words], OBSERVER_AND_NODE).fill({**VALUES, **values})[1:]
+    return parse_template("connect", ["echo", *words], OBSERVER_AND_NODE).fill_placeholders({**VALUES, **values})[1:]
 
 
 def test_placeholder_values_stay_inside_their_argument() -> None:

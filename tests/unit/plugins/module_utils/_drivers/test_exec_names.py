@@ -5,9 +5,9 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.members import (
-    find_renamed,
+    describe_renamed_member,
+    find_renamed_members,
     lists_only_foreign_names,
-    renamed_problem,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.output import ListedNames
 
@@ -47,16 +47,16 @@ def test_foreign_names_are_detected_when_no_member_lists_a_discovered_node(
 def test_member_that_does_not_list_itself_is_detected_as_renamed(
     found: dict[str, ListedNames], expected: dict[str, set[str]]
 ) -> None:
-    assert find_renamed(found, AB) == expected
+    assert find_renamed_members(found, AB) == expected
 
 
 def test_down_peer_is_not_a_candidate_name_for_a_renamed_member() -> None:
     found = {**listings(a="abxy"), "b": ListedNames(frozenset("axy"), down=frozenset("y"))}
-    assert find_renamed(found, AB) == {"b": {"x"}}
+    assert find_renamed_members(found, AB) == {"b": {"x"}}
 
 
 @pytest.mark.parametrize(("candidates", "own"), [("x", "x"), ("xy", None), ("", None)])
 def test_real_name_of_a_renamed_member_is_reported_only_if_there_is_one_candidate(
     candidates: str, own: str | None
 ) -> None:
-    assert renamed_problem(frozenset(candidates)).answers_as == own
+    assert describe_renamed_member(frozenset(candidates)).answers_as == own

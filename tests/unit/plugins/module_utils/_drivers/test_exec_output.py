@@ -12,7 +12,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.out
     ListedNames,
     build_output_parser,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import to_one_line
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import summarize_output
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
     MissingLibraryError,
     OptionError,
@@ -115,6 +115,6 @@ def test_jmespath_is_required_only_for_the_json_format(monkeypatch: pytest.Monke
 
 
 def test_command_output_in_a_message_is_one_short_printable_line() -> None:
-    assert to_one_line(b"\n  oops\x1b[0m \xff\n\n * more\n") == "oops?[0m � * more"
-    assert to_one_line(b"") == ""
-    assert len(to_one_line(b"x" * 5000)) == len(to_one_line(b"x\n" * 2000)) == 200
+    assert summarize_output(b"\n  oops\x1b[0m \xff\n\n * more\n") == "oops?[0m � * more"
+    assert summarize_output(b"") == ""
+    assert len(summarize_output(b"x" * 5000)) == len(summarize_output(b"x\n" * 2000)) == 200

@@ -14,16 +14,16 @@ from typing import Any, cast
 from unittest.mock import AsyncMock, Mock, patch
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import connection_phases
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import RABBITMQ
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import change_results
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import changes as changes_module
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.change_results import (
-    parse_change_problem,
+    parse_change_failure,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import Changes
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import MembershipChanger
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import ClusterQueries
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.layout import ClusterGrouping, Views
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.observe import ClusterObserver
@@ -34,11 +34,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
     RabbitView,
     ReplicaProblem,
     ReplicaStatus,
+    add_lone_node_contents,
+    add_quorum_proof,
     parse_node_status,
     parse_queue_names,
     parse_replica_status,
-    with_lone_node_contents,
-    with_quorum_proof,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.script_parts import unwrap_query_result
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
@@ -56,7 +56,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.hol
 
 A, B, C, D, E = (f"rabbit@{letter}" for letter in "abcde")
 STATUS: tuple[Any, ...] = ([*b"3.10.8"], "mnesia", b"id", [Atom(A), Atom(B)], [Atom(A)], [Atom(C)], [], Atom("false"))
-TOPOLOGY = topology_of({"strategy": "static", "config": {"nodes": [A]}, "driver": "rabbitmq"})
+TOPOLOGY = parse_topology({"strategy": "static", "config": {"nodes": [A]}, "driver": "rabbitmq"})
 ORDERS = Definition("queue", "orders in /", 1)
 MESSAGES = frozenset({"queue orders in /"})
 
@@ -98,7 +98,7 @@ class Queries:
     async def replica_status(self, *_arguments: Any) -> ReplicaStatus:
         return self._reply("replica_status", self.replicas)
 
-    async def at_risk(self, *_arguments: Any) -> tuple[str, ...]:
+    async def find_queues_at_risk(self, *_arguments: Any) -> tuple[str, ...]:
         return self._reply("at_risk", self.risk)
 
 
@@ -126,7 +126,7 @@ def planned(views: Views, *desired: str, partial: bool = False, stopping: str = 
         cast(ClusterQueries, Queries(**replies)), TOPOLOGY, connection_phases(TOPOLOGY.driver_config)
     )
     failures = {name: Unreachable("refused") for name in desired if name not in views}
-    observation = asyncio.run(observer.complete(views, failures, frozenset(desired)))
+    observation = asyncio.run(observer.add_member_table(views, failures, frozenset(desired)))
     nodes = [Node(name, state=TERMINATING if name == stopping else READY) for name in desired]
     discovery = Discovery.partial(nodes, ["a page is missing"]) if partial else Discovery.complete(nodes)
     todo = plan(discovery, observation, TOPOLOGY.policy, DataTableRules(reversible=False))
@@ -257,11 +257,11 @@ def test_queue_shrink_command_is_advised_only_for_a_node_that_is_not_a_member() 
 
 def test_script_that_adds_replicas_also_receives_the_members_that_are_down() -> None:
     members = Mock(call=AsyncMock(return_value="ok"))
-    changes = Changes(members, cast(ClusterQueries, Queries()), grow=True, may_lose=lambda _queue: False)
+    changes = MembershipChanger(members, cast(ClusterQueries, Queries()), grow=True, may_lose=lambda _queue: False)
     views = clustered(A, B, C)
     del views[C]
-    with patch.object(changes_module, "script_call") as script_call:
-        asyncio.run(changes.make(Action(CONNECT, B, Reason.MISSING, A), ClusterGrouping(views)))
+    with patch.object(changes_module, "build_script_call") as script_call:
+        asyncio.run(changes.perform_action(Action(CONNECT, B, Reason.MISSING, A), ClusterGrouping(views)))
     inputs = script_call.call_args.kwargs
     assert (inputs["members"], inputs["listed"]) == ({A, B}, {A, B, C})
 
@@ -274,7 +274,7 @@ def test_surviving_member_is_reported_as_the_only_copy_if_its_peers_formed_a_new
 def test_wiped_node_that_khepri_readmitted_is_a_member_despite_a_different_cluster_id() -> None:
     views = clustered(A, B, C, cluster_id="old")
     grouping = ClusterGrouping({**views, A: replace(views[A], cluster_id="new")})
-    assert (grouping.running, grouping.rival, grouping.cluster_id) == ({A, B, C}, None, "old")
+    assert (grouping.running, grouping.tied_cluster_view, grouping.cluster_id) == ({A, B, C}, None, "old")
 
 
 @pytest.mark.parametrize("cluster_id", ["id", ""], ids=["with cluster ID", "with definitions loaded at boot"])
@@ -317,17 +317,21 @@ def test_alarms_and_mixed_releases_are_warnings() -> None:
 
 
 def test_change_fails_if_the_member_chosen_to_run_it_is_gone() -> None:
-    changes = Changes(cast(BeamMembers, None), cast(ClusterQueries, None), grow=False, may_lose=lambda _queue: False)
-    outcome = asyncio.run(changes.make(Action(PRUNE, C, Reason.NOT_DESIRED, A), ClusterGrouping(clustered(B, C))))
+    changes = MembershipChanger(
+        cast(BeamMembers, None), cast(ClusterQueries, None), grow=False, may_lose=lambda _queue: False
+    )
+    outcome = asyncio.run(
+        changes.perform_action(Action(PRUNE, C, Reason.NOT_DESIRED, A), ClusterGrouping(clustered(B, C)))
+    )
     assert isinstance(outcome, Failed)
     assert A in outcome.reason
 
 
 def test_valid_rabbitmq_replies_are_parsed() -> None:
     view = parse_node_status(A, STATUS)
-    assert (view.peers, view.down, view.series, view.cluster_id) == ({B}, {B}, "3.10", "id")
+    assert (view.peers, view.down, view.release_series, view.cluster_id) == ({B}, {B}, "3.10", "id")
     assert not view.table.partitions  # C is not a member
-    own = with_lone_node_contents(view, ([(b"queue", b"orders in /")], [(b"user", b"ann", 7)], [9]))
+    own = add_lone_node_contents(view, ([(b"queue", b"orders in /")], [(b"user", b"ann", 7)], [9]))
     assert (own.data, own.definitions, own.fingerprints) == (MESSAGES, {Definition("user", "ann", 7)}, (9,))
     replicas = parse_replica_status(([Atom(A)], [("stopped", Atom(B), (b"queue", b"/", b"orders"))], [(Atom(B), 7, 1)]))
     assert replicas == ReplicaStatus(frozenset({A}), (ReplicaProblem("stopped", B, "queue://orders"),))
@@ -339,10 +343,10 @@ def test_valid_rabbitmq_replies_are_parsed() -> None:
     [
         (lambda reply: parse_node_status(A, reply), ["stopped", ("other", []), STATUS[:-1], (7, *STATUS[1:])]),
         (
-            lambda reply: with_lone_node_contents(parse_node_status(A, STATUS), reply),
+            lambda reply: add_lone_node_contents(parse_node_status(A, STATUS), reply),
             ["joined", ([], [], 1), ([b"orders"], [], []), ([], [(b"user", b"ann", b"7")], [])],
         ),
-        (lambda reply: with_quorum_proof(parse_node_status(A, STATUS), reply), [(["x"], "true")]),
+        (lambda reply: add_quorum_proof(parse_node_status(A, STATUS), reply), [(["x"], "true")]),
         (parse_queue_names, [[(b"queue", b"/")]]),
         (
             parse_replica_status,
@@ -358,13 +362,13 @@ def test_malformed_reply_makes_the_node_unreachable(parse: Any, replies: list[An
 
 
 def test_failed_change_is_reported_with_the_details_from_the_reply() -> None:
-    assert parse_change_problem("ok", A) is parse_change_problem(("ok", "already_member"), A) is None
+    assert parse_change_failure("ok", A) is parse_change_failure(("ok", "already_member"), A) is None
     assert change_results.is_already_forgotten(("failed", ("error", ("not_a_cluster_node", b"..."))))
-    assert "2 of its clients" in parse_change_problem(("clients", 2), A).reason
-    assert "stream:shop/log" in parse_change_problem(("behind", [(b"stream", b"shop", b"log")]), A).reason
-    assert "running" in parse_change_problem(("error", ("failed_to_remove_node", B, "rabbit_still_running")), A).reason
-    assert f"log of {A}" in parse_change_problem(("error", "unheard_of"), A).reason
-    assert isinstance(parse_change_problem(("badrpc", "timeout"), A), Unknown)
+    assert "2 of its clients" in parse_change_failure(("clients", 2), A).reason
+    assert "stream:shop/log" in parse_change_failure(("behind", [(b"stream", b"shop", b"log")]), A).reason
+    assert "running" in parse_change_failure(("error", ("failed_to_remove_node", B, "rabbit_still_running")), A).reason
+    assert f"log of {A}" in parse_change_failure(("error", "unheard_of"), A).reason
+    assert isinstance(parse_change_failure(("badrpc", "timeout"), A), Unknown)
 
 
 def test_messages_contain_no_raw_erlang_terms() -> None:
@@ -374,10 +378,10 @@ def test_messages_contain_no_raw_erlang_terms() -> None:
     documented = "".join(re.findall(r"%% Result\n(.*?)%% Steps", headers, re.DOTALL))
     atoms = set(re.findall(r"^%%   ([a-z_]+)  ", documented, re.MULTILINE))
     assert {"still_a_member", "no_leader", "aborted"} <= atoms
-    unknown = parse_change_problem("unheard_of", A)
-    assert all(parse_change_problem(atom, A) != unknown for atom in atoms)
+    unknown = parse_change_failure("unheard_of", A)
+    assert all(parse_change_failure(atom, A) != unknown for atom in atoms)
     for result in (*atoms, ("not_stopped", ("badrpc", "a_b")), ("failed", ("badmatch", ("error", "a_b")))):
-        assert not re.search("[a-z]_[a-z]|bad", parse_change_problem(result, A).reason), result
+        assert not re.search("[a-z]_[a-z]|bad", parse_change_failure(result, A).reason), result
     with pytest.raises(UnreachableError) as failure:
         unwrap_query_result(BadRpc(f"the status query failed on {A}: case_clause"))
     assert A in failure.value.reason

@@ -9,12 +9,12 @@ import asyncio
 from dataclasses import dataclass, field
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import replies
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.driver import RedisClusterDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.shards import (
     ALL_SLOTS,
     ShardMap,
@@ -74,12 +74,12 @@ def report_of(number, nodes):
     link = "up" if me.primary and nodes[me.primary].runs else "down"
     info = {"redis_version": "7.0.15", "master_repl_offset": "1", "master_link_status": link, "db0": f"keys={me.keys}"}
     info = {**info, "master_replid": str(me.primary or number), **me.info}
-    return replies.node_report(info, "\n".join(lines).encode(), b"cluster_state:ok", [], f"10.0.0.{number}")
+    return replies.build_node_report(info, "\n".join(lines).encode(), b"cluster_state:ok", [], f"10.0.0.{number}")
 
 
 def observed(nodes, listed, policy, config):
     params = {"strategy": "static", "config": {"nodes": []}, "driver": "redis_cluster", "driver_config": config}
-    topology = topology_of({**params, "policy": {**POLICY, **(policy or {})}})
+    topology = parse_topology({**params, "policy": {**POLICY, **(policy or {})}})
     desired = [Node(name(number), f"10.0.0.{number}", port=6379) for number in listed]
 
     class Driver(RedisClusterDriver):
@@ -97,7 +97,7 @@ def planned(nodes, listed, policy=None, is_partial=False, **config):
     """Return the plan for these nodes, as (operation or refusal reason, node number) pairs."""
     topology, driver, desired, observation = observed(nodes, listed, policy, config)
     discovery = Discovery.partial(desired, ["cut short"]) if is_partial else Discovery.complete(desired)
-    found = plan(discovery, observation, topology.policy, driver.rules, absence=Absence(clock=str))
+    found = plan(discovery, observation, topology.policy, driver.rules, absence=AbsenceEvidence(clock=str))
     numbers = {text(number): number for number in range(20) for text in (name, id_of)}
     return [(str(one.reason if one.kind == "refuse" else one.operation), numbers[one.node]) for one in found.actions]
 
@@ -238,8 +238,10 @@ def test_member_may_stop_only_if_its_shard_has_another_up_to_date_node(changes, 
 @pytest.mark.parametrize("hosts", ["aabbcc", "abcabc", "aaabbb", "abccba"])
 def test_no_replica_shares_a_host_with_its_primary_if_that_can_be_avoided(hosts):
     members = {str(number): ShardMember(host) for number, host in enumerate(hosts)}
-    primaries = placement.first_primaries(members, 1)
-    pairs = placement.pair_replicas(members, dict.fromkeys(primaries, ()), sorted(members.keys() - primaries), 1)
+    primaries = placement.choose_initial_primaries(members, 1)
+    pairs = placement.assign_replicas_to_primaries(
+        members, dict.fromkeys(primaries, ()), sorted(members.keys() - primaries), 1
+    )
     assert sorted(pairs.values()) == sorted(primaries)
     assert all(members[replica].host != members[primary].host for replica, primary in pairs.items())
     assert {members[primary].host for primary in primaries} == set(hosts)
@@ -253,7 +255,7 @@ def test_drain_moves_each_slot_once_and_fills_the_smallest_primaries(cuts):
     for _move in range(2 * len(slots)):
         if slots["0"]:
             shards = ShardMap({name: ShardMember(slots=own) for name, own in slots.items()})
-            move = placement.draining_move(shards, "0", targets)
+            move = placement.next_draining_move(shards, "0", targets)
             assert move.slots & slots["0"] == move.slots != 0
             slots["0"] &= ~move.slots
             slots[move.target] |= move.slots
@@ -271,7 +273,7 @@ def test_cluster_nodes_lines_with_ipv6_host_names_or_no_address_are_parsed():
     own, lost, other = replies.parse_nodes(text.encode())
     assert own.member.clients == ("[fd00::1]:7000", "pod-0.redis:7000")
     assert (slot_ranges(own.slots), own.migrating) == ([(0, 5), (7, 7)], {7: id_of(2)})
-    assert (lost.member.clients, lost.is_reached, other.primary) == ((), False, id_of(1))
+    assert (lost.member.clients, lost.has_bus_link, other.primary) == ((), False, id_of(1))
 
 
 @pytest.mark.parametrize("end", ["16384", "9-3", "x", "[1->-short]", "0-99999"])
@@ -290,6 +292,6 @@ def test_malformed_slots_are_an_error(end):
 )
 def test_error_names_the_invalid_option(nodes, config, option):
     with pytest.raises(OptionError, match=option):
-        topology_of(
+        parse_topology(
             {"strategy": "static", "config": {"nodes": nodes}, "driver": "redis_cluster", "driver_config": config}
         )

@@ -14,7 +14,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.m
     MemberReport,
     authoritative_report,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.table_driver import Retry, Step, TableDriver
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.table_driver import (
+    MembershipChange,
+    RetryableRefusal,
+    TableDriver,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError, UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import DEAD, RUNS, SILENT
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
@@ -48,7 +52,7 @@ class Simulated(TableDriver[MemberReport]):
         super().__init__(VotingRules(reversible=False), TIMEOUT)
         self.frozen, self.errors, self.stale, self.cut_off = frozen, list(errors), stale, cut_off
         self.members = FIVE
-        self.steps: list[Step] = []
+        self.steps: list[MembershipChange] = []
 
     async def read_member(self, node: Node) -> MemberReport:
         number = str(node.address)[-1]
@@ -61,15 +65,15 @@ class Simulated(TableDriver[MemberReport]):
         connected = set("12345") - set(self.frozen)
         return MemberReport(number, members, number not in self.cut_off, leader="1", connected=connected)
 
-    async def apply(self, step: Step) -> Outcome:
+    async def apply(self, step: MembershipChange) -> Outcome:
         self.steps.append(step)
         if self.errors:
             raise ClusterError(self.errors.pop(0))
         self.members = tuple(member for member in self.members if member != step.member)
         return Done()
 
-    def classify(self, error: Exception) -> Failed | Retry | Unknown:
-        return {"busy": Retry("busy"), "denied": Failed("denied"), "lost": Unknown("lost")}[str(error)]
+    def classify(self, error: Exception) -> Failed | RetryableRefusal | Unknown:
+        return {"busy": RetryableRefusal("busy"), "denied": Failed("denied"), "lost": Unknown("lost")}[str(error)]
 
 
 def observed(driver: Simulated, desired: Sequence[Node]) -> tuple[Observation, int]:

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import CallBatch, PendingCalls, RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.decoder import decode, decode_at
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.decoder import decode, decode_term_at
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.encoder import encode
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom, Pid, Ref, TermError
@@ -31,7 +31,7 @@ def loop() -> Any:
 def decode_request(request: bytes) -> tuple[Any, Any]:
     assert int.from_bytes(request[:4], "big") == len(request) - 4
     assert request[4] == 112
-    control, end = decode_at(request, 5)
+    control, end = decode_term_at(request, 5)
     return control, decode(request[end:])
 
 
@@ -42,7 +42,7 @@ def frame(to: Any, message: Any) -> bytes:
 def send_calls(loop: Any, calls: list[RemoteCall]) -> tuple[PendingCalls, CallBatch, list[Ref]]:
     pending = PendingCalls(OWN_NAME, 7, "where")
     batch = CallBatch(calls, loop.create_future())
-    rest, refs = pending.requests(batch), []
+    rest, refs = pending.register_and_encode(batch), []
     while rest:
         size = 4 + int.from_bytes(rest[:4], "big")
         _control, (_tag, (_pid, ref), _call) = decode_request(rest[:size])
@@ -53,7 +53,9 @@ def send_calls(loop: Any, calls: list[RemoteCall]) -> tuple[PendingCalls, CallBa
 
 def test_request_is_encoded_as_a_gen_server_call_to_rex(loop: Any) -> None:
     pending = PendingCalls(OWN_NAME, 7, "where")
-    request = pending.requests(CallBatch([RemoteCall("erlang", "nodes", [Atom("connected")])], loop.create_future()))
+    request = pending.register_and_encode(
+        CallBatch([RemoteCall("erlang", "nodes", [Atom("connected")])], loop.create_future())
+    )
     pid = Pid(Atom(OWN_NAME), 1, 0, 7)
     control, message = decode_request(request)
     assert control == (6, pid, "", "rex")
@@ -66,9 +68,9 @@ def test_request_is_encoded_as_a_gen_server_call_to_rex(loop: Any) -> None:
 
 def test_results_keep_the_order_of_the_calls_when_replies_arrive_out_of_order(loop: Any) -> None:
     pending, batch, (first, second) = send_calls(loop, [RemoteCall("a", "b", []), RemoteCall("c", "d", [])])
-    pending.take(frame(Pid(Atom(OWN_NAME), 1, 0, 7), (second, 2)))
+    pending.deliver_reply(frame(Pid(Atom(OWN_NAME), 1, 0, 7), (second, 2)))
     assert not batch.complete
-    pending.take(frame(Pid(Atom(OWN_NAME), 1, 0, 7), (first, 1)))
+    pending.deliver_reply(frame(Pid(Atom(OWN_NAME), 1, 0, 7), (first, 1)))
     assert batch.complete
     assert batch.future.result() == [1, 2]
 
@@ -76,17 +78,17 @@ def test_results_keep_the_order_of_the_calls_when_replies_arrive_out_of_order(lo
 def test_message_that_replies_to_no_pending_call_is_ignored(loop: Any) -> None:
     pending, batch, (ref,) = send_calls(loop, [RemoteCall("a", "b", [])])
     me = Pid(Atom(OWN_NAME), 1, 0, 7)
-    pending.take(frame(me, (Ref(ref.node, ref.creation, (0, 99, 0)), 1)))
-    pending.take(frame(me, (Ref(Atom("other"), ref.creation, ref.words), 1)))
-    pending.take(frame(me, (ref, 1, 2)))
-    pending.take(frame(me, Atom("hello")))
-    pending.take(b"p" + encode((99, Atom(""))))
-    pending.take(b"p" + encode(Atom("")))
+    pending.deliver_reply(frame(me, (Ref(ref.node, ref.creation, (0, 99, 0)), 1)))
+    pending.deliver_reply(frame(me, (Ref(Atom("other"), ref.creation, ref.words), 1)))
+    pending.deliver_reply(frame(me, (ref, 1, 2)))
+    pending.deliver_reply(frame(me, Atom("hello")))
+    pending.deliver_reply(b"p" + encode((99, Atom(""))))
+    pending.deliver_reply(b"p" + encode(Atom("")))
     assert not batch.complete
-    pending.abandon(batch)
-    pending.take(frame(me, (ref, 1)))
+    pending.abandon_batch(batch)
+    pending.deliver_reply(frame(me, (ref, 1)))
     assert not batch.complete
-    assert pending.batches() == []
+    assert pending.waiting_batches() == []
 
 
 @pytest.mark.parametrize(
@@ -107,7 +109,7 @@ def test_message_that_replies_to_no_pending_call_is_ignored(loop: Any) -> None:
 )
 def test_failed_call_reports_the_error_class_and_hides_arguments(loop: Any, reason: Any, text: str) -> None:
     pending, batch, (ref,) = send_calls(loop, [RemoteCall("m", "f", [b"secret"])])
-    pending.take(frame(Pid(Atom(OWN_NAME), 1, 0, 7), (ref, (Atom("badrpc"), reason))))
+    pending.deliver_reply(frame(Pid(Atom(OWN_NAME), 1, 0, 7), (ref, (Atom("badrpc"), reason))))
     (error,) = batch.future.result()
     assert isinstance(error, BadRpc)
     assert str(error) == f"m:f/1 failed on where: {text}"
@@ -120,7 +122,7 @@ def test_random_frame_is_ignored_or_raises_term_error(data: bytes) -> None:
     pending = PendingCalls(OWN_NAME, 7, "where")
     for garbage in (data, b"p" + data, b"p" + encode((2, Atom(""), 1)) + data):
         with contextlib.suppress(TermError):
-            pending.take(garbage)
+            pending.deliver_reply(garbage)
 
 
 def test_argument_that_is_not_an_erlang_term_is_rejected() -> None:
@@ -131,5 +133,5 @@ def test_argument_that_is_not_an_erlang_term_is_rejected() -> None:
 def test_call_stays_pending_after_a_truncated_reply(loop: Any) -> None:
     pending, batch, (ref,) = send_calls(loop, [RemoteCall("m", "f", [])])
     with pytest.raises(TermError):
-        pending.take(frame(Pid(Atom(OWN_NAME), 1, 0, 7), (ref, b"x"))[:-1])
-    assert pending.batches() == [batch]
+        pending.deliver_reply(frame(Pid(Atom(OWN_NAME), 1, 0, 7), (ref, b"x"))[:-1])
+    assert pending.waiting_batches() == [batch]

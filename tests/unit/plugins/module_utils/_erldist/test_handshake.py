@@ -126,11 +126,11 @@ def test_failed_handshake_raises_the_matching_error_without_the_cookie(
 
 def test_close_after_the_challenge_reply_means_the_cookie_was_rejected() -> None:
     handshake = new_handshake()
-    assert handshake.on_close().__class__ is ConnectionLost
+    assert handshake.error_for_early_close().__class__ is ConnectionLost
     handshake.feed(NAMED)
-    assert handshake.on_close().__class__ is ConnectionLost
+    assert handshake.error_for_early_close().__class__ is ConnectionLost
     handshake.feed(challenge_from(PEER))
-    assert handshake.on_close().__class__ is CookieRejected
+    assert handshake.error_for_early_close().__class__ is CookieRejected
 
 
 def test_cookie_outside_latin_1_is_rejected_without_being_shown() -> None:

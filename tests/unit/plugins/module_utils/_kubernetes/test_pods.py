@@ -65,6 +65,6 @@ def test_recovered_pod_name_and_namespace_are_safe_in_a_url_path(host: str, mode
 
 
 def test_pod_is_searched_only_in_the_namespaces_of_the_topology() -> None:
-    assert PodNameHints("10.1.0.7").within(["a", "b"]) == ["a", "b"]
-    assert PodNameHints("10.1.0.7", namespace="b").within(["a", "b"]) == ["b"]
-    assert PodNameHints("10.1.0.7", namespace="c").within(["a", "b"]) == []
+    assert PodNameHints("10.1.0.7").candidate_namespaces(["a", "b"]) == ["a", "b"]
+    assert PodNameHints("10.1.0.7", namespace="b").candidate_namespaces(["a", "b"]) == ["b"]
+    assert PodNameHints("10.1.0.7", namespace="c").candidate_namespaces(["a", "b"]) == []

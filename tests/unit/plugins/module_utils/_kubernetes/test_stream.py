@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import (
     ApiError,
-    requested_delay,
+    parse_retry_after,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.stream import (
     Backoff,
@@ -135,18 +135,18 @@ class TestBackoff:
         ],
     )
     def test_retry_after_header_is_parsed_and_capped(self, header: str | None, seconds: float) -> None:
-        assert requested_delay({"Retry-After": header} if header else {}) == seconds
+        assert parse_retry_after({"Retry-After": header} if header else {}) == seconds
 
 
 class TestWatchErrorReporter:
     def test_repeated_error_and_its_recovery_are_each_reported_once(self) -> None:
         lines: list[str] = []
         reporter = WatchErrorReporter(lines.append)
-        reporter.report_working("a")
+        reporter.report_recovery("a")
         for text in ("is away", "is still away"):
             reporter.report_error("a", ApiError(text))
-        reporter.report_working("a")
-        reporter.report_working("a")
+        reporter.report_recovery("a")
+        reporter.report_recovery("a")
         reporter.report_error("a", ApiError("is away"))
         assert lines == ["is away; trying again", "a: works again", "is away; trying again"]
 
@@ -156,7 +156,7 @@ class TestWatchErrorReporter:
         for error in (ApiError("is away"), ApiError("forbids it", 403), ApiError("forbids it", 403), ApiError("away")):
             reporter.report_error("a", error)
         reporter.report_error("a", OptionError("config.kubeconfig", "can't be read"))
-        reporter.report_working("a")
+        reporter.report_recovery("a")
         assert len(lines) == 4
         assert lines[-1] == "a: works again"
 
@@ -167,7 +167,7 @@ class TestWatchErrorReporter:
         for what in ("a", "b"):
             reporter.report_error(what, ApiError(f"{what} is away", status))
         for what in ("a", "b"):
-            reporter.report_working(what)
+            reporter.report_recovery(what)
         assert lines == ["a is away; trying again", "b: works again"]
 
     def test_http_403_is_reported_for_each_namespace(self) -> None:

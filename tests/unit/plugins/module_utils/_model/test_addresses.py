@@ -8,7 +8,7 @@ from __future__ import annotations
 import ipaddress
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import canonical
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import canonical_ip
 from hypothesis import example, given
 from hypothesis import strategies as st
 
@@ -31,7 +31,7 @@ from hypothesis import strategies as st
     ],
 )
 def test_address_is_normalised(text: str, expected: str) -> None:
-    assert canonical(text) == expected
+    assert canonical_ip(text) == expected
 
 
 @pytest.mark.parametrize(
@@ -40,7 +40,7 @@ def test_address_is_normalised(text: str, expected: str) -> None:
     + ["fd00:::7", "1:2:3:4:5:6:7:8:9", "a::b::c", "\u0661.0.0.1", "x" * 100_000, "a:" * 50_000, None, 7, b"10.0.0.1"],
 )
 def test_non_address_has_no_canonical_form(text: object) -> None:
-    assert canonical(text) is None
+    assert canonical_ip(text) is None
 
 
 @given(st.integers(0, 2**128 - 1), st.booleans())
@@ -49,11 +49,11 @@ def test_non_address_has_no_canonical_form(text: object) -> None:
 def test_all_spellings_of_an_ipv6_address_normalise_to_the_same_text(number: int, upper: bool) -> None:
     address = ipaddress.IPv6Address(number)
     texts = {address.exploded, address.exploded.upper() if upper else str(address), str(address)}
-    found = {canonical(text) for text in texts}
+    found = {canonical_ip(text) for text in texts}
     assert len(found) == 1
     (text,) = found
     assert text is not None
     assert ipaddress.IPv6Address(text) == address
-    assert canonical(text) == text
+    assert canonical_ip(text) == text
     if address.ipv4_mapped is None:
         assert text == str(address)

@@ -52,6 +52,8 @@ def test_results_events_and_stored_verdict_are_plain_strings(max_prune: str) -> 
     record.record_plan(discovery, observation, planned, EXCLUSIVE)
     assert record.membership_result()["events"]
     assert (
-        types_in([record.membership_result(), record.info_result(), record.for_next_run.verdict, record.verdicts])
+        types_in(
+            [record.membership_result(), record.info_result(), record.baseline_for_next_run.verdict, record.verdicts]
+        )
         <= PLAIN
     )

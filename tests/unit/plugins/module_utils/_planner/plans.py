@@ -11,7 +11,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import ExclusiveRules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAloneRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import SingleNodeJoinRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import PairwiseRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import TransitiveRules
 
@@ -19,7 +19,7 @@ EXCLUSIVE = ExclusiveRules(reversible=True, leaves_itself=True)
 TRANSITIVE = TransitiveRules(reversible=True)
 PAIRWISE = PairwiseRules(reversible=True)
 IRREVERSIBLE = PairwiseRules(reversible=False)
-JOINS_ALONE = JoinsAloneRules(reversible=False, leaves_itself=True, spreads=True)
+JOINS_ALONE = SingleNodeJoinRules(reversible=False, leaves_itself=True, spreads=True)
 AT_ONCE = Policy(scope=("app@*",), confirmations=1, max_prune="100%", min_nodes=0)
 
 

@@ -20,11 +20,11 @@ from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import NODE_STATES, READY, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence, Policy
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import ExclusiveRules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAloneRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import SingleNodeJoinRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import PairwiseRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import TransitiveRules
 
@@ -36,7 +36,7 @@ _RULES: dict[str, Rules] = {
     "pairwise, irreversible": PairwiseRules(reversible=False),
     "transitive": TransitiveRules(reversible=True),
     "exclusive": ExclusiveRules(reversible=True, leaves_itself=True),
-    "joins alone": JoinsAloneRules(reversible=False, leaves_itself=True, spreads=True),
+    "joins alone": SingleNodeJoinRules(reversible=False, leaves_itself=True, spreads=True),
 }
 
 Situation = dict[str, Any]
@@ -57,7 +57,7 @@ def plan_of(situation: Situation) -> dict[str, Any]:
         _RULES[situation["facts"]],
         [_discovery(one) for one in situation["earlier"]],
         _names(situation["lately"]),
-        Absence(
+        AbsenceEvidence(
             {_name(number): seconds for number, seconds in situation["absence"]["missing"].items()},
             situation["absence"]["samples"],
         ),

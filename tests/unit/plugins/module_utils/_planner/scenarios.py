@@ -17,12 +17,12 @@ from typing import Any, NamedTuple
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import NODE_STATES, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence, Policy
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared import DeclaredFacts, rules_from_facts
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import ExclusiveRules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAloneRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import SingleNodeJoinRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import TransitiveRules
 from hypothesis import strategies as st
 
@@ -41,7 +41,7 @@ REAL_RULES = [
     dataclasses.replace(JOINS_ALONE, comes_back=True),
 ]
 """The rules of the drivers exec, ejabberd and erlang (in each mode, with a fence, and with a custom connect)."""
-SHARED_LIST_RULES = [rules for rules in REAL_RULES if isinstance(rules, JoinsAloneRules)]
+SHARED_LIST_RULES = [rules for rules in REAL_RULES if isinstance(rules, SingleNodeJoinRules)]
 
 states = st.sampled_from(NODE_STATES)
 some_names = st.sets(st.sampled_from(NAMES))
@@ -68,7 +68,7 @@ class Scenario(NamedTuple):
     rules: Rules
     earlier: list[Discovery]
     recently_pruned: frozenset[str]
-    absence: Absence
+    absence: AbsenceEvidence
 
     def plan(self) -> Plan:
         return plan(*self)
@@ -117,7 +117,7 @@ def scenarios(draw: Any, rules: Any = real_rules, obstacles: Any = any_obstacle)
     again = _discoveries(desired | draw(few_names)) if obstacle == "earlier" else st.just(discovery)
     earlier = draw(st.lists(again, min_size=2, max_size=2))
     missing = st.sampled_from([300.0, 9000.0, 299.0] if obstacle == "absence" else [300.0, 9000.0])
-    absence = Absence(
+    absence = AbsenceEvidence(
         missing={name: draw(missing) for name in sorted(unlisted - discovery.names)},
         samples="a proof" if obstacle == "sampled polls" else "",
     )
@@ -134,7 +134,7 @@ def scenarios(draw: Any, rules: Any = real_rules, obstacles: Any = any_obstacle)
 def arbitrary_scenarios(draw: Any, rules: Any = real_rules) -> Scenario:
     listed = draw(some_names)
     absence = st.builds(
-        Absence,
+        AbsenceEvidence,
         missing=st.dictionaries(st.sampled_from(NAMES), st.sampled_from([0.0, 299.0, 300.0, 9000.0])),
         samples=st.sampled_from(["", "", "", "a proof"]),
     )
@@ -166,7 +166,7 @@ def _clusters(draw: Any, rules: Rules, steady: bool) -> Observation:
     sides = {name: draw(st.sampled_from(kinds)) for name in sorted(draw(st.sets(st.sampled_from(NAMES), min_size=3)))}
     with_silent = draw(st.booleans())  # they belong to cluster "one", and are dead or unreachable
     dead = {name for name, side in sides.items() if side == "silent" and draw(st.booleans())}
-    is_table = isinstance(rules, JoinsAloneRules)
+    is_table = isinstance(rules, SingleNodeJoinRules)
     views = {}
     for observer in sides:
         if sides[observer] == "silent":

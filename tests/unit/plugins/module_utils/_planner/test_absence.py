@@ -8,7 +8,7 @@ from __future__ import annotations
 import dataclasses
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, SourceAnswer
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
@@ -16,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence 
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import (
     CacheDetector,
     delay_until_fresh,
-    union_if_sampled,
+    merge_if_partial_answers,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 
@@ -136,7 +136,7 @@ def test_cached_dns_answer_can_reset_an_absence_timer_but_cannot_start_one() -> 
 
 
 def test_dns_default_prunes_dead_member_at_once_but_waits_for_live_member() -> None:
-    policy = topology_of({"strategy": "dns", "config": {"query": "app.example.test", "node_basename": "app"}}).policy
+    policy = parse_topology({"strategy": "dns", "config": {"query": "app.example.test", "node_basename": "app"}}).policy
     policy = dataclasses.replace(policy, confirmations=1)
     views = {
         key: dataclasses.replace(view, peers=view.peers | names(5), down=names(5))
@@ -162,7 +162,7 @@ def test_dns_default_prunes_dead_member_at_once_but_waits_for_live_member() -> N
     ],
 )
 def test_default_absence_period_depends_on_strategy(strategy, config, given, dead, live) -> None:
-    policy = topology_of({"strategy": strategy, "config": config, "policy": given}).policy
+    policy = parse_topology({"strategy": strategy, "config": config, "policy": given}).policy
     assert (policy.absent_for, policy.absent_for_live) == (dead, live)
 
 
@@ -216,9 +216,9 @@ def test_absent_for_zero_disables_the_detection_of_partial_dns_answers() -> None
 
 
 def test_answers_count_as_random_subsets_only_if_each_omits_a_node_that_the_other_lists() -> None:
-    assert union_if_sampled([discovered(1, 2), discovered(1, 2, 3)]) is None
-    assert union_if_sampled([discovered(1, 2, 3), discovered(1, 2)]) is None
-    union = union_if_sampled([discovered(1, 2, 3), discovered(1, 2, 3, 4), discovered(1, 2, 4)])
+    assert merge_if_partial_answers([discovered(1, 2), discovered(1, 2, 3)]) is None
+    assert merge_if_partial_answers([discovered(1, 2, 3), discovered(1, 2)]) is None
+    union = merge_if_partial_answers([discovered(1, 2, 3), discovered(1, 2, 3, 4), discovered(1, 2, 4)])
     assert union is not None
     assert (union.status, union.names) == ("partial", names(1, 2, 3, 4))
     found = plan(union, FIVE, AT_ONCE, EXCLUSIVE)
@@ -248,7 +248,7 @@ def test_cached_answer_is_detected_from_its_ttl(again, longest, older) -> None:
     caches, first = CacheDetector(), answered(0, 30, 1)
     for one in (answered(-9999, longest, 1), first, again):
         caches.record_answers(one.answers)
-    assert caches.may_be_older(again.answers, first.answers) == older
+    assert caches.may_predate_earlier_answers(again.answers, first.answers) == older
 
 
 @pytest.mark.parametrize(
@@ -265,7 +265,7 @@ def test_short_constant_ttl_is_treated_as_possibly_stale(ttl, longest, seen, old
     caches, first, again = CacheDetector(), answered(0, ttl, 1), answered(2, ttl, 1)
     for one in (first, answered(-seen, longest, 1), again):
         caches.record_answers(one.answers)
-    assert caches.may_be_older(again.answers, first.answers) == older
+    assert caches.may_predate_earlier_answers(again.answers, first.answers) == older
 
 
 def test_unknown_original_ttl_is_assumed_to_be_at_least_30_seconds() -> None:
@@ -273,7 +273,7 @@ def test_unknown_original_ttl_is_assumed_to_be_at_least_30_seconds() -> None:
     caches, first, again = CacheDetector(), answered(0, 10, 1), answered(2, 25, 1)
     caches.record_answers(first.answers)
     caches.record_answers(again.answers)
-    assert caches.may_be_older(again.answers, first.answers)
+    assert caches.may_predate_earlier_answers(again.answers, first.answers)
 
 
 def test_next_query_waits_until_a_fresh_answer_is_possible() -> None:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import mesh_diagram
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import draw_mesh_diagram
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import TransitiveRules
 
 from .plans import AT_ONCE, IRREVERSIBLE, discovered, name, names
@@ -29,7 +29,7 @@ ALL_REPORT_4_DOWN = observed(n1=(4,), n2=(4,), n3=(4,))
 
 
 def verdicts(found, kind):
-    return {(action.observer, action.node, action.reason) for action in found.of(kind)}
+    return {(action.observer, action.node, action.reason) for action in found.actions_of_kind(kind)}
 
 
 @pytest.mark.parametrize("rules", [GOSSIP, IRREVERSIBLE])
@@ -77,6 +77,6 @@ def test_prediction_keeps_down_members_and_drops_pruned_members() -> None:
 
 
 def test_diagram_shows_no_links_to_a_down_member() -> None:
-    assert mesh_diagram("chat", names(1, 2, 3), ALL_REPORT_4_DOWN)[-1] == (
+    assert draw_mesh_diagram("chat", names(1, 2, 3), ALL_REPORT_4_DOWN)[-1] == (
         "  app@10.0.0.4  · · ·    not desired, unreachable, down"
     )

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import Gates
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import ChangeBlockers
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 
 from .plans import AT_ONCE, EXCLUSIVE, discovered, mesh, name
@@ -18,7 +18,7 @@ def refused(found: Plan) -> list[tuple[str | None, str, str]]:
     return [(action.refused, action.node, action.reason) for action in found.refusals]
 
 
-def planned(gates: Gates) -> Plan:
+def planned(gates: ChangeBlockers) -> Plan:
     """Plan for a cluster in which node 5 is to be pruned and node 6 is to be connected."""
     return plan(discovered(1, 2, 3, 4, 6), mesh((1, 2, 3, 4, 5), (6,)), AT_ONCE, EXCLUSIVE, gates=gates)
 
@@ -26,9 +26,9 @@ def planned(gates: Gates) -> Plan:
 @pytest.mark.parametrize(
     ("gates", "reason"),
     [
-        (Gates(paused="upgrade"), "paused"),
-        (Gates(pending_change="a removal"), "unknown"),
-        (Gates(paused="upgrade", pending_change="a removal", recent_connects={name(6): 2}), "paused"),
+        (ChangeBlockers(paused="upgrade"), "paused"),
+        (ChangeBlockers(pending_change="a removal"), "unknown"),
+        (ChangeBlockers(paused="upgrade", pending_change="a removal", recent_connects={name(6): 2}), "paused"),
     ],
 )
 def test_pause_or_pending_change_refuses_every_change(gates, reason):
@@ -37,8 +37,8 @@ def test_pause_or_pending_change_refuses_every_change(gates, reason):
 
 
 def test_node_is_connected_twice_but_not_a_third_time():
-    assert planned(Gates(recent_connects={name(6): 1})) == planned(Gates())
-    third = planned(Gates(recent_connects={name(6): 2}))
+    assert planned(ChangeBlockers(recent_connects={name(6): 1})) == planned(ChangeBlockers())
+    third = planned(ChangeBlockers(recent_connects={name(6): 2}))
     assert refused(third) == [("connect", name(6), "unsteady")]
     assert third.prunes
 
@@ -46,6 +46,6 @@ def test_node_is_connected_twice_but_not_a_third_time():
 def test_node_is_made_to_rejoin_only_once():
     inputs = (discovered(1, 2, 3, 4, 5), without_link(mesh((1, 2, 3, 4, 5)), 4, 5), AT_ONCE, EXCLUSIVE)
     (rejoin,) = plan(*inputs).connects
-    assert refused(plan(*inputs, gates=Gates(recent_connects={rejoin.node: 1}))) == [
+    assert refused(plan(*inputs, gates=ChangeBlockers(recent_connects={rejoin.node: 1}))) == [
         ("connect", rejoin.node, "unsteady")
     ]

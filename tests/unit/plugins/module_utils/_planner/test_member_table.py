@@ -12,14 +12,14 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
     RUNS,
     SILENT,
     UNSTARTED,
-    Entry,
+    MemberEntry,
     MemberTable,
-    quorum_of,
+    quorum_size,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action, Plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence, Policy
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
@@ -28,7 +28,7 @@ from hypothesis import strategies as st
 
 POLICY = Policy(scope=("*",), max_prune="100%", confirmations=1)
 LIVE = replace(POLICY, prune_live=True, drain=True)
-WITH_STATE = Absence(clock=str)
+WITH_STATE = AbsenceEvidence(clock=str)
 NAMES = [f"kv{number}" for number in range(1, 8)]
 
 
@@ -59,13 +59,13 @@ class Cluster:
 
     @property
     def has_quorum(self) -> bool:
-        return sum(member.runs for member in self.voters) >= quorum_of(len(self.voters))
+        return sum(member.runs for member in self.voters) >= quorum_size(len(self.voters))
 
     def observe(self, desired: list[str]) -> Observation:
         """Return what a driver would observe. A stopped member is DEAD only while the cluster has a quorum."""
         silent = DEAD if self.has_quorum else SILENT
         entries = tuple(
-            Entry(
+            MemberEntry(
                 name,
                 f"{member.id:x}",
                 RUNS if member.runs else silent if member.started else UNSTARTED,
@@ -111,7 +111,7 @@ class Cluster:
 
 
 def planned(
-    cluster: Cluster, desired: list[str], policy: Policy, absence: Absence = WITH_STATE
+    cluster: Cluster, desired: list[str], policy: Policy, absence: AbsenceEvidence = WITH_STATE
 ) -> tuple[Plan, VotingRules]:
     rules = VotingRules(reversible=False, drain=policy.drain, min_tolerance=policy.min_tolerance)
     discovery = Discovery.complete([Node(name) for name in desired])
@@ -124,7 +124,7 @@ def run(cluster: Cluster, desired: list[str], policy: Policy) -> list[Action]:
     done = []
     for number, stage in enumerate(found.stages):
         assert len(stage) == 1
-        if number and rules.guard(stage, cluster.observe(desired)):
+        if number and rules.find_actions_to_cancel(stage, cluster.observe(desired)):
             continue
         (action,) = stage
         is_new = action.node not in cluster.members
@@ -216,7 +216,7 @@ def test_no_member_is_removed_without_a_state_directory() -> None:
     for name in NAMES[:3]:
         cluster.add(name)
     cluster.members["kv3"].runs = False
-    found, _rules = planned(cluster, NAMES[:2], POLICY, Absence())
+    found, _rules = planned(cluster, NAMES[:2], POLICY, AbsenceEvidence())
     assert [(action.node, action.reason) for action in found.refusals] == [("kv3", "no_memory")]
 
 
@@ -226,7 +226,7 @@ def test_absence_is_counted_by_the_name_that_the_source_used() -> None:
         cluster.add(name)
     cluster.members["kv3"].runs = False
     policy = replace(POLICY, absent_for=600.0, absent_for_live=600.0)
-    known = Absence(missing={"node3": 5.0, "kv3": 9000.0}, known={"3": "node3"}, clock=str)
+    known = AbsenceEvidence(missing={"node3": 5.0, "kv3": 9000.0}, known={"3": "node3"}, clock=str)
     found, _rules = planned(cluster, NAMES[:2], policy, known)
     assert [(action.node, action.reason) for action in found.refusals] == [("kv3", "not_yet")]
 
@@ -249,7 +249,7 @@ def test_removal_is_held_back_if_the_member_responds_again() -> None:
     found, rules = planned(cluster, NAMES[:3], POLICY)
     cluster.members["kv5"].runs = True
     (_first, last) = found.stages
-    (obstacle,) = rules.guard(last, cluster.observe(NAMES[:3])).values()
+    (obstacle,) = rules.find_actions_to_cancel(last, cluster.observe(NAMES[:3])).values()
     assert obstacle.reason == "prune_live"
 
 

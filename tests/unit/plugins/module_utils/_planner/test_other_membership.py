@@ -16,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import _is_settled
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import mesh_diagram
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import draw_mesh_diagram
 
 from .plans import (
     AT_ONCE,
@@ -123,7 +123,7 @@ def test_partitions_are_reported_for_each_member() -> None:
         f"RabbitMQ on {name(2)} did not report in time whether it is partitioned",
     ]
     assert "rabbitmqctl stop_app" in partitions[0]
-    lines = mesh_diagram("queue", names(1, 2, 3, 4), observation)
+    lines = draw_mesh_diagram("queue", names(1, 2, 3, 4), observation)
     assert [line.split("  ")[-1] for line in lines if "@" in line] == [
         f"RabbitMQ, partitioned from {name(2)}",
         "RabbitMQ",

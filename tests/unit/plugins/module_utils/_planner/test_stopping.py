@@ -13,7 +13,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
     DEAD,
     RUNS,
     SILENT,
-    Entry,
+    MemberEntry,
     MemberTable,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
@@ -24,7 +24,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._rules.stopping i
 
 def table(*states: str, learners: str = "", refusing: str = "", **options: Any) -> Observation:
     """Build a table of the members a, b, c and so on. Its first running member leads, unless ``leader`` is given."""
-    entries = tuple(Entry(name, name, state, voter=name not in learners) for name, state in zip("abcde", states))
+    entries = tuple(MemberEntry(name, name, state, voter=name not in learners) for name, state in zip("abcde", states))
     names = frozenset(entry.name for entry in entries)
     dead = frozenset(entry.name for entry in entries if entry.state == DEAD)
     views = {one.name: View(one.name, names - {one.name}, down=dead) for one in entries if one.state == RUNS}
@@ -122,8 +122,8 @@ def test_replica_that_is_behind_blocks_the_other_replicas_of_its_queue() -> None
     decider = rules(table(*[RUNS] * 5), group("abc", "ab"))
     assert reasons(decider) == {"a": ["no_quorum"], "b": ["no_quorum"]}
     assert "queue:shop/orders" in decider.may_stop("a").obstacles[0].detail
-    assert "queue:shop/orders" in decider.why_not_back("c")
-    assert decider.why_not_back("a") == decider.why_not_back("d") == ""
+    assert "queue:shop/orders" in decider.why_member_has_not_recovered("c")
+    assert decider.why_member_has_not_recovered("a") == decider.why_member_has_not_recovered("d") == ""
 
 
 def test_member_of_a_shard_may_stop_only_if_another_replica_is_up_to_date() -> None:
@@ -139,15 +139,15 @@ def test_classic_queue_causes_a_warning_but_does_not_block_a_stop() -> None:
 
 
 def test_member_does_not_count_as_recovered_while_its_queue_has_no_leader() -> None:
-    assert "queue:shop/orders" in rules(HEALTHY, group("abc", "")).why_not_back("a")
+    assert "queue:shop/orders" in rules(HEALTHY, group("abc", "")).why_member_has_not_recovered("a")
 
 
 @pytest.mark.parametrize(
     "decider", [rules(table(RUNS, RUNS, DEAD)), rules(table(RUNS, RUNS, SILENT)), rules(HEALTHY, drained="c")]
 )
 def test_member_that_is_down_lagging_or_drained_does_not_count_as_recovered(decider: StopRules) -> None:
-    assert decider.why_not_back("c")
-    assert not decider.why_not_back("a")
+    assert decider.why_member_has_not_recovered("c")
+    assert not decider.why_member_has_not_recovered("a")
 
 
 @pytest.mark.parametrize(
@@ -173,5 +173,5 @@ def test_nodes_in_maintenance_do_not_count_towards_min_nodes() -> None:
 
 
 def test_mesh_node_counts_as_recovered_once_it_is_connected() -> None:
-    assert "not connected" in rules(mesh("ab", alone="c"), recorded="c").why_not_back("c")
-    assert rules(mesh("ab", "ac", "bc"), recorded="c").why_not_back("c") == ""
+    assert "not connected" in rules(mesh("ab", alone="c"), recorded="c").why_member_has_not_recovered("c")
+    assert rules(mesh("ab", "ac", "bc"), recorded="c").why_member_has_not_recovered("c") == ""

@@ -15,7 +15,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError, RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
-from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, execute
+from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest, execute_command
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import debug_log
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.debug_log import log
 
@@ -30,17 +30,19 @@ SECRET = "s3cr3t\\cookie"
 def logged(work: Callable[[], object], topology: str = "chat") -> list[str]:
     """Return the lines that the work logs with -vvv, without their times."""
 
-    def run(_request: Request) -> ModuleResult:
+    def run(_request: CommandRequest) -> ModuleResult:
         work()
         return ModuleResult({})
 
-    result = execute(Command({}, run), Request({"topology": topology}, False, {SECRET}, 3))
+    result = execute_command(Command({}, run), CommandRequest({"topology": topology}, False, {SECRET}, 3))
     return [line.partition("Z ")[2] or line for line in result.returned.values["debug_log"]]
 
 
 @pytest.mark.parametrize(("verbosity", "keys"), [(0, set()), (2, set()), (3, {"debug_log"}), (4, {"debug_log"})])
 def test_log_is_returned_from_verbosity_three(verbosity, keys):
-    result = execute(Command({}, lambda _request: ModuleResult({})), Request({}, False, set(), verbosity))
+    result = execute_command(
+        Command({}, lambda _request: ModuleResult({})), CommandRequest({}, False, set(), verbosity)
+    )
     assert set(result.returned.values) == keys
 
 

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed, Pending, Unknown
@@ -34,7 +34,7 @@ class Run:
         self.driver = driver
         self._discovery = discovered(*desired)
         self._max_rounds = max_rounds
-        topology = topology_of(
+        topology = parse_topology(
             {
                 "topology": "chat",
                 "strategy": "static",
@@ -141,7 +141,7 @@ def test_action_without_a_reported_outcome_is_unknown() -> None:
 class GuardedRules(PairwiseRules):
     guarded = True
 
-    def guard(self, stage: Stage, observation: Observation) -> Mapping[Action, Obstacle]:
+    def find_actions_to_cancel(self, stage: Stage, observation: Observation) -> Mapping[Action, Obstacle]:
         held = Obstacle("busy", f"{len(observation.members)} members")
         return {action: held for action in stage if name(4) in (action.node, action.observer)}
 

@@ -15,7 +15,7 @@ import time
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done
@@ -65,9 +65,9 @@ def loop(monkeypatch: pytest.MonkeyPatch, loop_in_real_time):
 @pytest.fixture
 def loop_in_real_time(monkeypatch: pytest.MonkeyPatch):
     def run_loop(scenario, pace, memory=None, **policy):
-        monkeypatch.setattr(_reconcile, "driver_for", lambda _topology: scenario.driver)
+        monkeypatch.setattr(_reconcile, "create_driver", lambda _topology: scenario.driver)
         monkeypatch.setattr(_reconcile, "discover", scenario.discover)
-        topology = topology_of(
+        topology = parse_topology(
             {
                 "topology": "chat",
                 "strategy": "static",
@@ -274,7 +274,7 @@ def test_temporary_state_problem_is_reported_and_a_later_pause_applies(loop, tmp
             monkeypatch.setattr(os, "replace", Mock(side_effect=OSError(errno.ENOSPC, "No space left on device")))
         if number == 4:
             monkeypatch.setattr(os, "replace", real)
-            later = TopologyState(topology_of({"strategy": "static", "config": {"nodes": []}}), str(tmp_path))
+            later = TopologyState(parse_topology({"strategy": "static", "config": {"nodes": []}}), str(tmp_path))
             later.pause.set(Pause(time.time() + 3600))
 
     answers = [*[discovered(1, 2)] * 4, discovered(1, 2, 3)]

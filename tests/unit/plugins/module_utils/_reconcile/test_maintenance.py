@@ -19,7 +19,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
     OptionError,
     RoundAborted,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import DEAD, RUNS, Entry, MemberTable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
+    DEAD,
+    RUNS,
+    MemberEntry,
+    MemberTable,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done
@@ -33,7 +38,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconc
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.maintenance import holder_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.maintenance import process_identity
 
 from tests.harness.simulation import virtual_time
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
@@ -53,7 +58,7 @@ class Brokers(Driver):
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         await asyncio.sleep(0.1)
         members, down = frozenset(self.members), frozenset(self.down)
-        entries = tuple(Entry(name, f"id-{name}", DEAD if name in down else RUNS) for name in sorted(members))
+        entries = tuple(MemberEntry(name, f"id-{name}", DEAD if name in down else RUNS) for name in sorted(members))
         views = {name: View(name, members - {name}, down=down) for name in members - down}
         table = MemberTable("brokers", entries, needs_leader=False)
         return Observation(views, dict.fromkeys(down, Unreachable("connection refused")), table)
@@ -197,7 +202,7 @@ def test_only_one_of_two_concurrent_calls_puts_its_member_into_maintenance(scene
 
 
 def test_second_play_waits_for_the_same_member_only_while_the_first_runs(scene: Scene) -> None:
-    running, ended = holder_of(os.getpid()), holder_of(os.getpid()).replace(":", ":1")
+    running, ended = process_identity(os.getpid()), process_identity(os.getpid()).replace(":", ":1")
     scene.begin(A, holder=running)
     assert codes(scene.begin(A, holder="other")) == codes(scene.end(A, holder="other")) == ["maintenance"]
     assert scene.driver.drained == {A}

@@ -9,12 +9,12 @@ import asyncio
 from dataclasses import replace
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, SourceAnswer
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import Loop
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import ReconcileLoop
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import LoopTiming
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.history import History
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.history import LoopHistory
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 from tests.harness.simulation.virtual_time import run
@@ -59,10 +59,10 @@ def pruned_in_two_hours(before, after, from_source=False, interval=60, **policy)
 def pruned(strategy, config, poll, interval, **policy):
     """Return the nodes that a two-hour loop prunes."""
     config = {**config, "node_basename": "app"}
-    topology = topology_of({"topology": "chat", "strategy": strategy, "config": config, "policy": policy})
-    history = History("chat", False, lambda _event: None)
+    topology = parse_topology({"topology": "chat", "strategy": strategy, "config": config, "policy": policy})
+    history = LoopHistory("chat", False, lambda _event: None)
     reconciler = Reconciler(topology, SimulatedDriver(Cluster(names(1, 2, 3, 4, 5))), history.record, poll)
-    run(Loop(reconciler, history, topology.source, 5, LoopTiming(duration=2 * HOUR, interval=interval)).run())
+    run(ReconcileLoop(reconciler, history, topology.source, 5, LoopTiming(duration=2 * HOUR, interval=interval)).run())
     return [link["node"] for link in history.result()["pruned"]]
 
 

@@ -9,7 +9,7 @@ import asyncio
 import dataclasses
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, SourceAnswer
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import runs as _reconcile
@@ -25,11 +25,11 @@ def run(monkeypatch: pytest.MonkeyPatch):
     def converge(driver, discoveries, check=False, **policy):
         source = iter(discoveries)
         last = discoveries[-1]
-        monkeypatch.setattr(_reconcile, "driver_for", lambda topology: driver)
+        monkeypatch.setattr(_reconcile, "create_driver", lambda topology: driver)
         monkeypatch.setattr(_reconcile, "discover", lambda source_, attempt: next(source, last))
         monkeypatch.setattr(_reconcile, "to_thread", virtual_time.run_without_thread)
         monkeypatch.setattr(asyncio, "run", virtual_time.run)
-        topology = topology_of(
+        topology = parse_topology(
             {
                 "topology": "chat",
                 "strategy": "static",

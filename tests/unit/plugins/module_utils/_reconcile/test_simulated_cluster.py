@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import asyncio
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
@@ -128,7 +128,7 @@ class SelfHealing(RuleBasedStateMachine):
         assert all(link <= self.cluster.alive for link in self.cluster.links)
 
     def _run(self, *, check=False, rounds=5, policy=None):
-        topology = topology_of(
+        topology = parse_topology(
             {
                 "topology": "chat",
                 "strategy": "static",

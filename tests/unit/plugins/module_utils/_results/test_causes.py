@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import abbreviate_names, group_by_cause
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import abbreviate_names
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import group_by_cause
 
 
 def test_problems_that_differ_only_in_the_node_share_a_cause() -> None:

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import mesh_diagram
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import draw_mesh_diagram
 
 from .._planner.plans import mesh, name, names
 
@@ -12,7 +12,7 @@ from .._planner.plans import mesh, name, names
 def test_diagram_groups_nodes_by_island_and_shows_their_problems() -> None:
     views = {**mesh((1, 2)).views, name(9): View(name(9), names(1))}
     observation = Observation(views, dict.fromkeys(names(3, 4), Unreachable("down")))
-    assert mesh_diagram("chat", names(1, 2, 3, 4), observation) == [
+    assert draw_mesh_diagram("chat", names(1, 2, 3, 4), observation) == [
         "chat: 4 desired, 3 members, 1 island",
         "",
         "  app@10.0.0.1    ● ◐ · ·",
@@ -25,7 +25,7 @@ def test_diagram_groups_nodes_by_island_and_shows_their_problems() -> None:
 
 
 def test_large_mesh_is_summarised_by_island() -> None:
-    lines = mesh_diagram("chat", names(*range(1, 61)), mesh(tuple(range(1, 31)), tuple(range(31, 61))))
+    lines = draw_mesh_diagram("chat", names(*range(1, 61)), mesh(tuple(range(1, 31)), tuple(range(31, 61))))
     assert lines == [
         "chat: 60 desired, 60 members, 2 islands",
         "  island 1: 30 members, 30 of them list all the others (app@10.0.0.1, …)",
@@ -34,4 +34,4 @@ def test_large_mesh_is_summarised_by_island() -> None:
 
 
 def test_empty_cluster_shows_only_the_heading() -> None:
-    assert mesh_diagram("chat", frozenset(), Observation({})) == ["chat: 0 desired, 0 members, 0 islands"]
+    assert draw_mesh_diagram("chat", frozenset(), Observation({})) == ["chat: 0 desired, 0 members, 0 islands"]

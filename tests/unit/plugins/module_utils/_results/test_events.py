@@ -12,12 +12,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed, Pending, Unknown
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import Events, joined_nodes
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import EventCollector, joined_nodes
 
 from .._planner.plans import AT_ONCE, IRREVERSIBLE, PAIRWISE, TRANSITIVE, discovered, mesh, name, names
 
 
-class PlannedEvents(Events):
+class PlannedEvents(EventCollector):
     """Events whose :meth:`observe` also makes the plan for each observation."""
 
     def __init__(self, *desired, policy=AT_ONCE, rules=TRANSITIVE) -> None:
@@ -31,7 +31,7 @@ class PlannedEvents(Events):
         return planned
 
     def of(self, kind):
-        return [event["node"] for event in self.all() if event["event"] == kind]
+        return [event["node"] for event in self.build_events() if event["event"] == kind]
 
 
 def prune(node, observer):
@@ -73,7 +73,7 @@ def test_node_connected_over_several_rounds_has_one_joined_event() -> None:
     events.observe(mesh((1, 2), (3,)))
     events.record_outcomes({connect(3, 2): Done()})
     events.observe(mesh((1, 2, 3)))
-    assert events.all() == [
+    assert events.build_events() == [
         {
             "event": "joined",
             "node": name(3),
@@ -90,7 +90,7 @@ def test_node_that_is_disconnected_again_has_no_joined_event() -> None:
     events.record_outcomes({connect(3, 1): Done()})
     events.observe(mesh((1, 2, 3)))
     events.observe(mesh((1, 2), (3,)))
-    assert events.all() == []
+    assert events.build_events() == []
 
 
 def test_joined_event_of_an_indirectly_connected_node_names_no_connecting_member() -> None:
@@ -98,7 +98,10 @@ def test_joined_event_of_an_indirectly_connected_node_names_no_connecting_member
     events.observe(mesh((1, 2, 3), (4, 5)))
     events.record_outcomes({connect(4, 1): Done()})
     events.observe(mesh((1, 2, 3, 4, 5)))
-    assert [(event["node"], event["observer"]) for event in events.all()] == [(name(4), name(1)), (name(5), None)]
+    assert [(event["node"], event["observer"]) for event in events.build_events()] == [
+        (name(4), name(1)),
+        (name(5), None),
+    ]
 
 
 def test_undesired_node_has_no_joined_event() -> None:
@@ -115,7 +118,7 @@ def test_node_pruned_on_several_observers_has_one_left_event() -> None:
     events.record_outcomes({prune(3, 1): Done(), prune(3, 2): Done()})
     assert events.of("left") == [name(3)], "the run may end before the next observation"
     events.observe(mesh((1, 2)))
-    assert events.all() == [
+    assert events.build_events() == [
         {
             "event": "left",
             "node": name(3),
@@ -161,9 +164,9 @@ def test_events_are_unchanged_by_an_observation_in_which_no_node_responds() -> N
     events.record_outcomes({prune(4, 1): Failed("it is busy"), prune(4, 2): Failed("it is busy")})
     events.record_outcomes({connect(3, 1): Done()})
     events.observe(mesh((1, 2, 3, 4)))
-    before = events.all()
+    before = events.build_events()
     events.observe(Observation({}, {name(n): Unreachable("gone") for n in (1, 2, 3)}))
-    assert events.all() == before
+    assert events.build_events() == before
     assert events.of("joined") == [name(3)]
 
 
@@ -174,7 +177,7 @@ def test_connect_failed_event_has_the_last_reason() -> None:
     events.observe(mesh((1, 2), (3,)))
     events.record_outcomes({connect(3, 2): Failed("timed out")})
     events.observe(mesh((1, 2), (3,)))
-    assert events.all() == [
+    assert events.build_events() == [
         {"event": "connect_failed", "node": name(3), "reason": "timed out", "observer": name(2), "operation": None},
     ]
 
@@ -186,7 +189,7 @@ def test_connect_that_succeeds_on_retry_has_no_failure_event() -> None:
     events.observe(mesh((1, 2), (3,)))
     events.record_outcomes({connect(3, 2): Done()})
     events.observe(mesh((1, 2, 3)))
-    assert [event["event"] for event in events.all()] == ["joined"]
+    assert [event["event"] for event in events.build_events()] == ["joined"]
 
 
 def test_failed_connect_has_no_event_if_the_link_appears_anyway() -> None:
@@ -209,7 +212,7 @@ def test_prune_refused_event_has_the_reason_code() -> None:
     events = PlannedEvents(1, 2, rules=IRREVERSIBLE)
     events.observe(mesh((1, 2, 3)))
     events.observe(mesh((1, 2, 3)))
-    assert events.all() == [
+    assert events.build_events() == [
         {"event": "prune_refused", "node": name(3), "reason": "prune_live", "observer": None, "operation": None}
     ]
 
@@ -220,4 +223,4 @@ def test_pending_or_unknown_action_has_no_event(outcome) -> None:
     events.observe(mesh((1, 2, 4), (3,)))
     events.record_outcomes({prune(4, 1): outcome})
     events.record_outcomes({connect(3, 1): outcome})
-    assert events.all() == []
+    assert events.build_events() == []

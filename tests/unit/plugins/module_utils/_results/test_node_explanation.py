@@ -11,11 +11,11 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import NOT_QUERIED, Driver, Phase
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import NOT_QUERIED, ConnectionPhase, Driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import connection_phases
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.driver import ExecDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import PortForwardError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import Entry, MemberTable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MemberEntry, MemberTable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
     ADDRESSES,
     Discovery,
@@ -34,7 +34,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.record i
 
 from tests.harness.paths import ROOT
 
-PHASES = (Phase("epmd", "start epmd", "e"), Phase("cookie", "fit the cookie", "c"), Phase("view", "look at it", "v"))
+PHASES = (
+    ConnectionPhase("epmd", "start epmd", "e"),
+    ConnectionPhase("cookie", "fit the cookie", "c"),
+    ConnectionPhase("view", "look at it", "v"),
+)
 A, B, C = "app@10.0.0.1", "app@10.0.0.2", "app@10.0.0.3"
 
 
@@ -157,14 +161,14 @@ def test_every_referenced_guide_and_section_exists() -> None:
 
 
 def test_a_member_of_a_table_is_found_by_any_of_its_names() -> None:
-    table = MemberTable("etcd", (Entry("kv3", "fd42", "dead", ("kv3", "10.0.0.3", "10.0.0.3:2380", "fd42")),))
+    table = MemberTable("etcd", (MemberEntry("kv3", "fd42", "dead", ("kv3", "10.0.0.3", "10.0.0.3:2380", "fd42")),))
     observed = Observation({"kv1": View("kv1", frozenset({"kv3"}))}, member_table=table)
     for query in ("10.0.0.3", "fd42", "KV3"):
         assert matching_nodes(query, Discovery.complete([]), observed) == ("kv3",)
 
 
 def test_dead_member_is_shown_as_still_in_the_member_list() -> None:
-    table = MemberTable("etcd", (Entry("kv3", "fd42", "dead"),))
+    table = MemberTable("etcd", (MemberEntry("kv3", "fd42", "dead"),))
     observed = Observation({"kv1": View("kv1", frozenset({"kv3"}), down=frozenset({"kv3"}))}, member_table=table)
     lines = _explain("kv3", _sight(observation=observed, plan=Plan((), (("kv1",),))))
     assert lines["node"] == "kv3 is in the member list but is dead"

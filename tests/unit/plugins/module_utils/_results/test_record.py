@@ -77,7 +77,7 @@ def test_steps_list_every_call_with_its_outcome() -> None:
 
 def test_predicted_steps_are_in_stage_order() -> None:
     record, planned = recorded(discovered(1, 2), mesh((1, 3), (2,)))
-    record.predict(planned)
+    record.record_check_mode_prediction(planned)
     steps = record.membership_result()["steps"]
     assert [(step["stage"], step["verb"], step["state"]) for step in steps] == [
         (1, "prune", "planned"),
@@ -102,15 +102,15 @@ def test_verdict_is_compared_with_the_earlier_runs_verdict() -> None:
             discovered(1, 2), mesh((1, 2)), plan(discovered(1, 2), mesh((1, 2)), AT_ONCE, EXCLUSIVE), EXCLUSIVE
         )
         assert [event["reason"] for event in record.membership_result()["events"]] == expected
-        assert record.for_next_run.verdict == "whole"
-    assert RunRecord("chat", False, earlier=EarlierRun(verdict="split")).for_next_run.verdict == "split", (
+        assert record.baseline_for_next_run.verdict == "whole"
+    assert RunRecord("chat", False, earlier=EarlierRun(verdict="split")).baseline_for_next_run.verdict == "split", (
         "no observation"
     )
 
 
 def test_check_mode_reports_predicted_changes_like_real_changes() -> None:
     record, planned = recorded(discovered(1, 2), mesh((1, 3), (2,)))
-    record.predict(planned)
+    record.record_check_mode_prediction(planned)
     result = record.membership_result()
     assert result["changed"] is True
     assert result["pruned"] == [{"observer": name(3), "node": name(3)}]

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import os
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import sharing
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import share_instances
 from ansible_collections.selfheal.cluster.plugins.module_utils._state import claims
 from ansible_collections.selfheal.cluster.plugins.module_utils._state import store as state_file
 
@@ -26,7 +26,7 @@ def test_fleet_status_reads_the_state_file_of_each_topology_only_once(tmp_path, 
     read = []
     monkeypatch.setattr(claims, "read_state", lambda place: read.append(place) or state_file.read_state(place))
     monkeypatch.setattr(claims, "_INDEX_LIFETIME", 3600)
-    with sharing():
+    with share_instances():
         assert [refusals(runs.inspect(FOUR)) for runs in fleet] == [{name(5): "unconfirmed"}] * len(fleet)
     assert len(read) == len(fleet)
 
@@ -34,11 +34,11 @@ def test_fleet_status_reads_the_state_file_of_each_topology_only_once(tmp_path, 
 def test_outdated_index_of_other_topologies_never_allows_a_prune(tmp_path):
     cluster = Cluster(FIVE)
     chat, web = (Runs(tmp_path, cluster, topology=topology) for topology in ("chat", "web"))
-    with sharing():
+    with share_instances():
         chat.inspect(FOUR)
         web.inspect(FIVE)
         assert refusals(chat.converge(FOUR)) == {name(5): "claimed"}
-    with sharing():
+    with share_instances():
         assert refusals(chat.inspect(FOUR)) == {name(5): "claimed"}
 
 

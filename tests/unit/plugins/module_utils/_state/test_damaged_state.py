@@ -21,7 +21,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import parse_duration
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import Pause
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
@@ -111,7 +111,7 @@ def test_run_survives_any_oversized_number_in_the_state_file(runs: Runs, value: 
 
 
 def test_longest_possible_pause_is_stored(runs: Runs) -> None:
-    runs.open_state().pause.set(Pause(runs.clock.now.wall + duration_of("for", "999999999d")))
+    runs.open_state().pause.set(Pause(runs.clock.now.wall + parse_duration("for", "999999999d")))
     assert runs.open_state().pause.reason()
 
 
@@ -248,7 +248,7 @@ def test_failed_write_keeps_the_stored_pause_prunes_and_intent(
         assert os.strerror(number) in state.problems[0]
     later = runs.open_state()
     assert later.pause.reason()
-    assert later.prune_budget.spent() == names(4)
+    assert later.prune_budget.recently_pruned_nodes() == names(4)
     assert later.table.pending_change(lambda _asked: False)
     later.pause.set(None)
     later.prune_budget.release(names(4))
@@ -261,18 +261,18 @@ def test_unwritten_state_is_written_once_the_file_is_usable_again(runs: Runs, mo
     state = runs.open_state()
     with monkeypatch.context() as patched:
         patched.setattr(os, "replace", refusing(os.replace, errno.ENOSPC, "state.json.new"))
-        state.store.retry_file()
+        state.store.allow_file_retry()
         state.prune_budget.reserve(names(4))
         state.table.store_intent("connect", name(6), name(1))
         runs.clock.advance(60)
-        state.store.retry_file()
+        state.store.allow_file_retry()
         state.absence.record_discovery(discovered(1, 2, 3, 4, 5))
-        assert state.prune_budget.spent() == names(4)
+        assert state.prune_budget.recently_pruned_nodes() == names(4)
     runs.open_state().prune_budget.reserve(names(3))
-    state.store.retry_file()
+    state.store.allow_file_retry()
     state.absence.record_discovery(discovered(1, 2, 3))
-    assert state.prune_budget.spent() == names(3, 4)
-    assert runs.open_state().prune_budget.spent() == names(3, 4)
+    assert state.prune_budget.recently_pruned_nodes() == names(3, 4)
+    assert runs.open_state().prune_budget.recently_pruned_nodes() == names(3, 4)
     assert runs.open_state().table.pending_change(lambda _asked: False)
 
 
@@ -280,11 +280,11 @@ def test_absence_timers_still_work_within_one_run_if_the_state_file_is_read_only
     monkeypatch.setattr(os, "replace", refusing(os.replace, errno.EROFS, "state.json.new"))
     state = runs.open_state()
     for _poll in range(4):
-        state.store.retry_file()
+        state.store.allow_file_retry()
         state.absence.record_discovery(discovered(1, 2, 3, 4))
         state.absence.record_members(mesh((1, 2, 3, 4, 5)))
         runs.clock.advance(200)
-    assert state.absence.evidence({}).seconds(name(5)) == 600
+    assert state.absence.absence_evidence({}).seconds(name(5)) == 600
 
 
 def test_run_warns_and_continues_without_file_locks(runs: Runs, monkeypatch) -> None:
@@ -359,7 +359,7 @@ def test_unusable_state_directory_is_reported_and_the_run_continues(tmp_path: Pa
     given = str(make(tmp_path / "given"))
     state = open_state(runs.topology, given)
     state.prune_budget.reserve(names(5))
-    assert state.prune_budget.spent() == names(5)
+    assert state.prune_budget.recently_pruned_nodes() == names(5)
     assert problem in state.problems[0]
     assert given in state.problems[0]
 

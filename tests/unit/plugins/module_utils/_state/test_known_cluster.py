@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import RUNS, Entry, MemberTable
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import RUNS, MemberEntry, MemberTable
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.known_cluster import ClusterIdentity
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
@@ -19,13 +19,13 @@ TOPOLOGY = {"topology": "mq", "strategy": "static", "config": {"nodes": ["rabbit
 
 
 def table(members: str, cluster_id: str | None = "", **fields: Any) -> MemberTable:
-    entries = tuple(Entry(f"node-{member}", member, RUNS) for member in members)
+    entries = tuple(MemberEntry(f"node-{member}", member, RUNS) for member in members)
     return MemberTable("system", entries, cluster_id=cluster_id, **{"established": len(members) > 1, **fields})
 
 
 def identity(directory: Path, **policy: bool) -> ClusterIdentity:
     """Open the state directory again, as a new run does."""
-    return open_state(topology_of({**TOPOLOGY, "policy": policy}), str(directory)).cluster
+    return open_state(parse_topology({**TOPOLOGY, "policy": policy}), str(directory)).cluster
 
 
 @pytest.mark.parametrize(
@@ -62,33 +62,33 @@ def test_cluster_is_recognised_by_its_id_or_members(
 ) -> None:
     identity(tmp_path).record(known, may_replace=False)
     identity(tmp_path).record(seen, may_replace=True)
-    assert bool(identity(tmp_path).mismatch(seen)) == is_new
+    assert bool(identity(tmp_path).describe_mismatch(seen)) == is_new
 
 
 @pytest.mark.parametrize(("removed", "is_new"), [({"node-b", "node-c"}, False), ({"node-b"}, True)])
 def test_cluster_without_an_id_stays_known_if_runs_shrink_it_to_one_node(tmp_path, removed, is_new):
     identity(tmp_path).record(table("abc"), may_replace=True)
     identity(tmp_path).record_removal(removed)
-    assert bool(identity(tmp_path).mismatch(table("a"))) == is_new
+    assert bool(identity(tmp_path).describe_mismatch(table("a"))) == is_new
 
 
 def test_known_cluster_is_replaced_only_with_allow_new_cluster_and_outside_check_mode(tmp_path: Path) -> None:
     old, new = table("abc", "one"), table("de", "two")
     identity(tmp_path).record(old, may_replace=True)
-    assert not identity(tmp_path, allow_new_cluster=True).mismatch(new)
+    assert not identity(tmp_path, allow_new_cluster=True).describe_mismatch(new)
     identity(tmp_path, allow_new_cluster=True).record(new, may_replace=False)
-    message = str(identity(tmp_path).mismatch(new))
+    message = str(identity(tmp_path).describe_mismatch(new))
     assert all(fact in message for fact in ("node-a, node-b, node-c", "node-d", "policy.allow_new_cluster"))
     identity(tmp_path, allow_new_cluster=True).record(new, may_replace=True)
-    assert not identity(tmp_path).mismatch(new)
-    assert identity(tmp_path).mismatch(old)
+    assert not identity(tmp_path).describe_mismatch(new)
+    assert identity(tmp_path).describe_mismatch(old)
 
 
 def test_state_of_an_older_version_knows_the_cluster_by_its_members(tmp_path: Path) -> None:
-    open_state(topology_of(TOPOLOGY), str(tmp_path)).table.record_identities(table("abc"), {"node-a", "node-b"})
+    open_state(parse_topology(TOPOLOGY), str(tmp_path)).table.record_member_names(table("abc"), {"node-a", "node-b"})
     (file,) = tmp_path.glob("*/state.json")
     file.write_text(json.dumps({key: value for key, value in json.loads(file.read_text()).items() if key != "cluster"}))
     # A run records the members that it observes before it plans.
-    open_state(topology_of(TOPOLOGY), str(tmp_path)).table.record_identities(table("d", "two"), {"node-d"})
-    assert identity(tmp_path).mismatch(table("d", "two"))
-    assert not identity(tmp_path).mismatch(table("abc", "one"))
+    open_state(parse_topology(TOPOLOGY), str(tmp_path)).table.record_member_names(table("d", "two"), {"node-d"})
+    assert identity(tmp_path).describe_mismatch(table("d", "two"))
+    assert not identity(tmp_path).describe_mismatch(table("abc", "one"))

@@ -10,7 +10,7 @@ from pathlib import Path
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,
     RUNS,
-    Entry,
+    MemberEntry,
     MemberTable,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
@@ -21,9 +21,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.vot
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Runs
 
-RUNNING = (Entry("node1", "1", RUNS), Entry("node2", "2", RUNS))
-THIRD = Entry("node3", "3", RUNS)
-UNKNOWN = Entry("etcd-3", "3", DEAD)
+RUNNING = (MemberEntry("node1", "1", RUNS), MemberEntry("node2", "2", RUNS))
+THIRD = MemberEntry("node3", "3", RUNS)
+UNKNOWN = MemberEntry("etcd-3", "3", DEAD)
 """The third member as it is observed after the source drops its node, or lists another server under that name."""
 
 
@@ -33,7 +33,7 @@ class TableRuns(Runs):
     def __init__(self, place: Path) -> None:
         super().__init__(place, Cluster(), policy={"scope": ["*"], "confirmations": 1, "absent_for": 600})
 
-    def run_with(self, third: Entry, *listed: str) -> list[str]:
+    def run_with(self, third: MemberEntry, *listed: str) -> list[str]:
         """Advance the clock by 200 s, run once, and return the reasons planned for the third member."""
         self.clock.advance(200)
         discovery, state = Discovery.complete([Node(name) for name in listed]), self.open_state()
@@ -43,10 +43,10 @@ class TableRuns(Runs):
         views = {name: View(name, names - {name}, down=names - running) for name in running}
         seen = Observation(views, member_table=table)
         state.absence.record_discovery(discovery)
-        state.table.record_identities(table, discovery.names)
+        state.table.record_member_names(table, discovery.names)
         state.absence.record_members(seen)
         rules = VotingRules(reversible=False)
-        todo = plan(discovery, seen, self.topology.policy, rules, absence=state.absence.evidence({}))
+        todo = plan(discovery, seen, self.topology.policy, rules, absence=state.absence.absence_evidence({}))
         return [action.reason for action in todo.actions if action.node == third.name]
 
 

@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import epmd
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import EpmdUnreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
@@ -34,7 +34,7 @@ def recorded_epmd(monkeypatch: pytest.MonkeyPatch) -> None:
             raise EpmdUnreachable("connection refused")
         return REGISTERED[host]
 
-    monkeypatch.setattr(epmd, "names", names)
+    monkeypatch.setattr(epmd, "list_registered_nodes", names)
 
 
 def discovered(*hosts: str, still_running: tuple[str, ...] = (), port: int | None = None) -> Discovery:
@@ -76,7 +76,7 @@ def test_failed_discovery_stays_failed() -> None:
 
 def test_pattern_sets_the_scope_and_uses_the_epmd_port_of_the_driver() -> None:
     config = {"query": "shop.internal", "node_basename": "shop-*"}
-    topology = topology_of({"strategy": "dns", "config": config, "driver_config": {"epmd_port": 4370}})
+    topology = parse_topology({"strategy": "dns", "config": config, "driver_config": {"epmd_port": 4370}})
     assert topology.source.config["epmd_port"] == 4370
     assert topology.policy.in_scope("shop-01AAAA@10.0.0.1")
     assert not topology.policy.in_scope("web@10.0.0.1")
@@ -85,4 +85,4 @@ def test_pattern_sets_the_scope_and_uses_the_epmd_port_of_the_driver() -> None:
 def test_pattern_is_refused_with_port_forwarding() -> None:
     config = {"service_name": "shop", "node_basename": "shop-*"}
     with pytest.raises(OptionError, match=r"^config\.node_basename.*port_forward"):
-        topology_of({"strategy": "kubernetes", "config": config, "driver_config": {"transport": "port_forward"}})
+        parse_topology({"strategy": "kubernetes", "config": config, "driver_config": {"transport": "port_forward"}})

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
@@ -121,13 +121,13 @@ def test_invalid_argv_is_an_option_error(argv: Any) -> None:
 
 def test_node_names_keep_their_port_only_with_the_exec_driver() -> None:
     params = {"strategy": "command", "config": {"argv": ["echo", '["system@10.0.0.1:2552"]']}}
-    assert discover(topology_of({**params, "driver": "exec"}).source).names == {"system@10.0.0.1:2552"}
-    assert discover(topology_of(params).source).names == {"system@10.0.0.1"}
+    assert discover(parse_topology({**params, "driver": "exec"}).source).names == {"system@10.0.0.1:2552"}
+    assert discover(parse_topology(params).source).names == {"system@10.0.0.1"}
 
 
 def test_bare_addresses_are_nodes_for_etcd_but_not_for_erlang() -> None:
     params = {"strategy": "command", "config": {"argv": ["echo", '["10.0.0.1"]']}}
-    assert discover(topology_of({**params, "driver": "etcd"}).source).status == "complete"
-    found = discover(topology_of(params).source)
+    assert discover(parse_topology({**params, "driver": "etcd"}).source).status == "complete"
+    found = discover(parse_topology(params).source)
     assert (found.status, found.nodes) == ("partial", ())
     assert "config.node_basename" in found.reasons[0]

@@ -8,13 +8,13 @@ from ipaddress import IPv6Network
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import (
-    Prefix,
+    Ipv6Prefix,
     embedded_ipv4,
     format_address,
     nat64_prefixes,
     normalize_host,
     parse_ip,
-    why_unusable,
+    why_address_is_unusable,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import dns, kubernetes_dns
@@ -62,19 +62,19 @@ def test_no_address_is_lost_and_order_does_not_matter(addresses: list[object]) -
     reached = {ip.number for ip in map(parse_ip, texts) if ip.version == 4}
     for ip in map(parse_ip, texts):
         assert (
-            why_unusable(ip)
+            why_address_is_unusable(ip)
             or format_address(ip) in {node.address for node in nodes}
             or reached & {*embedded_ipv4(ip.number)}
         )
     assert dns.nodes_from_addresses("app", reversed(texts)) == (nodes, left_out)
 
 
-def prefix(text: str) -> Prefix:
+def prefix(text: str) -> Ipv6Prefix:
     network = IPv6Network(text)
-    return Prefix(int(network.network_address) >> (128 - network.prefixlen), network.prefixlen)
+    return Ipv6Prefix(int(network.network_address) >> (128 - network.prefixlen), network.prefixlen)
 
 
-def no_prefix_query() -> list[Prefix]:
+def no_prefix_query() -> list[Ipv6Prefix]:
     raise AssertionError("the NAT64 prefixes must not be queried")
 
 

@@ -6,13 +6,16 @@ from __future__ import annotations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import dns_srv
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import RecordsAnswer, Srv
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import (
+    RecordsAnswer,
+    SrvRecord,
+)
 
 
 def answer(*texts: str, addresses: dict[str, list[str]] | None = None) -> RecordsAnswer:
     """:param texts: the records' data as in a zone file."""
     fields = (text.split() for text in texts)
-    records = [Srv(int(priority), int(weight), int(port), target) for priority, weight, port, target in fields]
+    records = [SrvRecord(int(priority), int(weight), int(port), target) for priority, weight, port, target in fields]
     return RecordsAnswer(tuple(records), addresses or {})
 
 

@@ -12,7 +12,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import (
     discovery_from_epmd_answers,
-    parse,
+    parse_hosts_text,
     read_hosts_file,
 )
 from hypothesis import given
@@ -117,7 +117,7 @@ def test_atoms_strings_and_comments_are_parsed() -> None:
         "%% coding: latin-1 \xe9\n'a.example.test'. % one\n\n\"b.example.test\"\t.\nc.%\n"
         "'10.0.0.1'. 'fd00::1' .\n'a.example.test'."
     )
-    assert parse(text) == [
+    assert parse_hosts_text(text) == [
         "a.example.test",
         "b.example.test",
         "c",
@@ -151,13 +151,13 @@ def test_atoms_strings_and_comments_are_parsed() -> None:
 )
 def test_syntax_error_is_reported_with_its_line_number(text: str, line: int, problem: str) -> None:
     with pytest.raises(DiscoveryError, match=f"line {line}: .*{re.escape(problem)}"):
-        parse(text)
+        parse_hosts_text(text)
 
 
 @given(st.text(alphabet="'\"ab.%\\ \n@[{,", max_size=40))
 def test_arbitrary_text_gives_hosts_or_a_discovery_error(text: str) -> None:
     try:
-        hosts = parse(text)
+        hosts = parse_hosts_text(text)
     except DiscoveryError:
         return
     assert all(re.fullmatch(r"[a-z0-9.]+", host) for host in hosts)

@@ -6,10 +6,13 @@ from __future__ import annotations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.listener import Channel, parse_channel
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.listener import (
+    GossipChannel,
+    parse_channel,
+)
 
 
-def channel(**config: object) -> Channel:
+def channel(**config: object) -> GossipChannel:
     return parse_channel(parse_source({"topology": "chat", "strategy": "gossip", "config": config}).config)
 
 

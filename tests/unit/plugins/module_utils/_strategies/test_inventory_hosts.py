@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.inventory.strategy import (
@@ -108,5 +108,5 @@ def test_invalid_option_is_refused(config: dict[str, Any]) -> None:
 
 def test_erlang_driver_needs_a_basename_or_a_name_variable() -> None:
     with pytest.raises(OptionError, match=r"^config\.node_basename"):
-        topology_of({"strategy": "inventory", "config": {"sources": ["hosts.yml"]}})
-    assert topology_of({"strategy": "inventory", "config": {"sources": ["hosts.yml"], "name_variable": "node"}})
+        parse_topology({"strategy": "inventory", "config": {"sources": ["hosts.yml"]}})
+    assert parse_topology({"strategy": "inventory", "config": {"sources": ["hosts.yml"], "name_variable": "node"}})

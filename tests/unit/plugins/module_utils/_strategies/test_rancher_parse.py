@@ -8,7 +8,7 @@ import re
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
     COMPLETE,
@@ -222,6 +222,6 @@ def test_a_password_in_the_url_is_refused_and_not_shown() -> None:
 def test_not_ready_containers_are_included_by_default() -> None:
     def policy(**config: Any) -> bool:
         params = {"strategy": "rancher", "config": {"node_basename": "app", **config}}
-        return topology_of(params).policy.include_not_ready
+        return parse_topology(params).policy.include_not_ready
 
     assert (policy(), policy(include_not_ready=False)) == (True, False)

@@ -21,7 +21,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.commo
     NameserverError,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import (
-    Alias,
+    CnameTarget,
     QueryResult,
     RecordsAnswer,
 )
@@ -52,7 +52,7 @@ def response(*answer: str, authority: str = "", additional: str = "", flags: int
     return message
 
 
-def interpret(message: dns.message.Message) -> RecordsAnswer | Alias:
+def interpret(message: dns.message.Message) -> RecordsAnswer | CnameTarget:
     return resolver.interpret_response(parse_response(QUERY, message.to_wire()))
 
 
@@ -85,7 +85,7 @@ def records(given: dns.message.QueryMessage) -> RecordsAnswer:
 
 
 def test_alias_without_records_is_returned_for_a_further_query() -> None:
-    assert interpret(response("app.example.test CNAME a.other.")) == Alias("a.other.", 30)
+    assert interpret(response("app.example.test CNAME a.other.")) == CnameTarget("a.other.", 30)
 
 
 def test_records_of_another_name_are_ignored() -> None:
@@ -189,7 +189,7 @@ def test_srv_target_may_be_compressed() -> None:
     message.answer.append(dns.rrset.from_text("app.example.test.", 30, "IN", "SRV", "0 5 4369 ."))
     wire = message.to_wire()[:-9] + b"\0\x0a\0\0\0\x05\x11\x11\x01a\xc0\x0c"
     answer = resolver.interpret_response(parse_response(query, wire))
-    assert answer == RecordsAnswer((resolver.Srv(0, 5, 4369, "a.app.example.test."),), ttl=30, cache_ttl=30)
+    assert answer == RecordsAnswer((resolver.SrvRecord(0, 5, 4369, "a.app.example.test."),), ttl=30, cache_ttl=30)
 
 
 def test_record_of_another_class_is_ignored() -> None:

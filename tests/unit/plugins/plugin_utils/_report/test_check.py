@@ -10,10 +10,10 @@ import json
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import (
-    check_json,
-    check_lines,
-    exit_code_of,
+    format_check_json,
     format_check_line,
+    format_check_lines,
+    topology_exit_code,
 )
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.findings import omitted_findings
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
@@ -31,23 +31,23 @@ def with_verdict(verdict, **more):
 @pytest.mark.parametrize("verdict", VERDICTS)
 def test_each_verdict_has_its_exit_code(verdict) -> None:
     expected = 0 if verdict == "whole" else 4 if verdict in UNDETERMINED else 2
-    assert exit_code_of(with_verdict(verdict)) == expected
-    assert exit_code_of(with_verdict(verdict), allow=["changing"]) == (0 if verdict == "changing" else expected)
-    assert exit_code_of(with_verdict(verdict), allow=VERDICTS) == 0
+    assert topology_exit_code(with_verdict(verdict)) == expected
+    assert topology_exit_code(with_verdict(verdict), allow=["changing"]) == (0 if verdict == "changing" else expected)
+    assert topology_exit_code(with_verdict(verdict), allow=VERDICTS) == 0
 
 
 def test_failed_run_exits_with_code_4() -> None:
-    assert exit_code_of(with_verdict("whole", failed=True, msg="a task file of on_join failed")) == 4
-    assert exit_code_of(parse_result("chat", {"unreachable": True, "msg": "ssh"})) == 4
-    assert exit_code_of(parse_result("chat", {})) == 4
-    assert exit_code_of(parse_result("chat", None), allow=VERDICTS) == 4
+    assert topology_exit_code(with_verdict("whole", failed=True, msg="a task file of on_join failed")) == 4
+    assert topology_exit_code(parse_result("chat", {"unreachable": True, "msg": "ssh"})) == 4
+    assert topology_exit_code(parse_result("chat", {})) == 4
+    assert topology_exit_code(parse_result("chat", None), allow=VERDICTS) == 4
 
 
 def test_failure_from_fail_on_keeps_the_exit_code_of_its_verdict() -> None:
     split = with_verdict(
         "split", failed=True, msg="topology 'chat': fail_on: the verdict is split", failed_on=["split"]
     )
-    assert exit_code_of(split) == 2
+    assert topology_exit_code(split) == 2
     assert format_check_line(split).startswith("chat: split: ")
     assert "run failed" not in format_check_line(split).lower()
 
@@ -94,7 +94,7 @@ def test_findings_omitted_from_the_line_become_warnings() -> None:
 
 def test_lines_are_in_natural_order() -> None:
     readings = [parse_result(name, result([NAMES])) for name in ("web10", "web9")]
-    assert [line.text.split(":")[0] for line in check_lines(readings)] == ["web9", "web10"]
+    assert [line.text.split(":")[0] for line in format_check_lines(readings)] == ["web9", "web10"]
 
 
 def test_json_output_has_the_worst_exit_code_and_the_details_of_each_topology() -> None:
@@ -102,7 +102,7 @@ def test_json_output_has_the_worst_exit_code_and_the_details_of_each_topology() 
         parse_result("chat", result([NAMES[:2], NAMES[2:]])),
         parse_result("pay", result([], verdict="discovery_failed", status="failed", failed=True, msg="403")),
     ]
-    output = json.loads(check_json(readings, [], TIME))
+    output = json.loads(format_check_json(readings, [], TIME))
     assert (output["time"], output["code"]) == (TIME, 4)
     assert output["topologies"]["chat"] == {
         "code": 2,
@@ -117,5 +117,5 @@ def test_json_output_has_the_worst_exit_code_and_the_details_of_each_topology() 
         "read": TIME,
     }
     assert output["topologies"]["pay"]["desired"] is None
-    assert json.loads(check_json(readings, ["split", "discovery_failed"], TIME))["code"] == 0
-    assert json.loads(check_json([], [], TIME)) == {"time": TIME, "code": 0, "topologies": {}}
+    assert json.loads(format_check_json(readings, ["split", "discovery_failed"], TIME))["code"] == 0
+    assert json.loads(format_check_json([], [], TIME)) == {"time": TIME, "code": 0, "topologies": {}}

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Operation
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.operations import verb_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.operations import verb_for_action
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import format_check_line
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import detail_lines, table
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import detail_lines, format_report_table
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
 from tests.harness.report.results import member, table_result
@@ -19,7 +19,7 @@ DEGRADED = [member(1), member(2, lag=7), member(3, "dead")]
 
 
 def lines(*readings, **options):
-    return [line.text for line in table(readings, **options)]
+    return [line.text for line in format_report_table(readings, **options)]
 
 
 def converged(members, steps, **more):
@@ -105,4 +105,4 @@ def test_a_change_is_never_both_done_and_refused(reason, expected) -> None:
 
 @pytest.mark.parametrize("operation", Operation)
 def test_each_operation_has_its_own_verb(operation) -> None:
-    assert not verb_of("connect", operation.value).past.startswith("ran ")
+    assert not verb_for_action("connect", operation.value).past.startswith("ran ")

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import format_metrics
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.section import build_section
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import detail_lines, table
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import detail_lines, format_report_table
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
 from tests.harness.report.results import member, result, table_result
@@ -18,7 +18,7 @@ KV = parse_result("kv", table_result([member(1), member(2), member(3)], ok_to_st
 
 
 def test_status_table_has_a_may_stop_column_and_a_maintenance_line() -> None:
-    lines = [line.text for line in table([KV])]
+    lines = [line.text for line in format_report_table([KV])]
     at = lines[1].index("MAY STOP")
     assert [line[at:] for line in lines[2:5]] == ["no: maintenance", "no: maintenance", "yes"]
     assert "kv3 is in maintenance until 2026-11-22 15:03" in lines[-1]

@@ -12,7 +12,7 @@ from math import dist
 from xml.etree import ElementTree
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import element, escape_invisible
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import build_element, escape_invisible
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.page import render_page, without_timestamps
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.style import STYLE, STYLE_HASH
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
@@ -300,7 +300,10 @@ def test_page_loads_no_resources_and_allows_only_its_own_style() -> None:
 
 
 def test_element_escapes_text_but_not_nested_elements() -> None:
-    assert element("g", element("text", "<"), "<", class_='"', id=None) == '<g class="&#34;"><text>&lt;</text>&lt;</g>'
+    assert (
+        build_element("g", build_element("text", "<"), "<", class_='"', id=None)
+        == '<g class="&#34;"><text>&lt;</text>&lt;</g>'
+    )
 
 
 LIGHT, DARK = (

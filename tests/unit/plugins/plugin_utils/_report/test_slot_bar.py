@@ -9,7 +9,7 @@ import re
 
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import format_metrics
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.page import render_page
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import table
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import format_report_table
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
 from tests.harness.report.results import TIME, member, table_result
@@ -27,7 +27,7 @@ def sharded(state_of_third="runs", last_slot=16383):
 
 
 def terminal(result):
-    return "\n".join(line.text for line in table([result]))
+    return "\n".join(line.text for line in format_report_table([result]))
 
 
 def test_status_lists_replicas_below_their_primaries_and_draws_the_slots():

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.findings import omitted_findings
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import table
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import format_report_table
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import describe_reason
 from hypothesis import given
@@ -20,7 +20,7 @@ NAMES = names(4)
 
 
 def lines(*readings, **options):
-    return [line.text for line in table(readings, **options)]
+    return [line.text for line in format_report_table(readings, **options)]
 
 
 def test_healthy_topology_is_shown_as_one_table_row() -> None:

@@ -8,8 +8,8 @@ from __future__ import annotations
 from itertools import combinations
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import natural_sorted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import natural_sorted
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import words
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 from hypothesis import given
@@ -21,7 +21,7 @@ NAMES = names(6)
 
 
 def status(given, failure=""):
-    return words.status_of(parse_result("app", given, failure))
+    return words.topology_status(parse_result("app", given, failure))
 
 
 @pytest.mark.parametrize(
@@ -98,7 +98,7 @@ KEYS = st.sampled_from([*result([[]]), "unreachable", "failed", "msg", "events",
 @given(JSON | st.dictionaries(KEYS, JSON))
 def test_any_malformed_result_has_a_status_and_a_summary(given) -> None:
     read = parse_result("app", given)
-    assert isinstance(words.status_of(read), words.Status)
+    assert isinstance(words.topology_status(read), words.Status)
     assert words.summarize_cluster(read)
 
 
