@@ -58,23 +58,23 @@ class ActionModule(ModuleAction):
         return TopologyHost(name, own, self._templar.copy_with_new_env(available_variables=own))
 
     @property
-    def _is_redirected(self) -> bool:
+    def _runs_for_another_host(self) -> bool:
         """Whether the task's host is not its topology's host, so that the task's own connection must not be used."""
         target = self._task.delegate_to or self._variables["inventory_hostname"]
         return self._topology_host is not None and self._topology_host.name != target
 
     @property
-    def _is_local(self) -> bool:
-        return self._is_redirected or super()._is_local
+    def _runs_on_controller(self) -> bool:
+        return self._runs_for_another_host or super()._runs_on_controller
 
-    def _configuration_problem(self, variables: Mapping[str, Any]) -> str | None:
+    def _find_configuration_error(self, variables: Mapping[str, Any]) -> str | None:
         host = self._topology_host
         if not host:
             return None
         subject = f"topology {host.name!r}"
         if "topology_list_nodes_tasks" in host.variables:
             return f"{subject}: maintenance needs a driver, and does not work with list_nodes_tasks"
-        if self._is_redirected:
+        if self._runs_for_another_host:
             if host.resolve("ansible_connection") != "local" or host.resolve("ansible_become"):
                 return (
                     f"{subject}: its runs use become or a remote connection, and so have their own state directory. "
@@ -104,7 +104,7 @@ class ActionModule(ModuleAction):
     def _run_module(
         self, arguments: dict[str, Any], variables: dict[str, Any], events: AbstractContextManager[Any]
     ) -> dict[str, Any]:
-        if not self._is_redirected:
+        if not self._runs_for_another_host:
             return super()._run_module(arguments, variables, events)
         try:
             request = build_validated_request(arguments, self.command.spec, self._task.check_mode)

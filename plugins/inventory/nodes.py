@@ -188,8 +188,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         try:
             self._read_cluster_file(path, cache)
         except (PluginError, AnsibleError) as error:
-            self._problems.add(self._problems.format_with_location(error))
-        self._problems.report()
+            self._problems.add_error(self._problems.format_with_location(error))
+        self._problems.print_errors()
 
     def _read_cluster_file(self, path: str, cache: bool) -> None:
         self._check_top_level_keys(path)
@@ -215,9 +215,9 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         try:
             return function(*args)
         except PluginError as error:
-            self._problems.add(self._problems.format_with_location(error, topology))
+            self._problems.add_error(self._problems.format_with_location(error, topology))
         except AnsibleError as error:
-            self._problems.add(f"topology {topology!r}: {self._problems.format_with_location(error, topology)}")
+            self._problems.add_error(f"topology {topology!r}: {self._problems.format_with_location(error, topology)}")
         return None
 
     def _add_topologies(self, path: str) -> dict[str, Mapping[str, Any]]:
@@ -231,7 +231,9 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                     valid[topology] = options
                 else:
                     other = groups[_topology_group_name(topology)]
-                    self._problems.add(f"topology {topology!r}: its group name clashes with {other!r}. Rename one.")
+                    self._problems.add_error(
+                        f"topology {topology!r}: its group name clashes with {other!r}. Rename one."
+                    )
         return valid
 
     def _add_topology(self, path: str, topology: str, options: Any) -> bool:
@@ -243,7 +245,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             check_keys(topology, options)
         except PluginError as error:
             problem = self._problems.format_with_location(error, topology)
-            self._problems.add(problem, reported_on_use=True)
+            self._problems.add_error(problem, reported_on_use=True)
             _set_vars(host, invalid_topology_vars(problem))
             return False
         _set_vars(host, host_vars(path, topology, options, self.templar.is_template))
@@ -382,7 +384,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                 if strict:
                     raise
                 key = entry.get("key") if isinstance(entry, Mapping) else entry
-                self._problems.add(f"topology {topology!r}: keyed_groups: key {str(key)!r}: {error}")
+                self._problems.add_error(f"topology {topology!r}: keyed_groups: key {str(key)!r}: {error}")
         if ":" in variables["node_name"]:
             _set_vars(host, load_host_vars(self.loader, self._path, f"{topology}.{variables['node_name']}"))
 

@@ -137,8 +137,8 @@ def run_module(request: CommandRequest) -> ModuleResult:
             pause = Pause(time.time() + seconds, str(request.masked(params["why"])), _current_user())
     changed = pause is not None or state.pause.is_stored
     if changed and not request.check_mode:
-        state.pause.set(pause)
-    paused = state.pause.reason()
+        state.pause.set_or_clear_pause(pause)
+    paused = state.pause.pause_message()
     text = (
         f"{paused or 'The topology is not paused'}. This applies to runs on {socket.gethostname()} that use the state "
         f"directory {os.path.dirname(state.folder)}. To pause other runs, set paused_until in the topology."

@@ -82,7 +82,7 @@ def handshake(data: bytes) -> bool:
         size = int.from_bytes(data[:2], "big")
         frame, data = data[2 : 2 + size], data[2 + size :]
         try:
-            talk.feed(frame)
+            talk.handle_frame(frame)
         except ClusterError:
             # A recorded acknowledgement is valid only for the recorded challenge.
             return frames == 2
@@ -99,11 +99,11 @@ def epmd_names(data: bytes) -> bool:
 
 
 def gossip_plain(data: bytes) -> bool:
-    return _names_a_node(packet.packet_parser(None), data)
+    return _names_a_node(packet.build_packet_parser(None), data)
 
 
 def gossip_encrypted(data: bytes) -> bool:
-    return _names_a_node(packet.packet_parser(SECRET), data)
+    return _names_a_node(packet.build_packet_parser(SECRET), data)
 
 
 def _names_a_node(read: packet.PacketParser, data: bytes) -> bool:

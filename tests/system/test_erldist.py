@@ -388,7 +388,7 @@ class TestTimeouts:
 
             async def run() -> None:
                 answering, mute = await connect(node), await connect(node)
-                monkeypatch.setattr(mute, "_send_tick", lambda: None)
+                monkeypatch.setattr(mute, "_send_keepalive_tick", lambda: None)
                 await until(lambda: mute.closed, 30)
                 assert not answering.closed
                 assert await rpc(answering, "erlang", "node", [], 20) == node.name

@@ -249,25 +249,31 @@ def check_driver_supports_options(driver: str, options: DriverOptions, params: M
     """
     for word in _OPTIONAL_FEATURES:
         if word not in options.supported and _get_option_value(word, params) is not None:
-            choices = ", ".join(map(_option_path, options.supported)) or "no option of this kind"
-            raise OptionError(_option_path(word), f"is not supported by {driver} (which supports {choices}). Remove it")
+            choices = ", ".join(map(_feature_option_path, options.supported)) or "no option of this kind"
+            raise OptionError(
+                _feature_option_path(word), f"is not supported by {driver} (which supports {choices}). Remove it"
+            )
     for reason, without in options.conflicts.items():
         value = _drop_builtin_default(options, reason, _get_option_value(reason, params))
         for word in without if value is not None else ():
             if _get_option_value(word, params) is not None:
-                setting = f"{_option_path(reason)} {value!r}" if isinstance(value, str) else _option_path(reason)
-                raise OptionError(_option_path(word), f"cannot be combined with {setting}. Remove one of them")
+                setting = (
+                    f"{_feature_option_path(reason)} {value!r}"
+                    if isinstance(value, str)
+                    else _feature_option_path(reason)
+                )
+                raise OptionError(_feature_option_path(word), f"cannot be combined with {setting}. Remove one of them")
 
 
 def _get_option_value(key_name: str, params: Mapping[str, Any]) -> Any:
     """Return the value of an option, or None if it is unset or false."""
     current: Any = params
-    for key in _option_path(key_name).split("."):
+    for key in _feature_option_path(key_name).split("."):
         current = (current or {}).get(key)
     return None if current is False else current
 
 
-def _option_path(word: str) -> str:
+def _feature_option_path(word: str) -> str:
     return _OPTIONAL_FEATURES.get(word) or f"driver_config.{word}"
 
 

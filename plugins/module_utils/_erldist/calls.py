@@ -55,7 +55,7 @@ class CallBatch:
         return not self._missing
 
     def store_reply(self, index: int, term: Any, where: str) -> None:
-        self._answers[index] = _call_result(term, self.calls[index], where)
+        self._answers[index] = _parse_call_result(term, self.calls[index], where)
         self._missing -= 1
         if not self._missing and not self.future.done():
             self.future.set_result(self._answers)
@@ -77,7 +77,7 @@ class PendingCalls:
         self._last_request = 0
         self._waiting: dict[int, tuple[CallBatch, int]] = {}
 
-    def _request_ref(self, number: int) -> Ref:
+    def _build_request_reference(self, number: int) -> Ref:
         return Ref(self._node, self._creation, (0, number, 0))
 
     def register_and_encode(self, batch: CallBatch) -> bytes:
@@ -88,7 +88,7 @@ class PendingCalls:
             self._waiting[self._last_request] = (batch, index)
             body = (
                 self._frame_prefix
-                + encode_nested_term((self._pid, self._request_ref(self._last_request)))
+                + encode_nested_term((self._pid, self._build_request_reference(self._last_request)))
                 + call.encoded
             )
             frames.append(len(body).to_bytes(4, "big") + body)
@@ -129,12 +129,12 @@ class PendingCalls:
         if frame[position : position + 3] != bytes((VERSION, 104, 2)):
             return 0, position
         ref, position = decode_nested_term_at(frame, position + 3)
-        if not isinstance(ref, Ref) or len(ref.words) != 3 or ref != self._request_ref(ref.words[1]):
+        if not isinstance(ref, Ref) or len(ref.words) != 3 or ref != self._build_request_reference(ref.words[1]):
             return 0, position
         return ref.words[1], position
 
 
-def _call_result(term: Any, call: RemoteCall, where: str) -> CallResult:
+def _parse_call_result(term: Any, call: RemoteCall, where: str) -> CallResult:
     if not (isinstance(term, tuple) and len(term) == 2 and isinstance(term[0], Atom) and term[0] == _BADRPC):
         return term
     kind, missing = _classify_error(term[1])
@@ -155,7 +155,7 @@ def _classify_error(reason: Any) -> tuple[str, Optional[str]]:
     missing = _top_stack_function(stack) if kind == "undef" else None
     if isinstance(kind, tuple) and kind:
         kind = kind[0]
-    return _printable(kind) if isinstance(kind, Atom) else "unknown error", missing
+    return _printable_atom(kind) if isinstance(kind, Atom) else "unknown error", missing
 
 
 def _top_stack_function(stack: Any) -> Optional[str]:
@@ -165,8 +165,8 @@ def _top_stack_function(stack: Any) -> Optional[str]:
     arity = len(args) if isinstance(args, list) else args
     if not (isinstance(module, Atom) and isinstance(function, Atom) and isinstance(arity, int)):
         return None
-    return f"{_printable(module)}:{_printable(function)}/{arity}"
+    return f"{_printable_atom(module)}:{_printable_atom(function)}/{arity}"
 
 
-def _printable(atom: Atom) -> str:
+def _printable_atom(atom: Atom) -> str:
     return str(atom) if atom.isprintable() else ascii(str(atom))

@@ -257,9 +257,9 @@ class NodeConnection(asyncio.Protocol):
             if frame:
                 self._calls.deliver_reply(frame)
             else:
-                self._send_tick()
+                self._send_keepalive_tick()
             return
-        reply = self._handshake.feed(frame)
+        reply = self._handshake.handle_frame(frame)
         if reply:
             self.own_name = self._handshake.own_name
             self._after_handshake = PendingCalls(self.own_name, self._handshake.creation, self._where)
@@ -269,7 +269,7 @@ class NodeConnection(asyncio.Protocol):
             if not self._ready.done():
                 self._ready.set_result(None)
 
-    def _send_tick(self) -> None:
+    def _send_keepalive_tick(self) -> None:
         # One pending tick is enough: a peer that sends ticks and reads nothing must not fill our memory.
         if self._transport and not self._transport.get_write_buffer_size():
             self._send(_TICK)

@@ -80,7 +80,7 @@ class Handshake:
         flags = _FLAGS if self.own_name else _FLAGS | _NAME_ME
         return self._add_length_prefix(struct.pack(">cQIH", b"N", flags, self.creation, len(name)) + name)
 
-    def feed(self, frame: bytes) -> bytes:
+    def handle_frame(self, frame: bytes) -> bytes:
         """Process the next frame from the peer, and return the bytes to send, which may be empty.
 
         :param frame: the frame without its length prefix.

@@ -43,7 +43,7 @@ class AbortableConnection:
     def is_past_deadline(self) -> bool:
         return self._deadline is not None and time.monotonic() >= self._deadline
 
-    def attach_to_pool(self, pool: Any) -> None:
+    def track_pool_connections(self, pool: Any) -> None:
         """Make every connection that a urllib3 pool opens from now on abortable."""
         owner = self
 

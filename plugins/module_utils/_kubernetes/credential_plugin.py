@@ -126,20 +126,20 @@ def _build_exec_info_json(version: str, cluster: Optional[Mapping[str, Any]]) ->
     spec: dict[str, Any] = {"interactive": False}
     if cluster is not None:
         spec["cluster"] = {key: cluster[key] for key in _CLUSTER_INFO_KEYS if key in cluster}
-        spec["cluster"]["config"] = _extension_config(cluster.get("extensions"))
-        if data := _ca_data(cluster):
+        spec["cluster"]["config"] = _exec_extension_config(cluster.get("extensions"))
+        if data := _read_ca_data(cluster):
             spec["cluster"]["certificate-authority-data"] = data
     return json.dumps({"kind": "ExecCredential", "apiVersion": version, "spec": spec})
 
 
-def _extension_config(extensions: Any) -> Any:
+def _exec_extension_config(extensions: Any) -> Any:
     for item in extensions if isinstance(extensions, list) else ():
         if isinstance(item, dict) and item.get("name") == _EXEC_EXTENSION_NAME:
             return item.get("extension")
     return None
 
 
-def _ca_data(cluster: Mapping[str, Any]) -> Optional[str]:
+def _read_ca_data(cluster: Mapping[str, Any]) -> Optional[str]:
     data, path = cluster.get("certificate-authority-data"), cluster.get("certificate-authority")
     if data or not path:
         return data
@@ -304,14 +304,14 @@ class _CredentialCache:
         self._lock = threading.Lock()
         self._runs: dict[Hashable, _PluginRun] = {}
 
-    def get_or_start(self, plugin: Hashable, run: Callable[[], Credentials]) -> Future[Credentials]:
+    def get_or_start_plugin_run(self, plugin: Hashable, run: Callable[[], Credentials]) -> Future[Credentials]:
         with self._lock:
             self._runs = {key: entry for key, entry in self._runs.items() if entry.is_reusable}
             if plugin not in self._runs:
                 self._runs[plugin] = _PluginRun(time.monotonic(), start_daemon_thread(run))
             return self._runs[plugin].answer
 
-    def forget(self, tokens: Collection[str]) -> None:
+    def forget_tokens(self, tokens: Collection[str]) -> None:
         with self._lock:
             self._runs = {key: entry for key, entry in self._runs.items() if entry.token not in tokens}
 
@@ -327,11 +327,11 @@ def _run_plugin_or_reuse_token(plugin: Hashable, run: Callable[[], Credentials])
     :raises Exception: any exception from ``run``.
     """
     runs = get_shared_instance(_CredentialCache)
-    return runs.get_or_start(plugin, run).result() if runs else run()
+    return runs.get_or_start_plugin_run(plugin, run).result() if runs else run()
 
 
 def evict_tokens(refused: Collection[str]) -> None:
     """Remove tokens that an API server rejected from the cache, so that their plugins run again."""
     runs = get_shared_instance(_CredentialCache)
     if runs:
-        runs.forget(refused)
+        runs.forget_tokens(refused)

@@ -42,7 +42,7 @@ class ListConnection:
         self._created_at = time.monotonic()
         self._manager = create_pool(api.configuration, api.tls)
         self._pool = self._manager.connection_from_url(api.host)
-        self.abortable.attach_to_pool(self._pool)
+        self.abortable.track_pool_connections(self._pool)
 
     @property
     def is_expired(self) -> bool:

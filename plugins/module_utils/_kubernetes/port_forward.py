@@ -96,7 +96,7 @@ class ApiServer:
 
         host, is_gone = self.connection.host, False
         try:
-            return await asyncio.wait_for(self._connect(pod, port, deadline), _time_left(deadline))
+            return await asyncio.wait_for(self._connect_websocket(pod, port, deadline), _time_left(deadline))
         except (asyncio.TimeoutError, DeadlinePassed):
             problem = f"{host} did not respond in time"
         except InvalidStatus as error:
@@ -120,7 +120,7 @@ class ApiServer:
             problem = "the proxy set in the kubeconfig or the environment cannot be used for WebSockets"
         raise PortForwardError(f"port-forward to {pod}: {problem}", is_down=is_gone)
 
-    async def _connect(self, pod: Pod, port: int, deadline: float) -> ClientConnection:
+    async def _connect_websocket(self, pod: Pod, port: int, deadline: float) -> ClientConnection:
         from websockets.typing import Subprotocol
 
         path = f"/api/v1/namespaces/{pod.namespace}/pods/{pod.name}/portforward?ports={port}"
@@ -239,7 +239,7 @@ class PortForward:
             what, host = f"port-forward to {pod}", server.connection.host
             if isinstance(error, asyncio.TimeoutError):
                 raise PortForwardError(f"{what}: {host} opened the WebSocket but sent no data in time") from None
-            if isinstance(error, _NotAPortForward):
+            if isinstance(error, _NotAPortForwardError):
                 raise PortForwardError(
                     f"{what}: {host} opened a WebSocket that is not a port-forward; check for a proxy in between"
                 ) from None
@@ -306,7 +306,7 @@ class _NotifyingSocket(socket.socket):
         self._on_close()
 
 
-class _NotAPortForward(Exception):
+class _NotAPortForwardError(Exception):
     pass
 
 
@@ -317,9 +317,9 @@ async def _read_port_headers(websocket: ClientConnection, port: int) -> None:
         try:
             message = await websocket.recv()
         except ConnectionClosed:
-            raise _NotAPortForward from None
+            raise _NotAPortForwardError from None
         if message != channel + port.to_bytes(2, "little"):
-            raise _NotAPortForward
+            raise _NotAPortForwardError
 
 
 def _kubelet_error(message: bytes) -> str:

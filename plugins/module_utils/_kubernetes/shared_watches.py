@@ -114,7 +114,8 @@ class _SharedWatch:
         await asyncio.sleep(_SUBSCRIBE_DELAY)
         self._watched = frozenset(subscriber.values for subscriber in self._subscribers)
         listings = [
-            replace(self._listing, label_selector=one) for one in _covering_selectors(self._labels, self._watched)
+            replace(self._listing, label_selector=one)
+            for one in _selectors_covering_all_values(self._labels, self._watched)
         ]
         try:
             await run_until_first_error(
@@ -139,7 +140,7 @@ class _SharedWatch:
             subscriber.report_recovery(what)
 
 
-def _covering_selectors(labels: Sequence[str], watched: AbstractSet[LabelValues]) -> Iterator[str]:
+def _selectors_covering_all_values(labels: Sequence[str], watched: AbstractSet[LabelValues]) -> Iterator[str]:
     """Yield label selectors that together cover all watched values. They also match other value combinations."""
     ordered = sorted(watched)
     for start in range(0, len(ordered), _MAX_TOPOLOGIES):

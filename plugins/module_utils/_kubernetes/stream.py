@@ -110,7 +110,7 @@ class Backoff:
     def reset(self) -> None:
         self._next = FIRST_DELAY
 
-    def delay(self, requested: float = 0.0) -> float:
+    def next_delay(self, requested: float = 0.0) -> float:
         """Return the seconds to wait before the next attempt: at least ``requested``, the server's Retry-After."""
         delay, self._next = self._next, min(2 * self._next, MAX_DELAY)
         return max(delay * (1 - self._random() / 2), requested)

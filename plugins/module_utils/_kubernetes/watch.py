@@ -115,10 +115,10 @@ class Watch:
                 self._listing,
                 self._version,
                 relay.connection,
-                relay.opened,
-                relay.changed,
+                relay.on_stream_opened,
+                relay.on_object_changed,
             )
-            error = await _run_attempt(attempt, relay)
+            error = await _run_watch_attempt(attempt, relay)
             self._version = attempt.version
             await asyncio.sleep(self._next_delay(attempt, error))
 
@@ -159,7 +159,7 @@ class Watch:
             self._version = ""
         self._may_have_missed_events = True
         self._reporter.report_error(self._listing.describe("watch"), error)
-        return self._backoff.delay(error.delay if isinstance(error, ApiError) else 0.0)
+        return self._backoff.next_delay(error.delay if isinstance(error, ApiError) else 0.0)
 
 
 class _CallbackRelay:
@@ -182,10 +182,10 @@ class _CallbackRelay:
         self._values: set[LabelValues] = set()
         self.connection = AbortableConnection(lambda seconds: self._call_on_loop(lambda: self._set_time_limit(seconds)))
 
-    def opened(self) -> None:
-        self._call_on_loop(self._deliver_opened)
+    def on_stream_opened(self) -> None:
+        self._call_on_loop(self._notify_stream_opened)
 
-    def changed(self, event: WatchEvent) -> None:
+    def on_object_changed(self, event: WatchEvent) -> None:
         values = tuple(str(event.labels.get(label, "")) for label in self._labels)
         with self._lock:
             is_first = not self._values
@@ -193,7 +193,7 @@ class _CallbackRelay:
         if is_first:
             self._call_on_loop(self._deliver_change)
 
-    def end(self) -> None:
+    def end_attempt(self) -> None:
         self._is_over = True
         for timer in (self._healthy_timer, self._timer):
             if timer:
@@ -210,7 +210,7 @@ class _CallbackRelay:
         if not self._is_over:
             self._timer = self._loop.call_later(seconds, self.connection.abort)
 
-    def _deliver_opened(self) -> None:
+    def _notify_stream_opened(self) -> None:
         if not self._is_over:
             self._healthy_timer = self._loop.call_later(MIN_HEALTHY_SECONDS, self._on_healthy)
             self._on_opened()
@@ -222,14 +222,14 @@ class _CallbackRelay:
             self._on_changed(values)
 
 
-async def _run_attempt(attempt: WatchAttempt, relay: _CallbackRelay) -> Optional[ClusterError]:
+async def _run_watch_attempt(attempt: WatchAttempt, relay: _CallbackRelay) -> Optional[ClusterError]:
     """Run a watch attempt in a thread, and return its error or None. Cancellation aborts the attempt at once."""
     future = to_thread(attempt.run)
     future.add_done_callback(lambda done: done.cancelled() or done.exception())  # or asyncio logs it as never retrieved
     try:
         await asyncio.wait([future])
     finally:
-        relay.end()
+        relay.end_attempt()
         await asyncio.wait([future], timeout=_CLOSE_TIMEOUT)
         future.cancel()
     try:

@@ -91,7 +91,7 @@ class WatchAttempt:
         with translate_request_errors(connection, self._listing.describe("watch"), self._listing.timeout):
             pool = connection.pool.connection_from_url(connection.host)
         try:
-            self._abortable.attach_to_pool(pool)
+            self._abortable.track_pool_connections(pool)
             if self.listed:
                 self.version = self._fetch_resource_version(connection)
             self._watch(connection)

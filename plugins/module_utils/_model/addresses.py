@@ -15,7 +15,7 @@ import socket
 from typing import Any, Iterable, Iterator, NamedTuple, Optional, Sequence
 
 
-class Ip(NamedTuple):
+class IpAddress(NamedTuple):
     """An IP address. Addresses sort by version, then by number."""
 
     version: int
@@ -47,26 +47,26 @@ _WITHOUT_ZEROS = re.compile(f"{_IPV6_GROUP}(?::{_IPV6_GROUP})*(?:::(?:{_IPV6_GRO
 _MAY_BE_UNUSABLE = re.compile(r"0\.|2[235]|::$|::ffff:|f[ef]", re.IGNORECASE).match
 
 
-def parse_ip(text: str) -> Ip:
+def parse_ip(text: str) -> IpAddress:
     """Parse an IP address.
 
     :raises ValueError: the text is not an address, or has a zone.
     """
     try:
         if ":" in text:
-            return Ip(6, int.from_bytes(socket.inet_pton(socket.AF_INET6, text), "big"))
-        return Ip(4, int.from_bytes(socket.inet_pton(socket.AF_INET, text), "big"))
+            return IpAddress(6, int.from_bytes(socket.inet_pton(socket.AF_INET6, text), "big"))
+        return IpAddress(4, int.from_bytes(socket.inet_pton(socket.AF_INET, text), "big"))
     except OSError:
         raise ValueError(f"{text!r} is not an IP address") from None
 
 
-def format_address(ip: Ip) -> str:
+def format_address(ip: IpAddress) -> str:
     """Format an address by RFC 5952, including section 5 on IPv4-mapped addresses, which Python follows from 3.13."""
     version, number = ip
     if version == 4:
         return socket.inet_ntop(socket.AF_INET, number.to_bytes(4, "big"))
     if _has_prefix(number, _IPV4_MAPPED_PREFIX):
-        return f"::ffff:{format_address(Ip(4, number & _IPV4_MASK))}"
+        return f"::ffff:{format_address(IpAddress(4, number & _IPV4_MASK))}"
     return str(ipaddress.IPv6Address(number))
 
 
@@ -114,7 +114,7 @@ def normalize_address(text: str) -> str:
         return text
 
 
-def why_address_is_unusable(ip: Ip) -> Optional[str]:
+def why_address_is_unusable(ip: IpAddress) -> Optional[str]:
     """Return why no host can be reached at an address, or None if the address is usable."""
     version, number = ip
     if version == 6 and not _has_prefix(number, _IPV4_MAPPED_PREFIX):

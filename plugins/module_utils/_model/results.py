@@ -158,7 +158,7 @@ class Diff(TypedDict):
     after: str
 
 
-class CommonResult(TypedDict):
+class SharedResultKeys(TypedDict):
     """The result keys that ``membership`` and ``membership_info`` have in common."""
 
     time: str
@@ -213,7 +213,7 @@ class OkToStop(TypedDict):
     maintenance_until: Optional[str]
 
 
-class InfoResult(CommonResult):
+class InfoResult(SharedResultKeys):
     """The result of ``membership_info``."""
 
     changed: bool
@@ -223,7 +223,7 @@ class InfoResult(CommonResult):
     ok_to_stop: Mapping[str, OkToStop]
 
 
-class MembershipResult(CommonResult):
+class MembershipResult(SharedResultKeys):
     """The result of ``membership``."""
 
     changed: bool

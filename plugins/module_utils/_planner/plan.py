@@ -40,25 +40,25 @@ def plan(
     if discovery.status == FAILED:
         raise ValueError("cannot plan from a failed discovery")
     policy = policy.with_resolved_scope(discovery)
-    members = _relevant_nodes(discovery, observation, policy)
+    members = _desired_and_in_scope_nodes(discovery, observation, policy)
     prunes = tuple(
         prune_actions(discovery, observation, policy, rules, earlier, recently_pruned, absence, gates.maintenance)
     )
     leaving = frozenset(action.node for action in prunes if action.kind == PRUNE)
     # Every member of a table takes part in its votes, whatever the scope.
     staying = members.union(observation.member_table.by_name if observation.member_table else ()) - leaving
-    connects = _connect_actions(discovery, observation, policy, rules, staying)
+    connects = _plan_connects(discovery, observation, policy, rules, staying)
     linked = refuse_harmful_connects(connects, observation, rules)
     blockers = (
         *filter(None, [gates.new_cluster]),
-        *_prune_blockers(discovery, observation, policy),
+        *_find_prune_blockers(discovery, observation, policy),
         *describe_member_table_faults(observation, rules),
     )
     actions = tuple(rules.assign_operations(map(gates.check, (*prunes, *linked)), observation))
     return Plan(actions, find_islands(observation.views, members), blockers, rules.stages)
 
 
-def _connect_actions(
+def _plan_connects(
     discovery: Discovery, observation: Observation, policy: Policy, rules: Rules, staying: frozenset[str]
 ) -> Iterator[Action]:
     """Decide which nodes belong in the cluster now, and let the rules choose the calls that connect them.
@@ -90,7 +90,7 @@ def _connect_actions(
     yield from rules.plan_additions(discovery, observation, frozenset(wanted), staying)
 
 
-def _prune_blockers(discovery: Discovery, observation: Observation, policy: Policy) -> Iterator[str]:
+def _find_prune_blockers(discovery: Discovery, observation: Observation, policy: Policy) -> Iterator[str]:
     if observation.member_table and observation.member_table.blocker:
         yield observation.member_table.blocker
     if observation.member_table and observation.member_table.in_progress:
@@ -103,7 +103,7 @@ def _prune_blockers(discovery: Discovery, observation: Observation, policy: Poli
         yield f"the discovery is empty: the source lists no nodes, so the cluster is not reported as whole. {advice}"
 
 
-def _relevant_nodes(discovery: Discovery, observation: Observation, policy: Policy) -> frozenset[str]:
+def _desired_and_in_scope_nodes(discovery: Discovery, observation: Observation, policy: Policy) -> frozenset[str]:
     """Return the desired nodes and the undesired members in scope, or all undesired members if there is no scope.
 
     The plan ignores any other node that is linked to the cluster.

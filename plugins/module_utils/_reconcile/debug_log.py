@@ -35,7 +35,7 @@ class CapturedLog:
         self._lines: deque[str] = deque(maxlen=MAX_LINES)
         self._count = 0
 
-    def add(self, record: logging.LogRecord) -> None:
+    def add_log_record(self, record: logging.LogRecord) -> None:
         # Mask first: a secret that was cut or reformatted would no longer be recognised.
         text = self._mask(f"{self._topology}: {record.getMessage()}")
         if len(text) > MAX_LINE_LENGTH:
@@ -60,7 +60,7 @@ class _CaptureHandler(logging.Handler):
     def emit(self, record: logging.LogRecord) -> None:
         captured = _captured.get()
         if captured:
-            captured.add(record)
+            captured.add_log_record(record)
 
 
 _core_logger = logging.getLogger(__name__.rsplit(".", 2)[0])  # the parent of all loggers in module_utils

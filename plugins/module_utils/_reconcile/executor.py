@@ -46,7 +46,7 @@ class PlanExecutor:
         for number, planned in enumerate(plan.stages):
             stage = planned
             if number:
-                paused = self._state.pause.reason(reread=True)
+                paused = self._state.pause.pause_message(reread=True)
                 if paused:
                     record.warn(f"the topology was paused during this round: {paused}")
                     break
@@ -72,7 +72,7 @@ class PlanExecutor:
         """Store what the stage is about to change. Return False if it must not run; the next plan has the reason."""
         state = self._state
         leaving = frozenset(action.node for action in stage if action.kind == PRUNE)
-        others = state.prune_budget.reserve(leaving) if leaving else ()
+        others = state.prune_budget.reserve_prunes(leaving) if leaving else ()
         if others:
             record.warn(f"another run has just pruned {', '.join(sorted(others))}, so this run makes a new plan")
             return False
@@ -82,7 +82,7 @@ class PlanExecutor:
         if leaving and not state.folder:
             # A removal that gets no response may still happen, and the next run would not know of it.
             state.table.clear_intent()
-            state.prune_budget.release(leaving)
+            state.prune_budget.release_reservation(leaving)
             return False
         return True
 
@@ -117,7 +117,7 @@ class PlanExecutor:
         """
         prunes = {action: outcome for action, outcome in outcomes.items() if action.kind == PRUNE}
         removed = {action.node for action, outcome in prunes.items() if not isinstance(outcome, Failed)}
-        self._state.prune_budget.release({action.node for action in prunes} - removed)
+        self._state.prune_budget.release_reservation({action.node for action in prunes} - removed)
         connected = {
             action.node
             for action, outcome in outcomes.items()

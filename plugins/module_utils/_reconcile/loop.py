@@ -81,12 +81,14 @@ class ReconcileLoop:
             raise
         finally:
             heartbeat.cancel()
-            self._history.emit_loop_event("ended", f"{why}; {self._history.status}; {self._history.totals}")
+            self._history.emit_loop_event(
+                "ended", f"{why}; {self._history.status_text}; {self._history.change_totals_text}"
+            )
 
     async def _emit_heartbeats(self) -> None:
         while True:
             await asyncio.sleep(HEARTBEAT_SECONDS)
-            self._history.emit_loop_event("alive", self._history.status)
+            self._history.emit_loop_event("alive", self._history.status_text)
 
     async def _run_with_deadline(self) -> None:
         try:

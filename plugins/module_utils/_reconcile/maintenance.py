@@ -143,7 +143,7 @@ class MaintenanceRun:
         self._warnings = list(topology.warnings)
 
     async def run(self) -> None:
-        self._start = _now()
+        self._start = _event_loop_time()
         if not self._state.folder:
             self._warnings.append(
                 "there is no state directory, so other runs do not see this maintenance. Name the topology, or set "
@@ -153,11 +153,13 @@ class MaintenanceRun:
             await (self._begin_maintenance() if self._request.is_present else self._end_maintenance())
         finally:
             self._state.lock.release()
-            self._waited = _now() - self._start
+            self._waited = _event_loop_time() - self._start
 
     def result(self) -> ModuleResult:
         last = self._last
-        record = self._state.maintenance.active(last.observation.member_table).get(last.name) if last else None
+        record = (
+            self._state.maintenance.unexpired_records(last.observation.member_table).get(last.name) if last else None
+        )
         values: dict[str, Any] = {
             "changed": bool(self._operations),
             "node": last.name if last else None,
@@ -184,7 +186,7 @@ class MaintenanceRun:
             self._state.lock.release()
             if not obstacles and poll.name in poll.readiness.active:
                 is_first = "hand_over" not in self._operations
-                problem = await self._apply_change("hand_over", self._driver.hand_over, poll.name)
+                problem = await self._run_uninterrupted_driver_call("hand_over", self._driver.hand_over, poll.name)
                 if is_first and not (problem or request.check_mode):
                     continue
                 if problem or not request.check_mode:
@@ -213,7 +215,7 @@ class MaintenanceRun:
                 break
             if not obstacles:
                 await asyncio.sleep(_POLL_SECONDS)
-            elif request.force and not (self._operations and _now() - self._start < _FORCED_WAIT):
+            elif request.force and not (self._operations and _event_loop_time() - self._start < _FORCED_WAIT):
                 self._warnings.append(
                     f"force: {poll.name} leaves maintenance although {_join_obstacle_details(obstacles)}"
                 )
@@ -224,13 +226,13 @@ class MaintenanceRun:
                 raise self._timeout_error(f"{poll.name} is not back", consequence if poll.record else "")
         if poll.record:
             if not request.check_mode:
-                self._state.maintenance.set(poll.name, poll.member_id, None)
+                self._state.maintenance.store_or_delete_record(poll.name, poll.member_id, None)
             self._operations.append("clear")
 
     async def _read_cluster(self) -> _ClusterPoll:
         self._state.lock.note_last_acquired_time()
         # The records are read first: one that is deleted during the observation must still count.
-        self._state.maintenance.reread()
+        self._state.maintenance.reload_records()
         discovery = await self._get_recent_discovery()
         policy = self._topology.policy.with_resolved_scope(discovery)
         self._driver.start_run()  # so that a member that has timed out is queried again
@@ -241,16 +243,18 @@ class MaintenanceRun:
         pending = self._state.table.pending_change(lambda member: self._driver.rules.is_settled(member, observation))
         rules = StopRules(discovery.names, observation, readiness, policy, records.describe_members(table), pending)
         name = self._member_name(discovery, observation, rules)
-        self._last = _ClusterPoll(name, discovery, observation, readiness, rules, records.active(table).get(name))
+        self._last = _ClusterPoll(
+            name, discovery, observation, readiness, rules, records.unexpired_records(table).get(name)
+        )
         return self._last
 
     async def _get_recent_discovery(self) -> Discovery:
         """Return a recent discovery. Once one has succeeded, a failure of the source does not end the wait."""
         cause = "the source lists no nodes"
-        if _now() - self._discovered_at >= _DISCOVERY_INTERVAL:
+        if _event_loop_time() - self._discovered_at >= _DISCOVERY_INTERVAL:
             found = await self._poll_source()
             log_discovery(found)
-            self._discovered_at = _now()
+            self._discovered_at = _event_loop_time()
             if found.nodes and found.status != FAILED:
                 self._discovery = found
             elif found.reasons:
@@ -268,7 +272,7 @@ class MaintenanceRun:
         if self._last:
             names = {entry.id: entry.name for entry in table.entries} if table else {}
             return names.get(self._last.member_id, self._last.name)
-        records = self._state.maintenance.active(table)
+        records = self._state.maintenance.unexpired_records(table)
         # A source may drop a member while it is stopped. Then only its record still has its names.
         found = [name for name, record in records.items() if query in (name, record.called)] or matching_nodes(
             query, discovery, observation
@@ -320,11 +324,13 @@ class MaintenanceRun:
         if not request.check_mode:
             until = self._state.store.clock().wall + request.expires_after
             record = MaintenanceRecord(until, poll.member_id, request.node, request.holder)
-            self._state.maintenance.set(poll.name, poll.member_id, record)
+            self._state.maintenance.store_or_delete_record(poll.name, poll.member_id, record)
         if not poll.record and self._state.folder:
             self._operations.append("record")
 
-    async def _apply_change(self, operation: str, change: Callable[[str], Awaitable[None]], name: str) -> str:
+    async def _run_uninterrupted_driver_call(
+        self, operation: str, change: Callable[[str], Awaitable[None]], name: str
+    ) -> str:
         """Have the driver make a change that an interruption waits for. Return the problem, or an empty string."""
         if operation not in self._operations:
             self._operations.append(operation)
@@ -342,11 +348,13 @@ class MaintenanceRun:
         if poll.record and "record" not in self._operations and self._state.folder:
             return "It stays in maintenance"
         if "hand_over" in self._operations:
-            problem = await self._apply_change("undo_hand_over", self._driver.undo_hand_over, poll.name)
+            problem = await self._run_uninterrupted_driver_call(
+                "undo_hand_over", self._driver.undo_hand_over, poll.name
+            )
             if problem:
                 return f"It stays in maintenance, because its hand-over could not be undone: {problem}"
         if "record" in self._operations:
-            self._state.maintenance.set(poll.name, poll.member_id, None)
+            self._state.maintenance.store_or_delete_record(poll.name, poll.member_id, None)
         self._operations.clear()
         return "Nothing was changed"
 
@@ -354,7 +362,9 @@ class MaintenanceRun:
         """Undo the hand-over, or connect the node of a mesh. Return what the member still lacks."""
         why = poll.rules.why_member_has_not_recovered(poll.name)
         if poll.name in poll.readiness.drained:
-            problem = await self._apply_change("undo_hand_over", self._driver.undo_hand_over, poll.name)
+            problem = await self._run_uninterrupted_driver_call(
+                "undo_hand_over", self._driver.undo_hand_over, poll.name
+            )
             return "" if self._request.check_mode else f"{why}{problem and f': {problem}'}"
         if self._driver.rules.keeps_table or poll.name not in poll.observation.views:
             return why
@@ -388,7 +398,9 @@ class MaintenanceRun:
 
     def _plan_link_actions(self, poll: _ClusterPoll, observation: Observation) -> list[Action]:
         """Return the planner's decisions on the links between this node and the nodes that respond."""
-        gates = ChangeBlockers(paused=self._state.pause.reason(), recent_connects=self._executor.recent_connects())
+        gates = ChangeBlockers(
+            paused=self._state.pause.pause_message(), recent_connects=self._executor.recent_connects()
+        )
         planned = plan(poll.discovery, observation, self._topology.policy, self._driver.rules, gates=gates)
         return [
             action
@@ -400,7 +412,7 @@ class MaintenanceRun:
 
     async def _wait_for_next_poll(self, subject: str) -> bool:
         """Show the obstacles and sleep until the next poll. Return False if the time is over, or in check mode."""
-        waited, text = _now() - self._start, _join_obstacle_details(self._obstacles)
+        waited, text = _event_loop_time() - self._start, _join_obstacle_details(self._obstacles)
         log.debug("%s: %s", subject, text)
         if self._request.check_mode or waited >= self._request.wait_timeout:
             return False
@@ -420,7 +432,7 @@ class MaintenanceRun:
         return RoundAborted(". ".join(filter(None, (f"{subject} after {seconds}: {causes}", consequence))))
 
 
-def _now() -> float:
+def _event_loop_time() -> float:
     return asyncio.get_running_loop().time()
 
 

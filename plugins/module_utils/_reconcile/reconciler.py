@@ -151,7 +151,7 @@ class Reconciler:
                 self._build_is_settled_check(draft.observation), draft.observation.member_table
             )
         self._read_other_topology_claims(draft, exact=may_change or (mode is RunMode.CHECK and bool(draft.plan.prunes)))
-        self._state.cluster.record(draft.observation.member_table, may_replace=mode is RunMode.APPLY)
+        self._state.cluster.record_cluster(draft.observation.member_table, may_replace=mode is RunMode.APPLY)
         final = self._make_final_plan(draft.discovery, draft.earlier, draft.observation)
         if mode is RunMode.CHECK:
             self.record.record_check_mode_prediction(final.plan, self.driver.preparation)
@@ -211,7 +211,7 @@ class Reconciler:
         observation = observation.with_added_members(state.table.added_members)
         maintenance = state.maintenance.describe_members(observation.member_table)
         gates = ChangeBlockers(
-            paused=state.pause.reason(),
+            paused=state.pause.pause_message(),
             pending_change=state.table.pending_change(self._build_is_settled_check(observation)),
             recent_connects=self._executor.recent_connects() if is_final else {},
             new_cluster=state.cluster.describe_mismatch(observation.member_table),
@@ -304,7 +304,7 @@ class Reconciler:
         names = {
             draft.observation.name_in_source(name, self._state.table.source_names_by_member_id) for name in candidates
         }
-        self._state.claims.refresh(names, draft.observation.members, exact)
+        self._state.claims.refresh_claims(names, draft.observation.members, exact)
 
     def _make_final_plan(
         self, discovery: Discovery, earlier: Sequence[Discovery], observation: Observation
@@ -330,7 +330,7 @@ class Reconciler:
             self._state.table.record_added_members(
                 observation.member_table, lambda entry: entry.name in pending, is_over
             )
-            self._state.cluster.record(observation.member_table, may_replace=True)
+            self._state.cluster.record_cluster(observation.member_table, may_replace=True)
         return self._make_final_plan(discovery, earlier, observation).plan
 
     async def _record_ok_to_stop(self) -> None:
@@ -342,7 +342,7 @@ class Reconciler:
         policy, table = self._policy.with_resolved_scope(discovery), observation.member_table
         pending = self._state.table.pending_change(self._build_is_settled_check(observation))
         rules = StopRules(discovery.names, observation, readiness, policy, records.describe_members(table), pending)
-        expiries = {name: iso_time(record.until) for name, record in records.active(table).items()}
+        expiries = {name: iso_time(record.until) for name, record in records.unexpired_records(table).items()}
         self.record.record_ok_to_stop({name: rules.may_stop(name) for name in sorted(rules.members)}, expiries)
 
     def _report_state(self) -> None:

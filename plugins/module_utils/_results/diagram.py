@@ -50,7 +50,7 @@ def draw_table_diagram(topology: str, desired: frozenset[str], observation: Obse
     planned = {action.node: action for action in (*predicted.prunes, *predicted.connects)}
     rows = []
     for name in natural_sorted({*desired, *(table.by_name if table else ())}):
-        remarks = list(_member_remarks(name, desired, observation))
+        remarks = list(_describe_member_problems(name, desired, observation))
         if name in planned:
             remarks.append(f"would {verb_for_action(planned[name].kind, planned[name].operation).infinitive} {name}")
         rows.append((_display_name(name, table), ", ".join(remarks)))
@@ -66,7 +66,7 @@ def _display_name(name: str, table: Optional[MemberTable]) -> str:
     return table.details[name].display_name or name
 
 
-def _member_remarks(name: str, desired: frozenset[str], observation: Observation) -> Iterator[str]:
+def _describe_member_problems(name: str, desired: frozenset[str], observation: Observation) -> Iterator[str]:
     table = observation.member_table
     if table and name in table.by_name:
         yield table.member_role(table.by_name[name]).value
@@ -77,7 +77,7 @@ def _member_remarks(name: str, desired: frozenset[str], observation: Observation
     if name not in desired:
         yield "not desired"
     if name in observation.tables:
-        yield from _partition_remarks(observation.tables[name])
+        yield from _describe_partitions(observation.tables[name])
 
 
 def _matrix_lines(groups: Sequence[Sequence[str]], desired: frozenset[str], observation: Observation) -> Iterator[str]:
@@ -87,7 +87,7 @@ def _matrix_lines(groups: Sequence[Sequence[str]], desired: frozenset[str], obse
         yield ""
         for name in group:
             marks = " ".join(_link_symbol(name, peer, observation.views) for peer in order)
-            yield f"  {name:<{width}}  {marks}  {_node_remarks(name, desired, observation)}".rstrip()
+            yield f"  {name:<{width}}  {marks}  {_describe_node_problems(name, desired, observation)}".rstrip()
 
 
 def _summary_lines(
@@ -97,7 +97,7 @@ def _summary_lines(
         complete = [n for n in group if n in observation.views and observation.views[n].linked >= set(group) - {n}]
         yield f"  island {number}: {len(group)} members, {len(complete)} of them list all the others ({group[0]}, …)"
     for name in [*(name for group in groups for name in group), *unseen]:
-        remark = _node_remarks(name, desired, observation)
+        remark = _describe_node_problems(name, desired, observation)
         if remark:
             yield f"  {name}  {remark}"
 
@@ -113,7 +113,7 @@ def _link_symbol(name: str, peer: str, views: Mapping[str, View]) -> str:
     return _ONE_END if any(listed) else _NONE
 
 
-def _node_remarks(name: str, desired: frozenset[str], observation: Observation) -> str:
+def _describe_node_problems(name: str, desired: frozenset[str], observation: Observation) -> str:
     remarks = []
     if name not in desired:
         remarks.append("not desired")
@@ -124,10 +124,10 @@ def _node_remarks(name: str, desired: frozenset[str], observation: Observation) 
     if name in observation.down:
         remarks.append("down")
     if name in observation.tables:
-        remarks += [observation.tables[name].system.name, *_partition_remarks(observation.tables[name])]
+        remarks += [observation.tables[name].system.name, *_describe_partitions(observation.tables[name])]
     return ", ".join(remarks)
 
 
-def _partition_remarks(table: TableReport) -> Iterator[str]:
+def _describe_partitions(table: TableReport) -> Iterator[str]:
     if table.partitions:
         yield f"partitioned from {', '.join(sorted(table.partitions))}"

@@ -117,27 +117,27 @@ class EventCollector:
     def build_events(self) -> list[RunEvent]:
         """Return the events, grouped by type and sorted by node."""
         return [
-            *self._join_events(),
-            *self._addition_events(),
-            *self._leave_events(),
+            *self._build_join_events(),
+            *self._build_member_added_events(),
+            *self._build_leave_events(),
             *self._failure_events(),
             *self._refusal_events(),
         ]
 
-    def _join_events(self) -> Iterator[RunEvent]:
+    def _build_join_events(self) -> Iterator[RunEvent]:
         baselines = [islands for islands in (self._first, self._before) if islands is not None]
         new = frozenset().union(*(joined_nodes(islands, self._plan.islands) for islands in baselines))
         reason = "the node is now a full member" if self._has_table else "the node is now in the largest island"
         for node in sorted(new & self._desired):
             yield build_event("joined", node, reason, self._connected.get(node))
 
-    def _addition_events(self) -> Iterator[RunEvent]:
-        joins = {event["node"] for event in self._join_events()}
+    def _build_member_added_events(self) -> Iterator[RunEvent]:
+        joins = {event["node"] for event in self._build_join_events()}
         for node, (action, progress) in sorted(self._added.items()):
             if node not in joins and node not in self._pruned:
                 yield build_event("added", node, progress, action)
 
-    def _leave_events(self) -> Iterator[RunEvent]:
+    def _build_leave_events(self) -> Iterator[RunEvent]:
         for node in sorted(self._left):
             event = "came_back" if node in self.returned else "left"
             detail = self.returned.get(node, self._pruned[node].detail)

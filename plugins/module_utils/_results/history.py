@@ -75,7 +75,7 @@ class LoopHistory:
         self._steps.extend(done["steps"])
         self._counts[CONNECT] += len(done["connected"])
         self._counts[PRUNE] += len(done["pruned"])
-        for event in self._presence.changes(self.record.discovery, self.record.observation):
+        for event in self._presence.lost_and_back_events(self.record.discovery, self.record.observation):
             self._add_event(event)
         self._emit_new_events(done["events"])
         self._emit_state_problems(state_problems)
@@ -90,7 +90,7 @@ class LoopHistory:
         self._emit(add_timestamp(build_event(event, None, text)))
 
     @property
-    def status(self) -> str:
+    def status_text(self) -> str:
         """The verdict and the number of responding nodes, in a few words."""
         last = self._last or self.record.membership_result()
         if not last["verdict"]:
@@ -100,7 +100,7 @@ class LoopHistory:
         return f"{last['verdict']}{nodes}"
 
     @property
-    def totals(self) -> str:
+    def change_totals_text(self) -> str:
         """The changes since the start of the loop, in a few words."""
         return f"connected {self._counts[CONNECT]}, pruned {self._counts[PRUNE]} in {self._rounds} rounds"
 
@@ -180,7 +180,7 @@ class ResponseTracker:
         self._answered: frozenset[str] = frozenset()
         self._lost: frozenset[str] = frozenset()
 
-    def changes(self, discovery: Optional[Discovery], observation: Observation) -> Iterator[RunEvent]:
+    def lost_and_back_events(self, discovery: Optional[Discovery], observation: Observation) -> Iterator[RunEvent]:
         """Yield ``lost`` for each node that stopped responding, and ``back`` for each lost node that responds again."""
         answering = frozenset(observation.views)
         if not discovery or discovery.status == FAILED or not answering:

@@ -117,8 +117,8 @@ def _explanation_lines(name: str, snapshot: RunSnapshot, resolved: Optional[str]
         yield _explanation_line("node", f"{name} is {'' if is_in_cluster else 'not '}in the cluster", is_in_cluster)
     yield _discovery_line(name, node, snapshot)
     yield _explanation_line("address", " is ".join(filter(None, (_display_address(name, node), resolved))), None)
-    yield from _phase_lines(name, snapshot.phases, observed)
-    yield from _peer_lines(name, observed)
+    yield from _connection_phase_lines(name, snapshot.phases, observed)
+    yield from _peer_link_lines(name, observed)
     planned = [action for action in plan.actions if name in (action.node, action.observer)]
     own = [action for action in planned if action.node == name] or planned
     yield _explanation_line(
@@ -145,7 +145,9 @@ def _discovery_line(name: str, node: Optional[Node], snapshot: RunSnapshot) -> E
     return _explanation_line("discovery", text, False)
 
 
-def _phase_lines(name: str, phases: Sequence[ConnectionPhase], observed: Observation) -> Iterator[ExplanationLine]:
+def _connection_phase_lines(
+    name: str, phases: Sequence[ConnectionPhase], observed: Observation
+) -> Iterator[ExplanationLine]:
     """Yield a line for each driver phase, up to and including the phase that failed."""
     why = observed.unreachable.get(name)
     if name not in observed.views and not why:
@@ -153,7 +155,7 @@ def _phase_lines(name: str, phases: Sequence[ConnectionPhase], observed: Observa
         text = "the member is not responding" if is_member else "not queried, because it is outside policy.scope"
         yield _explanation_line(phases[-1].name, text, False if is_member else None)
         return
-    failed = _failed_phase(why, phases)
+    failed = _failed_connection_phase(why, phases)
     for phase in phases:
         if why and (phase == failed or not failed):
             yield _explanation_line(phase.name if failed else "answer", why.reason, False)
@@ -161,14 +163,16 @@ def _phase_lines(name: str, phases: Sequence[ConnectionPhase], observed: Observa
         yield _explanation_line(phase.name, "ok", True)
 
 
-def _failed_phase(why: Optional[Unreachable], phases: Sequence[ConnectionPhase]) -> Optional[ConnectionPhase]:
+def _failed_connection_phase(
+    why: Optional[Unreachable], phases: Sequence[ConnectionPhase]
+) -> Optional[ConnectionPhase]:
     """Return the phase that failed, or None if none did, for example because the node was not queried."""
     if not why:
         return None
     return next((phase for phase in phases if phase.name == why.phase), None) if why.phase else phases[-1]
 
 
-def _peer_lines(name: str, observed: Observation) -> Iterator[ExplanationLine]:
+def _peer_link_lines(name: str, observed: Observation) -> Iterator[ExplanationLine]:
     others = {other: view for other, view in observed.views.items() if other != name}
     linked = [other for other, view in others.items() if name in view.linked]
     down = [other for other, view in others.items() if name in view.down]
@@ -201,7 +205,7 @@ def _describe_plan(name: str, actions: Sequence[Action]) -> str:
 def _choose_advice(
     listed: bool, why: Optional[Unreachable], actions: Sequence[Action], phases: Sequence[ConnectionPhase]
 ) -> Advice:
-    failed = _failed_phase(why, phases)
+    failed = _failed_connection_phase(why, phases)
     # If the connect is refused for another reason, that is the real cause, as with a member that must be started.
     if listed and failed and any(action.refused == CONNECT and action.reason != Reason.NO_ANSWER for action in actions):
         return "see the reason in the plan line", REFUSED

@@ -20,7 +20,6 @@ from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from .._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
 from .._model.reasons import Reason, Verdict
 from .._model.results import (
-    CommonResult,
     Diff,
     InfoResult,
     Link,
@@ -31,6 +30,7 @@ from .._model.results import (
     PlannedAction,
     RunEvent,
     ShardResult,
+    SharedResultKeys,
     StateSummary,
     Step,
     TableResult,
@@ -335,7 +335,7 @@ class RunRecord:
             return None
         return f"busy: {self.lock_holder} is changing this cluster, so nothing was changed. The next run will try again"
 
-    def _build_common_result(self, plan: Plan) -> CommonResult:
+    def _build_common_result(self, plan: Plan) -> SharedResultKeys:
         discovery = self.discovery or _NOT_QUERIED
         return {
             "time": utc_now(),

@@ -53,7 +53,7 @@ ReadClaims = Callable[[str, AbstractSet[str], AbstractSet[str], Moment], Iterabl
 class ForeignClaims:
     """The claims that other topologies have on this topology's undesired members.
 
-    ``found``: the topology that claims each node as of the last :meth:`refresh`, or "" if it is unknown.
+    ``found``: the topology that claims each node as of the last :meth:`refresh_claims`, or "" if it is unknown.
     """
 
     def __init__(
@@ -65,7 +65,7 @@ class ForeignClaims:
         self._clock = clock
         self._warn = warn
 
-    def refresh(self, names: AbstractSet[str], members: AbstractSet[str], exact: bool) -> None:
+    def refresh_claims(self, names: AbstractSet[str], members: AbstractSet[str], exact: bool) -> None:
         """Determine which of these nodes other topologies claim.
 
         :param exact: read all state files. Otherwise an index that is a few seconds old may rule out claims, so the

@@ -38,7 +38,7 @@ class ClusterIdentity:
             "cluster, run once with policy.allow_new_cluster: true"
         )
 
-    def record(self, table: Optional[MemberTable], may_replace: bool) -> None:
+    def record_cluster(self, table: Optional[MemberTable], may_replace: bool) -> None:
         """Store the cluster if it is the first one or the known one, or if the operator has allowed a new one.
 
         :param may_replace: False in a run that changes nothing.

@@ -20,7 +20,7 @@ class MaintenanceRecords:
     def __init__(self, store: StateStore) -> None:
         self._store = store
 
-    def active(self, table: Optional[MemberTable] = None) -> dict[str, MaintenanceRecord]:
+    def unexpired_records(self, table: Optional[MemberTable] = None) -> dict[str, MaintenanceRecord]:
         """Return the records that have not expired, by the member's current name.
 
         The name of a table's member changes when the source drops it, so its record is found by its id.
@@ -39,16 +39,16 @@ class MaintenanceRecords:
                 f"{name} is in maintenance until {format_utc(record.until)} at the latest. To end it earlier, run "
                 "selfheal.cluster.maintenance for that member with state: absent"
             )
-            for name, record in self.active(table).items()
+            for name, record in self.unexpired_records(table).items()
         }
 
-    def reread(self) -> None:
+    def reload_records(self) -> None:
         """Load the records that other runs have written."""
-        stored = self._store.peek()
+        stored = self._store.read_latest_state()
         if stored:
             self._store.state = stored
 
-    def set(self, name: str, member_id: str, record: Optional[MaintenanceRecord]) -> None:
+    def store_or_delete_record(self, name: str, member_id: str, record: Optional[MaintenanceRecord]) -> None:
         """Store the record of a member, or delete it with None. Either restarts the count of the member's absence.
 
         :raises StateError: the state file cannot be written, so other runs would not see the change.

@@ -23,9 +23,9 @@ class PauseSwitch:
         """Whether the state holds a pause, which may have expired."""
         return self._store.state.pause is not None
 
-    def reason(self, reread: bool = False) -> Optional[str]:
+    def pause_message(self, reread: bool = False) -> Optional[str]:
         """Return the pause message if the topology is paused. ``reread`` reads the state file again first."""
-        stored = self._store.peek() if reread else None
+        stored = self._store.read_latest_state() if reread else None
         if stored:
             self._store.state.pause = stored.pause
         last = max(filter(None, (self._configured, self._store.state.pause)), default=None)
@@ -33,7 +33,7 @@ class PauseSwitch:
             return None
         return f"no changes are made until {format_utc(last.until)} ({', '.join(filter(None, (last.why, last.by)))})"
 
-    def set(self, pause: Optional[Pause]) -> None:
+    def set_or_clear_pause(self, pause: Optional[Pause]) -> None:
         """Store a pause, or end the stored pause with None.
 
         :raises StateError: there is no usable state file, so later runs would not find the pause.

@@ -20,7 +20,7 @@ class PruneBudget:
         """Return the nodes that were pruned within PRUNE_WINDOW."""
         return frozenset(_recent_prunes(self._store.state, self._store.clock().seconds))
 
-    def reserve(self, names: AbstractSet[str]) -> AbstractSet[str]:
+    def reserve_prunes(self, names: AbstractSet[str]) -> AbstractSet[str]:
         """Record prunes before they are made, so that they count even if the run is killed.
 
         :returns: the nodes that other runs have pruned since this run read the state. If there are any, nothing is
@@ -37,7 +37,7 @@ class PruneBudget:
         self._store.update(update_state, now, synced=True)
         return _recent_prunes(self._store.state, now.seconds).keys() - counted
 
-    def release(self, names: AbstractSet[str]) -> None:
+    def release_reservation(self, names: AbstractSet[str]) -> None:
         """Cancel the reservation of prunes that did not happen and never will."""
 
         def update_state(state: State) -> None:

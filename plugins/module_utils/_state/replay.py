@@ -43,9 +43,12 @@ class Replay:
         self._next += 1
         return cast(T, self.learned[self._next - 1])
 
-    def backend(self) -> StateBackend:
+    def build_state_backend(self) -> StateBackend:
         return StateBackend(
-            self._read_clock_once, partial(_ReplayedFile, self), partial(_ReplayedLock, self), self._read_claims_once
+            self._read_clock_once,
+            partial(_ReplayedStateFile, self),
+            partial(_ReplayedLock, self),
+            self._read_claims_once,
         )
 
     def _read_clock_once(self) -> Moment:
@@ -77,7 +80,7 @@ class _ReplayedLock(ClusterLock):
         return self._replay.run_once_and_cache(super().holder)
 
 
-class _ReplayedFile(StateFile):
+class _ReplayedStateFile(StateFile):
     def __init__(self, replay: Replay, folder: str, topology: str, warn: Callable[[str], None]) -> None:
         super().__init__(folder, topology, warn)
         self._replay = replay

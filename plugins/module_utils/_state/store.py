@@ -141,7 +141,7 @@ class StateStore:
         """Let the next update try the file again."""
         self.file = self._configured_file
 
-    def peek(self) -> Optional[State]:
+    def read_latest_state(self) -> Optional[State]:
         """Return what the file holds now, if it can be read. The next update reports any problem."""
         try:
             return self._configured_file.read(self.clock()) if self._configured_file else None
@@ -174,7 +174,7 @@ class StateStore:
         """
         self._warn(f"{error}. {_UNUSABLE_CONSEQUENCE}")
         self.file, self.file_problem = None, str(error)
-        stored = self.peek()
+        stored = self.read_latest_state()
         if not self._has_unwritten:
             # Discard the polls: while the file is unusable, no run can record that a node is listed again.
             self.state = stored or self.state

@@ -75,7 +75,7 @@ class TopologyState:
         return {
             "folder": self.folder,
             "missing": self.absence.missing_since(members),
-            "paused": self.pause.reason(),
+            "paused": self.pause.pause_message(),
             "changed": self.run_log.last_change_time(),
         }
 

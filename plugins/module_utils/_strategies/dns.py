@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any, Callable, Iterable, Mapping, Optional, Sequence
 
 from .._model.addresses import (
-    Ip,
+    IpAddress,
     Ipv6Prefix,
     embedded_ipv4,
     format_address,
@@ -74,7 +74,7 @@ def nodes_from_addresses(
     return nodes, [f"DNS record {format_address(ip)}: {problem}" for ip, problem in problems.items()]
 
 
-def _drop_translated_ipv4(ips: Sequence[Ip], prefixes: Prefixes) -> Sequence[Ip]:
+def _drop_translated_ipv4(ips: Sequence[IpAddress], prefixes: Prefixes) -> Sequence[IpAddress]:
     ipv4 = {ip.number for ip in ips if ip.version == 4}
     if not 0 < len(ipv4) < len(ips):
         return ips

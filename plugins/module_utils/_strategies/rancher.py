@@ -54,7 +54,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     _check_host(config["host"])
     url = config["host"].rstrip("/") + _PATH
     try:
-        return parse_service(config["node_basename"], _decode_json(_MetadataRequest(url).body(config["timeout"])))
+        return parse_service(config["node_basename"], _decode_json(_MetadataRequest(url).fetch_body(config["timeout"])))
     except DiscoveryError as error:
         raise DiscoveryError(f"{url}: {error}") from None
 
@@ -90,7 +90,7 @@ class _MetadataRequest:
         self._url = urlsplit(url)
         self._sock: Optional[socket.socket] = None
 
-    def body(self, timeout: float) -> bytes:
+    def fetch_body(self, timeout: float) -> bytes:
         """Send the request and return the response body.
 
         :raises DiscoveryError: the response is incomplete after ``timeout`` seconds, or its status is not 200.

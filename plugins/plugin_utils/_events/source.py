@@ -134,7 +134,7 @@ class TopologyWatcher:
             began = now()
             # A change from here on may be missing from this discovery, so it has to trigger the next one.
             self._changed.clear()
-            discovery = await self._discover()
+            discovery = await self._poll_source()
             event = self._diff.update(discovery)
             self._log_discovery_problem(discovery)
             if event is None and self._timing.repeat and now() >= last_event + self._timing.repeat:
@@ -148,7 +148,7 @@ class TopologyWatcher:
                 due = min(due, last_event + self._timing.repeat)
             await wait_until_due(self._changed, began, due)
 
-    async def _discover(self) -> Discovery:
+    async def _poll_source(self) -> Discovery:
         try:
             return await to_thread(lambda: run_discovery(self._source))
         except PluginError as error:

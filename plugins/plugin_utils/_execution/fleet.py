@@ -49,7 +49,9 @@ class TopologyHost:
             and is_equivalent_interpreter(str(self.resolve("ansible_python_interpreter")))
         )
 
-    def request(self, command: Command, added: Mapping[str, Any], check_mode: bool, directory: str) -> CommandRequest:
+    def build_request(
+        self, command: Command, added: Mapping[str, Any], check_mode: bool, directory: str
+    ) -> CommandRequest:
         """Build the request from the host's variables and the ``added`` arguments.
 
         :param directory: where relative paths start if the topology is not from a cluster file.
@@ -109,7 +111,7 @@ class Fleet:
             requests = {}
             for host, _options in hosts:
                 try:
-                    requests[host.name] = host.request(self._command, added, self._task.check_mode, directory)
+                    requests[host.name] = host.build_request(self._command, added, self._task.check_mode, directory)
                 except _INVALID_VARIABLE_ERRORS as error:
                     self._mark_host_failed(host, error)
             if not requests:

@@ -44,7 +44,7 @@ class ModuleAction(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
         variables = task_vars or {}
-        problem = self._configuration_problem(variables)
+        problem = self._find_configuration_error(variables)
         if problem:
             return {"failed": True, "msg": problem}
         arguments = self._module_arguments(variables)
@@ -58,7 +58,7 @@ class ModuleAction(ActionBase):
             return {"failed": True, "msg": f"topology {topology!r}: interrupted before the run started"}
         with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as directory:
             events: AbstractContextManager[Any] = nullcontext()
-            if "events_file" in self.command.spec and self._is_local and not self._task.no_log:
+            if "events_file" in self.command.spec and self._runs_on_controller and not self._task.no_log:
                 path = arguments["events_file"] = arguments.get("events_file") or f"{directory}/events"
                 with suppress(OSError):  # the run reports what is wrong with the path
                     events = EventTailer(Path(os.path.expandvars(path)).expanduser(), print_to_stderr)
@@ -88,7 +88,7 @@ class ModuleAction(ActionBase):
                 self.module, arguments, task_vars=variables, wrap_async=bool(self._task.async_val)
             )
 
-    def _configuration_problem(self, variables: Mapping[str, Any]) -> str | None:
+    def _find_configuration_error(self, variables: Mapping[str, Any]) -> str | None:
         """Return the error that the inventory found in this host's topology, or an error about misspelt variables.
 
         This is checked here because a separate task would cost time for every topology.
@@ -127,13 +127,13 @@ class ModuleAction(ActionBase):
         }
 
     @property
-    def _is_local(self) -> bool:
+    def _runs_on_controller(self) -> bool:
         """Whether the module would run as a child of this process, as the same user."""
         return self._connection.transport == "local" and self._connection.become is None and not self._task.async_val
 
     def _can_run_in_process(self, variables: Mapping[str, Any]) -> bool:
         # Ansible enforces ``timeout`` with an exception, which could end a run in the middle of a change.
-        if not self._is_local or any(self._task.environment or ()) or self._task.timeout:
+        if not self._runs_on_controller or any(self._task.environment or ()) or self._task.timeout:
             return False
         target = self._task.delegate_to
         target_variables = variables["ansible_delegated_vars"][target] if target else variables

@@ -66,7 +66,7 @@ def next_step(
     """
     check_max_rounds(max_rounds)
     replay = Replay(learned)
-    state = open_state(topology, memory, backend=replay.backend())
+    state = open_state(topology, memory, backend=replay.build_state_backend())
     record = RunRecord(topology.name, full, check_mode, EarlierRun(verdict=None if inspect else state.run_log.verdict))
     logged = _LoggedTasks(log, record, replay)
     driver = TaskDriver(logged, rules)

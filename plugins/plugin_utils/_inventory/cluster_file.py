@@ -108,7 +108,7 @@ def check_keys(topology: str, options: Any) -> None:
     if "strategy" not in options:
         raise PluginError(f"topology {topology!r}: strategy: is required")
     try:
-        _check_strategy_and_driver(options, _literal_values(options))
+        _check_strategy_and_driver(options, _blank_templates_and_vault_values(options))
     except OptionError as error:
         raise PluginError(f"topology {topology!r}: {error}", error.option) from None
     for key, option in TOPOLOGY_KEYS.items():
@@ -123,7 +123,7 @@ def _may_be_dictionary(value: Any) -> bool:
 def _check_strategy_and_driver(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
     """Check the options that depend on the chosen strategy and driver.
 
-    :param known: the options as returned by :func:`_literal_values`.
+    :param known: the options as returned by :func:`_blank_templates_and_vault_values`.
 
     :raises OptionError: the strategy or the driver does not support an option.
     """
@@ -131,7 +131,7 @@ def _check_strategy_and_driver(options: Mapping[str, Any], known: Mapping[str, A
     if strategy is not None:
         check_known_choice("strategy", strategy, strategies.NAMES)
         check_option_names(
-            "config", strategy, strategies.get_declared_options(strategy), _keys_with_values(options.get("config"))
+            "config", strategy, strategies.get_declared_options(strategy), _keys_that_are_set(options.get("config"))
         )
     if known.get("watch") is not None:
         parse_watch_option(known["watch"])
@@ -148,20 +148,20 @@ def _check_driver(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
     if driver is not None:
         check_known_choice("driver", driver, drivers.NAMES)
         chosen = drivers.get_declared_options(driver)
-        check_option_names("driver_config", driver, chosen, _keys_with_values(options.get("driver_config")))
+        check_option_names("driver_config", driver, chosen, _keys_that_are_set(options.get("driver_config")))
         check_driver_supports_options(f"driver {driver!r}", chosen, known)
 
 
-def _keys_with_values(section: Any) -> list[str]:
+def _keys_that_are_set(section: Any) -> list[str]:
     return [str(key) for key, value in section.items() if value is not None] if isinstance(section, Mapping) else []
 
 
-def _literal_values(value: Any, key: str = "") -> Any:
+def _blank_templates_and_vault_values(value: Any, key: str = "") -> Any:
     """Return a copy with None in place of templates and Vault values, which Ansible resolves later."""
     if isinstance(value, Mapping):
-        return {name: _literal_values(inner, name) for name, inner in value.items()}
+        return {name: _blank_templates_and_vault_values(inner, name) for name, inner in value.items()}
     if isinstance(value, (list, tuple)):
-        return [_literal_values(inner) for inner in value]
+        return [_blank_templates_and_vault_values(inner) for inner in value]
     if isinstance(value, (bool, int, float)) or (isinstance(value, str) and not _TEMPLATE.search(value)):
         return boolean(value, strict=False) if key in _CONFLICTING_BOOLEANS else value
     return None

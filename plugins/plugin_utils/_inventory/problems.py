@@ -44,14 +44,14 @@ class InventoryProblems:
         line = self._find_line_number(keys)
         return f"{problem} ({self._path}{f':{line}' if line else ''})"
 
-    def add(self, text: str, reported_on_use: bool = False) -> None:
+    def add_error(self, text: str, reported_on_use: bool = False) -> None:
         """Record an error message.
 
         :param reported_on_use: whether any task that uses the topology also reports this error.
         """
         self._texts.setdefault(text, reported_on_use)
 
-    def report(self) -> None:
+    def print_errors(self) -> None:
         """Print the recorded errors, except those that the playbook's final report will show.
 
         :raises AnsibleParserError: Ansible is configured to fail on unparsed inventories.
@@ -69,7 +69,7 @@ class InventoryProblems:
         """Follow the path of keys as far as it exists in the file, and return the line number of the last key found."""
         node, line = self._parsed_file, None
         for key in keys:
-            child = _find_child(node, key)
+            child = _find_yaml_child(node, key)
             if not child:
                 break
             line, node = child
@@ -84,7 +84,7 @@ class InventoryProblems:
             return None
 
 
-def _find_child(node: yaml.Node | None, key: str) -> tuple[int, yaml.Node] | None:
+def _find_yaml_child(node: yaml.Node | None, key: str) -> tuple[int, yaml.Node] | None:
     if isinstance(node, yaml.MappingNode):
         return next(((name.start_mark.line + 1, value) for name, value in node.value if name.value == key), None)
     if isinstance(node, yaml.SequenceNode) and key.isdecimal() and int(key) < len(node.value):

@@ -123,11 +123,11 @@ def source_cache_digest(topology: str, params: Mapping[str, Any]) -> str:
     """
     request = [topology, params]
     if params["strategy"] == "kubernetes":
-        request.append(_api_server(params["config"] or {}))
+        request.append(_api_server_cache_key(params["config"] or {}))
     return sha256(json.dumps(strip_ansible_tags(request), sort_keys=True).encode()).hexdigest()[:16]
 
 
-def _api_server(config: Mapping[str, Any]) -> Any:
+def _api_server_cache_key(config: Mapping[str, Any]) -> Any:
     """Return the API server target from the kubeconfig or environment. If it is invalid, the discovery reports why."""
     try:
         return api_server_key(defaultdict(lambda: None, config))

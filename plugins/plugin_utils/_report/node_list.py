@@ -49,12 +49,12 @@ def node_groups(result: TopologyResult) -> Iterator[NodeGroup]:
     collapsed: list[str] = []
     for title, names in _island_groups(result):
         is_folded = len(names) > max_expanded
-        yield NodeGroup(title, [remarks.row(name, bare=is_folded) for name in names], is_folded)
+        yield NodeGroup(title, [remarks.build_row(name, bare=is_folded) for name in names], is_folded)
         collapsed += names if is_folded else ()
     with_remarks = [name for name in collapsed if remarks.remarks_for_node(name)]
     if with_remarks:
         title = f"With remarks · {format_count(with_remarks, 'node')}"
-        shown = [remarks.row(name) for name in with_remarks[:_MAX_WITH_REMARKS]]
+        shown = [remarks.build_row(name) for name in with_remarks[:_MAX_WITH_REMARKS]]
         yield NodeGroup(title, shown, omitted=len(with_remarks) - len(shown))
 
 
@@ -82,7 +82,7 @@ class _NodeRemarks:
         for line in result.plan or ():
             self._plan.setdefault(line.node, []).append(_describe_planned_action(line.action, line.reason))
 
-    def row(self, name: str, bare: bool = False) -> NodeRow:
+    def build_row(self, name: str, bare: bool = False) -> NodeRow:
         island = self._island.get(name, 0)
         dark = name in self._result.unreachable or not island
         undesired = name in self._result.undesired
@@ -119,7 +119,7 @@ def _describe_planned_action(action: str, reason: str) -> str:
 def _peers_with_broken_links(result: TopologyResult) -> Mapping[str, tuple[list[str], list[str]]]:
     """Map each node to two lists of peers in its island: those with a missing link, and those with a one-way link."""
     partners: dict[str, tuple[list[str], list[str]]] = {}
-    for one, other in (pair for island in result.islands for pair in result.missing(island)):
+    for one, other in (pair for island in result.islands for pair in result.iter_missing_links(island)):
         kind = int(result.link_state(one, other) == ONE_END)
         for name, partner in ((one, other), (other, one)):
             partners.setdefault(name, ([], []))[kind].append(partner)

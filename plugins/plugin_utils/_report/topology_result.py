@@ -216,7 +216,7 @@ class TopologyResult:
             return BOTH
         return ONE_END if any(listed) else NONE
 
-    def missing(self, among: Collection[str] | None = None) -> Iterator[tuple[str, str]]:
+    def iter_missing_links(self, among: Collection[str] | None = None) -> Iterator[tuple[str, str]]:
         """Yield each link between desired nodes that a responding end does not list, optionally only ``among`` some."""
         counted = self.desired if among is None else self.desired.intersection(among)
         for one in counted & self.missing_peers.keys():
@@ -227,7 +227,7 @@ class TopologyResult:
     @cached_property
     def missing_links(self) -> int | None:
         """The number of missing links; None if it is unknown which nodes are desired, or no member answered."""
-        return sum(1 for _link in self.missing()) if self.views and self.has_desired_nodes else None
+        return sum(1 for _link in self.iter_missing_links()) if self.views and self.has_desired_nodes else None
 
     @cached_property
     def undesired(self) -> frozenset[str]:

@@ -117,7 +117,7 @@ def _describe_faults(result: TopologyResult) -> Iterator[tuple[str, Iterable[str
     elif not result.keeps_table:
         answering = set(result.islands[0] if result.islands else ()) - result.unreachable.keys()
         yield "Outside the largest island", outsiders
-        yield "Missing links between", {name for link in result.missing(answering) for name in link}
+        yield "Missing links between", {name for link in result.iter_missing_links(answering) for name in link}
     yield "Not desired", result.undesired
 
 

@@ -347,7 +347,7 @@ class _Response(io.BytesIO):
 class _InlineWorker:
     """Replaces the thread of a connection, because virtual time does not wait for threads."""
 
-    def submit(self, job: Callable[[], None] | None) -> None:
+    def submit_job(self, job: Callable[[], None] | None) -> None:
         if job:
             job()
 

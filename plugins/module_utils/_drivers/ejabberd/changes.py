@@ -181,7 +181,7 @@ class NodeRemover:
         left = frozenset(action.node for action, reason in reasons.items() if reason is None)
         await self._forget_departed_nodes(left, staying)
         removal = await watch_removal(self._members, frozenset(action.node for action in reasons), staying)
-        still_listed = removal.problem(_STILL_LISTED)
+        still_listed = removal.why_removal_failed(_STILL_LISTED)
         return {
             action: "; ".join(filter(None, (reason, still_listed))) if action.node in removal.listed else None
             for action, reason in reasons.items()
@@ -221,14 +221,17 @@ def parse_join_error(answer: Any) -> Optional[str]:
         return "nothing was done: another run is joining the node"
     if answer == "ok":
         return None
-    return f"ejabberd_cluster:join returned {_leading_atoms(answer)}; check that ejabberd is still running on the node"
+    return (
+        f"ejabberd_cluster:join returned {_leading_atoms_of_reply(answer)}; check that ejabberd is still running on "
+        f"the node"
+    )
 
 
 def parse_leave_error(answer: Any) -> str:
     """Return why a node that responded did not leave."""
     if answer == _ALONE:
         return "nothing was done: the node is no longer connected to the other members"
-    return f"the call to leave returned {_leading_atoms(answer)}"
+    return f"the call to leave returned {_leading_atoms_of_reply(answer)}"
 
 
 def build_forget_node_call(node: str) -> RemoteCall:
@@ -240,10 +243,10 @@ def build_forget_node_call(node: str) -> RemoteCall:
 
 
 def parse_forget_error(answer: Any) -> Optional[str]:
-    return None if answer == ("atomic", "ok") else f"mnesia:del_table_copy returned {_leading_atoms(answer)}"
+    return None if answer == ("atomic", "ok") else f"mnesia:del_table_copy returned {_leading_atoms_of_reply(answer)}"
 
 
-def _leading_atoms(answer: Any) -> str:
+def _leading_atoms_of_reply(answer: Any) -> str:
     """Return the leading atoms of an answer for a message. Anything else could be user data."""
     words = []
     while isinstance(answer, tuple) and answer:

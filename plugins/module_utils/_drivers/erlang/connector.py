@@ -68,7 +68,7 @@ class ErlangConnector:
         An interruption takes effect between two nodes that leave. Only the nodes that have left are then connected.
         """
         names = {name for action in actions for name in (action.node, str(action.observer))}
-        unfenced = await run_uninterrupted(partial(self._unfence, names))
+        unfenced = await run_uninterrupted(partial(self._unfence_nodes, names))
         problems: dict[Action, Optional[str]] = {}
 
         async def leave_mesh(action: Action) -> None:
@@ -101,7 +101,7 @@ class ErlangConnector:
         )
         return {action: problem for outcome in outcomes for action, problem in outcome.items()}
 
-    async def _unfence(self, names: Collection[str]) -> Mapping[str, Optional[str]]:
+    async def _unfence_nodes(self, names: Collection[str]) -> Mapping[str, Optional[str]]:
         """Unfence the fenced nodes among ``names``, and return an error message or None for each."""
         fencing = self._members.fencing
         if not fencing:
@@ -164,7 +164,9 @@ class ErlangConnector:
             return dict.fromkeys(
                 actions, f"{observer} answered {call.text} with something other than a list of results"
             )
-        return {action: self._connect_error(answer, observer, action.node) for action, answer in zip(actions, answers)}
+        return {
+            action: self._why_connect_failed(answer, observer, action.node) for action, answer in zip(actions, answers)
+        }
 
     async def _connect_nodes_separately(self, observer: str, actions: Sequence[Action]) -> Problems:
         results = await asyncio.gather(*(self._connect_node(observer, action.node) for action in actions))
@@ -173,13 +175,13 @@ class ErlangConnector:
     async def _connect_node(self, observer: str, name: str) -> Optional[str]:
         call = self._connect.call(name) if self._connect else RemoteCall("net_kernel", "connect_node", [Atom(name)])
         try:
-            return self._connect_error(await self._members.call(observer, call, _CONNECT_TIMEOUT), observer, name)
+            return self._why_connect_failed(await self._members.call(observer, call, _CONNECT_TIMEOUT), observer, name)
         except UnreachableError as error:
             return error.reason
         except BadRpc as error:
             return self._connect.describe_failure(observer, call, error) if self._connect else error.reason
 
-    def _connect_error(self, answer: Any, observer: str, name: str) -> Optional[str]:
+    def _why_connect_failed(self, answer: Any, observer: str, name: str) -> Optional[str]:
         """Return why a connect failed, or None, given its return value.
 
         As in libcluster, the value is true, false or ignored. A user's function may also return ok, or a tuple that

@@ -56,14 +56,14 @@ class ErlangDriver(BeamDriver):
     def rules(self) -> Rules:
         """The rules for the mesh as last observed. Custom functions get the cautious rules."""
         disconnects = "disconnect" in self._by_link
-        return self._rules_class(
+        return self._rules_class_for_mesh(
             reversible=disconnects,
             leaves_itself=(self._mesh.exclusive or self._fences) and disconnects,
             by_link=self._by_link,
         )
 
     @property
-    def _rules_class(self) -> type[Rules]:
+    def _rules_class_for_mesh(self) -> type[Rules]:
         # Members that do not connect automatically would lose their existing links in a rejoin, so link them in pairs.
         if not self._mesh.global_mesh or self._mesh.by_hand or "connect" not in self._by_link:
             return PairwiseRules

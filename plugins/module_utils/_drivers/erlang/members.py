@@ -76,33 +76,38 @@ class _MeshQuery(ViewQuery):
 
     async def view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> View:
         if self._list_nodes:
-            return await self._custom_view(connection, self._list_nodes, *answers)
+            return await self._view_from_custom_list_function(connection, self._list_nodes, *answers)
         busy = isinstance(answers[0], BadRpc)
         if busy:
             answers = await connection.call_all([self._query.without_global], self._timeout)
-        state = self._record_state(answers[0])
+        state = self._record_mesh_settings(answers[0])
         if connection.name in self._mesh.rejoined:
             state = state._replace(rejoined=False)
-        table = await self._read_table(connection, state)
+        table = await self._read_member_table_report(connection, state)
         return view_from_state(connection.name, state, self.desired, connection.own_name, table, busy)
 
-    async def _custom_view(
+    async def _view_from_custom_list_function(
         self, connection: NodeConnection, list_nodes: CustomFunction, answer: CallResult, listing: CallResult
     ) -> View:
-        state = self._record_state(answer)
+        state = self._record_mesh_settings(answer)
         if isinstance(listing, BadRpc):
             raise UnreachableError(list_nodes.describe_failure(connection.name, list_nodes.call(), listing))
         peers = parse_node_names(listing, "list_nodes") - {connection.own_name, connection.name}
-        return View(connection.name, peers, stopping=state.stopping, table=await self._read_table(connection, state))
+        return View(
+            connection.name,
+            peers,
+            stopping=state.stopping,
+            table=await self._read_member_table_report(connection, state),
+        )
 
-    def _record_state(self, answer: CallResult) -> MemberState:
+    def _record_mesh_settings(self, answer: CallResult) -> MemberState:
         state = self._query.parse(result_or_raise(answer))
         self._mesh.global_mesh |= state.global_mesh
         self._mesh.exclusive |= state.exclusive
         self._mesh.by_hand |= state.by_hand
         return state
 
-    async def _read_table(self, connection: NodeConnection, state: MemberState) -> Optional[TableReport]:
+    async def _read_member_table_report(self, connection: NodeConnection, state: MemberState) -> Optional[TableReport]:
         if not state.may_have_table:
             return None
         (answer,) = await connection.call_all([build_table_probe_call(self._server_timeout)], self._timeout)

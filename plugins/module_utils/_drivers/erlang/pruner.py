@@ -86,7 +86,7 @@ class ErlangPruner:
         watch_seconds = _FENCE_WATCH_SECONDS if self._members.fencing else WATCH_SECONDS
         removal = await watch_removal(self._members, frozenset(leaving), staying, watch_seconds)
         problems: Problems = {
-            action: (reasons.get(action.node) or removal.problem(_RECONNECTED))
+            action: (reasons.get(action.node) or removal.why_removal_failed(_RECONNECTED))
             if action.node in removal.listed
             else None
             for action in actions
@@ -154,12 +154,14 @@ class ErlangPruner:
     async def _disconnect_on_observer(self, observer: str, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
         names = [action.node for action in actions]
         if self._disconnect:
-            reasons = await asyncio.gather(*(self._try_call(observer, self._disconnect.call(name)) for name in names))
+            reasons = await asyncio.gather(
+                *(self._call_and_return_error(observer, self._disconnect.call(name)) for name in names)
+            )
             return dict(zip(names, reasons))
         call = RemoteCall("lists", "foreach", [_DISCONNECT_NODE, [Atom(name) for name in names]])
-        return dict.fromkeys(names, await self._try_call(observer, call))
+        return dict.fromkeys(names, await self._call_and_return_error(observer, call))
 
-    async def _try_call(self, observer: str, call: RemoteCall) -> Optional[str]:
+    async def _call_and_return_error(self, observer: str, call: RemoteCall) -> Optional[str]:
         try:
             await self._members.call(observer, call)
         except UnreachableError as error:

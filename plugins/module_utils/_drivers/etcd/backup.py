@@ -52,7 +52,7 @@ async def save_snapshot(gateway: Gateway, topology: str, backup: BackupOptions) 
         download = _SnapshotDownload(f"{path}.part")
         try:
             await gateway.read_lines("maintenance/snapshot", backup.seconds, download.write_reply_line)
-            download.finish()
+            download.verify_and_sync_file()
             os.replace(download.path, path)
         finally:
             download.close()
@@ -83,7 +83,7 @@ class _SnapshotDownload:
         self._digest.update(known[:-_DIGEST_BYTES])
         self._last = known[-_DIGEST_BYTES:]
 
-    def finish(self) -> None:
+    def verify_and_sync_file(self) -> None:
         if self._digest.digest() != self._last:
             raise ValueError("the download is truncated or damaged")
         self._file.flush()

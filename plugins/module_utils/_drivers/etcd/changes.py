@@ -66,7 +66,7 @@ async def promote_learner(members: EtcdMembers, step: MembershipChange, learner:
         if has_caught_up and await _try_promote(via, learner, members.seconds):
             break
         is_stalled = not has_caught_up and now() - advanced_at > _STALLED
-        if is_stalled or (poll == _LAST_POLL and await _is_connected(members, via, learner) is False):
+        if is_stalled or (poll == _LAST_POLL and await _is_peer_connected(members, via, learner) is False):
             return Failed(
                 f"it receives no log entries, so it is unreachable for its peers at {','.join(learner.peers)}, unless "
                 "it is loading a snapshot. Check the network and the firewall, and run again"
@@ -96,7 +96,7 @@ async def update_peer_urls(
     await via.call("cluster/member/update", members.seconds, ID=id_to_decimal(member.id), peerURLs=urls)
 
     async def is_connected() -> bool:
-        return await _is_connected(members, via, member) is not False
+        return await _is_peer_connected(members, via, member) is not False
 
     await poll_until(is_connected, members.seconds)
     return Done()
@@ -153,7 +153,7 @@ async def _try_promote(via: Gateway, learner: Member, seconds: float) -> bool:
     return True
 
 
-async def _is_connected(members: EtcdMembers, via: Gateway, member: Member) -> Optional[bool]:
+async def _is_peer_connected(members: EtcdMembers, via: Gateway, member: Member) -> Optional[bool]:
     """Return whether ``via`` is connected to the member, or None if its metrics cannot be read."""
-    peers = await members.connections(via)
+    peers = await members.read_connected_peer_ids(via)
     return None if peers is None else member.id in peers

@@ -57,7 +57,7 @@ class WorkerThread:
         self._jobs: queue.SimpleQueue[Optional[Callable[[], None]]] = queue.SimpleQueue()
         threading.Thread(target=self._run_jobs, daemon=True).start()
 
-    def submit(self, job: Optional[Callable[[], None]]) -> None:
+    def submit_job(self, job: Optional[Callable[[], None]]) -> None:
         """Queue a job. None ends the thread."""
         self._jobs.put(job)
 
@@ -91,7 +91,7 @@ class Connection:
             lambda client: self._read_reply(client, path, body, headers), seconds, seconds
         )
 
-    async def stream(
+    async def post_and_stream_lines(
         self, path: str, headers: Mapping[str, str], seconds: float, take: Callable[[bytes], None]
     ) -> None:
         """Send a POST request, and pass each line of the reply to ``take``, in a thread."""
@@ -113,8 +113,8 @@ class Connection:
             with contextlib.suppress(OSError):
                 socket.socket.shutdown(sock, socket.SHUT_RDWR)  # an SSLSocket's own method would also drop its TLS
         if client and worker:
-            worker.submit(client.close)
-            worker.submit(None)
+            worker.submit_job(client.close)
+            worker.submit_job(None)
 
     async def _send_and_receive(
         self, work: Callable[[http.client.HTTPConnection], T], seconds: float, idle: float
@@ -124,7 +124,7 @@ class Connection:
         try:
             if not self._http or not is_connected:
                 # A separate step, so that it is certain whether the request may have been sent.
-                client = self._open(idle)
+                client = self._create_http_client(idle)
                 await self._run_in_thread(lambda: self._connect(client), deadline)
                 is_connected = True
             else:
@@ -137,7 +137,7 @@ class Connection:
                 raise kind(f"no reply from {self} within {seconds:g} s", silent=is_connected) from None
             raise
 
-    def _open(self, timeout: float) -> http.client.HTTPConnection:
+    def _create_http_client(self, timeout: float) -> http.client.HTTPConnection:
         self.close()
         if self._tls:
             self._http = http.client.HTTPSConnection(self.host, self.port, timeout=timeout, context=self._tls.context)
@@ -169,7 +169,7 @@ class Connection:
                 loop.call_soon_threadsafe(resolve_future, *outcome)
 
         if self._worker:
-            self._worker.submit(run_and_resolve_future)
+            self._worker.submit_job(run_and_resolve_future)
         timer = loop.call_at(deadline, resolve_future, future.set_exception, socket.timeout())
         try:
             return await future

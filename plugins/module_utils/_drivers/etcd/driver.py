@@ -150,7 +150,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
         return self._etcd.listed_endpoints(member, desired)
 
     async def read_connections(self, node: Node, report: MemberStatus) -> Optional[frozenset[str]]:
-        return await self._etcd.connections(self._etcd.gateway(node))
+        return await self._etcd.read_connected_peer_ids(self._etcd.gateway(node))
 
     def annotate(self, table: MemberTable, snapshot: Snapshot) -> MemberTable:
         return annotate_table(table, snapshot, self._layout, self._nodes)

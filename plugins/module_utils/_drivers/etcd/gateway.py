@@ -91,7 +91,7 @@ class Gateway:
         :raises Refused: etcd replied with an error.
         """
         try:
-            return await self._post(what, seconds, content)
+            return await self._post_json(what, seconds, content)
         except EtcdRefusedError as refused:
             if not self._access.username and _NO_USER in str(refused):
                 advice = "authentication is on, so set driver_config.username and password"
@@ -100,7 +100,7 @@ class Gateway:
                 raise
         self._token = None
         await self.log_in(seconds)
-        return await self._post(what, seconds, content)
+        return await self._post_json(what, seconds, content)
 
     async def status(self, seconds: float) -> Status:
         """Return the member's status.
@@ -120,7 +120,7 @@ class Gateway:
         :raises UnreachableError: the reply was interrupted, or took longer than ``seconds``.
         """
         await self.log_in(seconds)
-        await self._connection.stream(f"/v3/{what}", self._headers, seconds, take)
+        await self._connection.post_and_stream_lines(f"/v3/{what}", self._headers, seconds, take)
 
     async def log_in(self, seconds: float) -> None:
         """Get a token, unless there is one already or no user name is configured."""
@@ -143,7 +143,7 @@ class Gateway:
         """Return a new token, or an empty string if authentication is off."""
         credentials = {"name": self._access.username, "password": self._access.password}
         try:
-            return str((await self._post("auth/authenticate", seconds, credentials)).get("token", ""))
+            return str((await self._post_json("auth/authenticate", seconds, credentials)).get("token", ""))
         except EtcdRefusedError as refused:
             if _AUTH_IS_OFF in str(refused):
                 return ""
@@ -163,7 +163,7 @@ class Gateway:
 
         async def accepts_token() -> bool:
             try:
-                await self._post("maintenance/status", seconds, {})
+                await self._post_json("maintenance/status", seconds, {})
             except EtcdRefusedError:
                 return False
             return True
@@ -188,7 +188,7 @@ class Gateway:
         accept = {"Accept": "application/json"} if self._access.username else {}
         return {**accept, "Authorization": self._token} if self._token else accept
 
-    async def _post(self, what: str, seconds: float, content: Mapping[str, Any]) -> Mapping[str, Any]:
+    async def _post_json(self, what: str, seconds: float, content: Mapping[str, Any]) -> Mapping[str, Any]:
         status, body = await self._connection.request(
             f"/v3/{what}", json.dumps(content).encode(), self._headers, seconds
         )

@@ -54,10 +54,10 @@ class MemberAddressing:
         own_hosts = {normalize_host(host) for host in (node_host(node), node.name.rpartition("@")[2])}
         listed = {port for port in (node.port, node.peer_port) if port and port != queried}
         return NodePorts(
-            self._client_port(node),
-            (given[0].port if given else None) or self._peer_port(node),
+            self._new_member_client_port(node),
+            (given[0].port if given else None) or self._new_member_peer_port(node),
             frozenset((host, port) for host in own_hosts for port in listed),
-            frozenset([*(one.host for one in given), self._url_host(node, _member_peer_urls)]),
+            frozenset([*(one.host for one in given), self._choose_url_host(node, _member_peer_urls)]),
         )
 
     def peer_urls(self, node: Node) -> tuple[str, ...]:
@@ -78,20 +78,20 @@ class MemberAddressing:
             )
         # A mix of schemes means that the cluster is migrating to https.
         is_encrypted = any(url.startswith("https:") for one in self.members if one.started for url in one.peers)
-        port = self._peer_port(node)
-        endpoints = given or [Endpoint(self._url_host(node, _member_peer_urls))]
+        port = self._new_member_peer_port(node)
+        endpoints = given or [Endpoint(self._choose_url_host(node, _member_peer_urls))]
         if not port and not all(one.port for one in endpoints):
             raise ValueError(f"its peer port cannot be derived from the ports of the members: {_SET_PEER_PORT}")
         urls = _build_sorted_urls(endpoints, HTTPS if is_encrypted else HTTP, port)
         taken = self._first_url_in_use(urls, self.members)
-        if taken and (given or self._client_port(node)):
+        if taken and (given or self._new_member_client_port(node)):
             raise ValueError(f"its peer URL would be {taken}, but a member uses that host and port: {_SET_PEER_PORT}")
         return urls
 
     def guess_new_peer_urls(self, node: Node, member: Member) -> PeerUrlChange:
         """Return the peer URLs at which a member that its peers cannot reach probably listens now."""
         old = next(filter(None, map(try_parse_endpoint, member.peers)), None)
-        given, host = node_peer_addresses(node, self.config), self._url_host(node, _member_peer_urls)
+        given, host = node_peer_addresses(node, self.config), self._choose_url_host(node, _member_peer_urls)
         if not old or not (given or (len(member.peers) == 1 and not self._has_peer_network())):
             return PeerUrlChange()
         port = self.config["peer_port"] or node.peer_port or old.port
@@ -120,8 +120,8 @@ class MemberAddressing:
         clients = (try_parse_endpoint(url) for one in members for url in one.clients)
         usual = next(filter(None, clients), Endpoint("", CLIENT_PORT, HTTP))
         peer_host = next(iter(hosts_in_urls(member.peers)), "")
-        host = self._client_host(node, peer_host) if node else peer_host
-        client = _build_url(usual.scheme or HTTP, host, (node and self._client_port(node)) or usual.port)
+        host = self._choose_client_host(node, peer_host) if node else peer_host
+        client = _build_url(usual.scheme or HTTP, host, (node and self._new_member_client_port(node)) or usual.port)
         options = {
             "ETCD_NAME": name,
             "ETCD_LISTEN_PEER_URLS": _listen_urls(member.peers),
@@ -138,7 +138,7 @@ class MemberAddressing:
             "ETCD_INITIAL_CLUSTER_STATE": "existing",
         }
 
-    def _client_port(self, node: Node) -> Optional[int]:
+    def _new_member_client_port(self, node: Node) -> Optional[int]:
         """Return the port for a new member's client URL, derived from the node's port in the source.
 
         Return None if the source gives no port, or ``driver_config.client_port`` overrides it.
@@ -146,14 +146,14 @@ class MemberAddressing:
         port = None if self.config["client_port"] else node.known_port
         return parse_port(port - self.http_port.http + self.http_port.grpc) if port and self.http_port else port
 
-    def _peer_port(self, node: Node) -> Optional[int]:
+    def _new_member_peer_port(self, node: Node) -> Optional[int]:
         """Return the port for a new member's peer URL, or None if it cannot be derived.
 
         A configured peer port comes first. A node with a non-default client port gets that port plus the offset between
         peer and client port, if all members have the same offset. Any other node gets 2380.
         """
         configured: Optional[int] = self.config["peer_port"] or node.peer_port
-        client = self._client_port(node)
+        client = self._new_member_client_port(node)
         if configured or client is None or client == CLIENT_PORT:
             return configured or PEER_PORT
         distances = {
@@ -164,7 +164,7 @@ class MemberAddressing:
         }
         return parse_port(client + distances.pop()) if len(distances) == 1 else None
 
-    def _url_host(self, node: Node, urls_of: Callable[[Member], Sequence[str]]) -> str:
+    def _choose_url_host(self, node: Node, urls_of: Callable[[Member], Sequence[str]]) -> str:
         """Return the host for a node's URL: its name if the members are registered by name, and else its address.
 
         The name is shortened or completed as the members' names are, such as ``etcd-3.etcd`` in a StatefulSet.
@@ -187,7 +187,7 @@ class MemberAddressing:
             return name + domains.pop()
         return name if "." in name else node_host(node)
 
-    def _client_host(self, node: Node, peer_host: str) -> str:
+    def _choose_client_host(self, node: Node, peer_host: str) -> str:
         """Return the host for a node's client URL. It is the peer host if the members use one host for both."""
         has_one_host = all(
             set(hosts_in_urls(one.peers)) == set(hosts_in_urls(one.clients)) for _node, one in self.examples
@@ -196,7 +196,7 @@ class MemberAddressing:
         return (
             peer_host
             if has_one_host and (is_derived or self._has_peer_network())
-            else self._url_host(node, _member_client_urls)
+            else self._choose_url_host(node, _member_client_urls)
         )
 
     def _has_peer_network(self) -> bool:
@@ -206,7 +206,7 @@ class MemberAddressing:
 
     def _urls_point_to_node(self, node: Node, urls: Sequence[str]) -> bool:
         """Return True if one of the URLs has the node's name or address."""
-        own = self._host_aliases(node_host(node)) | {self._url_host(node, _member_peer_urls)}
+        own = self._host_aliases(node_host(node)) | {self._choose_url_host(node, _member_peer_urls)}
         # A name that does not resolve here is a client host too, so it is not on a separate network.
         shared = {
             host

@@ -66,7 +66,7 @@ class EtcdMembers:
     def gateway(self, node: Node) -> Gateway:
         """Return the gateway at which a node responded last, or else the gateway that is tried first."""
         place = self.connection_key(node)
-        return self._gateway(place, self._hinted_ports.get(place, place.port))
+        return self._get_or_create_gateway(place, self._hinted_ports.get(place, place.port))
 
     def listed_endpoints(self, member: Member, desired: Sequence[Node]) -> list[Node]:
         """Return where a member may respond: on its peer host, and on the hosts of its client URLs.
@@ -96,11 +96,11 @@ class EtcdMembers:
         place = self.connection_key(node)
         self._hinted_ports.pop(place, None)
         try:
-            return await self._status_with_retry(self._gateway(place, place.port))
+            return await self._status_with_retry(self._get_or_create_gateway(place, place.port))
         except ConnectionRefused:
             if not place.hint:
                 raise
-            gateway = self._gateway(place, place.hint)
+            gateway = self._get_or_create_gateway(place, place.hint)
             with contextlib.suppress(UnreachableError):
                 # The port may belong to another program, which must not get the password.
                 if not self._access.username or await gateway.metrics(self.seconds):
@@ -109,7 +109,7 @@ class EtcdMembers:
                     return status
             raise
 
-    async def connections(self, gateway: Gateway) -> Optional[frozenset[str]]:
+    async def read_connected_peer_ids(self, gateway: Gateway) -> Optional[frozenset[str]]:
         """Return the ids of a member's connected peers, or None if its metrics cannot be read."""
         try:
             metrics = await gateway.metrics(self.seconds)
@@ -134,7 +134,7 @@ class EtcdMembers:
             gateway.close()
         self._gateways.clear()
 
-    def _gateway(self, place: MemberEndpoint, port: int) -> Gateway:
+    def _get_or_create_gateway(self, place: MemberEndpoint, port: int) -> Gateway:
         """Return the gateway client for one port of an endpoint, and create it on first use.
 
         Each endpoint has its own clients, because endpoints are read concurrently.
@@ -177,7 +177,9 @@ class EtcdMembers:
             proven=alarms is not None,
             cluster=status.cluster,
             leader=status.leader,
-            connected=await self.connections(gateway) if _should_read_peer_metrics(status, members) else None,
+            connected=await self.read_connected_peer_ids(gateway)
+            if _should_read_peer_metrics(status, members)
+            else None,
             details=status.details,
             alarms=alarms or frozenset(),
         )

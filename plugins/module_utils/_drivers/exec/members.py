@@ -67,7 +67,7 @@ class ExecMembers:
         names = frozenset(node.name for node in desired)
         limit = max_undesired_queries(len(desired))
         listings = await self._read_member_lists(names)
-        if lists_only_foreign_names(listings, names) and not await self._is_listed(
+        if lists_only_foreign_names(listings, names) and not await self._is_listed_by_any_member(
             names, _listed_names(listings)[:limit]
         ):
             self._unreachable.update((name, describe_foreign_names(found)) for name, found in listings.items())
@@ -146,7 +146,7 @@ class ExecMembers:
 
         return await run_concurrently(partial(run_when_slot_is_free, start) for start in starts)
 
-    async def _is_listed(self, names: frozenset[str], observers: Iterable[str]) -> bool:
+    async def _is_listed_by_any_member(self, names: frozenset[str], observers: Iterable[str]) -> bool:
         listings = await self._read_member_lists(observers)
         return any(not listing.names.isdisjoint(names) for listing in listings.values())
 

@@ -59,9 +59,11 @@ class MembershipChanger:
             map(self._members.is_responding, {member.observer, action.node} & layout.views.keys())
         ):
             return Failed(f"{action.observer} or {action.node} no longer responds")
-        return await (self._prune if action.kind == PRUNE else self._connect)(action.node, member, layout)
+        return await (self._remove_member if action.kind == PRUNE else self._add_node_to_cluster)(
+            action.node, member, layout
+        )
 
-    async def _connect(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Outcome:
+    async def _add_node_to_cluster(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Outcome:
         joins = node not in layout.confirmed_member_views
         if joins:
             problem = await self._forget_other_wiped_members(node, member, layout)
@@ -135,7 +137,7 @@ class MembershipChanger:
         result = await self._run_change_script(member.observer, FORGET_EMPTIED, node, layout.running)
         return None if is_already_forgotten(result) else parse_change_failure(result, member.observer)
 
-    async def _prune(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Outcome:
+    async def _remove_member(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Outcome:
         lost = await self._queries.find_queues_at_risk(member, layout.running, node)
         problem = self._check_for_data_loss(lost)
         if problem:

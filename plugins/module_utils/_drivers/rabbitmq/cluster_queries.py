@@ -43,11 +43,11 @@ class ClusterQueries:
         seconds = self._config["timeout"]
         inputs = {"nodes": running, "store": Atom(member.store), "timeout": seconds_to_milliseconds(seconds)}
         call = build_script_call(PROVE_QUORUM, "the quorum check", **inputs)
-        return add_quorum_proof(member, await self._call(member, call, seconds))
+        return add_quorum_proof(member, await self._call_member(member, call, seconds))
 
     async def definitions(self, member: RabbitView) -> frozenset[Definition]:
         call = build_script_call(CLUSTER_DEFINITIONS, "the query for definitions")
-        return parse_definitions(await self._call(member, call, LISTING_TIME))
+        return parse_definitions(await self._call_member(member, call, LISTING_TIME))
 
     async def find_queues_at_risk(
         self, member: RabbitView, running: AbstractSet[str], node: str, is_emptied: bool = False
@@ -59,7 +59,7 @@ class ClusterQueries:
         call = build_script_call(
             AT_RISK, "the query for queues at risk", node=Atom(node), members=running, is_emptied=is_emptied
         )
-        return parse_queue_names(await self._call(member, call, LISTING_TIME))
+        return parse_queue_names(await self._call_member(member, call, LISTING_TIME))
 
     async def replica_status(
         self, member: RabbitView, running: AbstractSet[str], nodes: AbstractSet[str]
@@ -67,14 +67,14 @@ class ClusterQueries:
         """Return which of ``nodes`` need replicas, and which replicas cannot vote."""
         inputs = {"nodes": nodes, "members": running, "store": Atom(member.store), "grow": self._config["grow"]}
         call = build_script_call(REPLICA_STATUS, "the query for replicas", **inputs)
-        return parse_replica_status(await self._call(member, call, LISTING_TIME))
+        return parse_replica_status(await self._call_member(member, call, LISTING_TIME))
 
     async def is_node_gone(self, member: RabbitView, node: str) -> bool:
         """Return True if the node's host reports to the member that no such node runs there."""
         call = build_host_probe_call(node, self._config["port"], self._config["epmd_port"], HOST_TIMEOUT)
-        return bool(await self._call(member, call, 2 * HOST_TIMEOUT) == "gone")
+        return bool(await self._call_member(member, call, 2 * HOST_TIMEOUT) == "gone")
 
-    async def _call(self, member: RabbitView, call: RemoteCall, extra: float = 0.0) -> Any:
+    async def _call_member(self, member: RabbitView, call: RemoteCall, extra: float = 0.0) -> Any:
         try:
             return await self._members.call(member.observer, call, extra)
         except BadRpc as error:

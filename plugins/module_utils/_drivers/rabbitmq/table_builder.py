@@ -60,7 +60,7 @@ def build_member_table(
     joinable = frozenset(layout.non_member_views.keys() - unjoinable.keys())
     return MemberTable(
         RABBITMQ.name,
-        tuple(_table_entry(name, layout, departing.get(name)) for name in sorted(main.members)),
+        tuple(_build_table_entry(name, layout, departing.get(name)) for name in sorted(main.members)),
         blocker=blocker.text,
         missing=desired - main.members,
         needs_leader=False,
@@ -93,7 +93,7 @@ def find_change_blocker(layout: ClusterGrouping) -> ChangeBlocker:
         return ChangeBlocker(f"only {len(inside)} of {count} members run, and a quorum is {quorum}. {advice}")
     if not any(map(has_quorum, inside)):
         return ChangeBlocker(
-            f"no member can prove a quorum: {next(_network_faults(layout), 'the member lists differ')}"
+            f"no member can prove a quorum: {next(_describe_network_faults(layout), 'the member lists differ')}"
         )
     for view in layout.claimed_member_views.values():
         if view.members != main.members:
@@ -104,11 +104,11 @@ def find_change_blocker(layout: ClusterGrouping) -> ChangeBlocker:
             )
         if view.table and view.table.partitions is None:
             return ChangeBlocker(f"{view.observer} did not report in time whether it is partitioned")
-    partition = next(iter(_disagreeing_nodes(layout).values()), "") or next(_network_faults(layout), "")
+    partition = next(iter(_disagreeing_nodes(layout).values()), "") or next(_describe_network_faults(layout), "")
     return ChangeBlocker(partition, bool(partition))
 
 
-def _network_faults(layout: ClusterGrouping) -> Iterator[str]:
+def _describe_network_faults(layout: ClusterGrouping) -> Iterator[str]:
     """Describe the members that respond to the driver, but not to each other. The most isolated member is first."""
     probed = [view for view in layout.confirmed_member_views.values() if view.reached is not None]
     for view in sorted(probed, key=lambda view: len(view.reached or ())):
@@ -171,7 +171,7 @@ def _why_node_cannot_join(
     return None
 
 
-def _table_entry(name: str, layout: ClusterGrouping, departing: Optional[DepartingMember]) -> MemberEntry:
+def _build_table_entry(name: str, layout: ClusterGrouping, departing: Optional[DepartingMember]) -> MemberEntry:
     entry = MemberEntry(
         name, name, SILENT, (name, name.partition("@")[2]), sole_replicas=(departing and departing.sole_replicas) or ()
     )

@@ -69,9 +69,11 @@ class ClusterChanger:
         self._running = sorted(table.alive)
         self._jobs = jobs
 
-    async def join(self, name: str) -> Outcome:
+    async def join_empty_node(self, name: str) -> Outcome:
         """Have an empty node meet every member, which is much faster than waiting for gossip."""
-        await self._connection(name).run_status_commands(await asyncio.gather(*map(self._meet_command, self._running)))
+        await self._connection_to_member(name).run_status_commands(
+            await asyncio.gather(*map(self._build_meet_command, self._running))
+        )
         return await self._wait_for_bus_links([*self._running, name])
 
     async def reconnect_members(self) -> Outcome:
@@ -79,9 +81,11 @@ class ClusterChanger:
         names = {self._reports[name].id: name for name in self._running}
         pairs = find_unlinked_member_pairs({number: self._reports[name] for number, name in names.items()})
         others = sorted({other for _one, other in pairs})
-        commands = dict(zip(others, await asyncio.gather(*(self._meet_command(names[one]) for one in others))))
+        commands = dict(zip(others, await asyncio.gather(*(self._build_meet_command(names[one]) for one in others))))
         for number, name in names.items():
-            await self._connection(name).run_status_commands([commands[other] for one, other in pairs if one == number])
+            await self._connection_to_member(name).run_status_commands(
+                [commands[other] for one, other in pairs if one == number]
+            )
         return await self._wait_for_bus_links(self._running)
 
     async def add_slots(self) -> Outcome:
@@ -89,10 +93,12 @@ class ClusterChanger:
         primaries = choose_initial_primaries(self._shards.members, self._rules.replicas or 0)
         receivers = sorted(name for name in primaries if name not in self._shards.slot_counts_by_primary) or primaries
         for name, slots in divide_slots(self._shards.unassigned, receivers).items():
-            await self._connection(name).run_status_commands([("CLUSTER", "ADDSLOTSRANGE", *_slot_range_bounds(slots))])
+            await self._connection_to_member(name).run_status_commands(
+                [("CLUSTER", "ADDSLOTSRANGE", *_slot_range_bounds(slots))]
+            )
         return Done()
 
-    async def replicate(self, name: str, primary: str) -> Outcome:
+    async def make_replica(self, name: str, primary: str) -> Outcome:
         await self._run_with_retry(
             name, ("CLUSTER", "REPLICATE", self._reports[primary].id), "I can only replicate a master"
         )
@@ -154,7 +160,7 @@ class ClusterChanger:
         ).move_batch(slots, is_resumed=True)
         return Done()
 
-    async def remove(self, name: str) -> Outcome:
+    async def remove_member(self, name: str) -> Outcome:
         """Perform the next part of a member's removal.
 
         While the member owns slots, they are passed to other primaries. After that, its replicas are moved to other
@@ -168,18 +174,18 @@ class ClusterChanger:
         owners = remaining_primaries(self._table) or self._shards.slot_counts_by_primary.keys() & self._table.alive
         replicas = {owner: self._shards.replicas_of_primary(owner) for owner in owners}
         for orphan, primary in assign_replicas_to_primaries(self._shards.members, replicas, orphans, math.inf).items():
-            await self.replicate(orphan, primary)
+            await self.make_replica(orphan, primary)
         # The reset comes first. A node that is only forgotten keeps its peers, and on Valkey it returns after the ban.
         # Redis refuses the reset if the node has meanwhile become a primary with keys.
         if name in self._running:
             await self._run_with_retry(name, ("CLUSTER", "RESET", "HARD"))
         return await self._forget_member(name)
 
-    def _connection(self, name: str) -> NodeConnection:
+    def _connection_to_member(self, name: str) -> NodeConnection:
         return self._nodes.connection(self._places[name])
 
     def _migration_endpoint(self, name: str) -> MigrationEndpoint:
-        return MigrationEndpoint(self._reports[name].id, self._connection(name))
+        return MigrationEndpoint(self._reports[name].id, self._connection_to_member(name))
 
     async def _holds_migrating_slots(self, name: str, migration: Migration) -> bool:
         """Return True if a primary owns one of the migration's slots, or has keys in one of them.
@@ -193,7 +199,7 @@ class ClusterChanger:
         commands: list[Command] = [("CLUSTER", "SETSLOT", slot, "IMPORTING", source) for slot in slots]
         commands += [("CLUSTER", "COUNTKEYSINSLOT", slot) for slot in slots]
         commands += [("CLUSTER", "SETSLOT", slot, "STABLE") for slot in slots]
-        replies = await self._connection(name).pipeline(commands, GOSSIP)
+        replies = await self._connection_to_member(name).pipeline(commands, GOSSIP)
         return any(replies[len(slots) : 2 * len(slots)])
 
     def _may_redirect_migration(self, migration: Migration) -> bool:
@@ -215,7 +221,7 @@ class ClusterChanger:
             return await wait_for_atomic_migration(self._jobs)
         if self._reports[move.source].has_other_databases:
             return Failed(f"{move.source} has keys outside database 0. They can be moved once all members run Valkey 9")
-        moved = await KeyMigration(source, target, self._nodes.access).move(move.slots, _PART)
+        moved = await KeyMigration(source, target, self._nodes.access).move_slots(move.slots, _PART)
         left = self._shards.slot_counts_by_primary[move.source] - moved
         return _partial_progress_outcome(
             f"{moved} slots moved from {move.source} to {move.target}, {left} left on {move.source}"
@@ -235,7 +241,7 @@ class ClusterChanger:
             known = share & line.slots if line else 0
             release: list[Command] = [("CLUSTER", "DELSLOTSRANGE", *_slot_range_bounds(known))] if known else []
             claim: list[Command] = [("CLUSTER", "ADDSLOTSRANGE", *_slot_range_bounds(share)), ("CLUSTER", "BUMPEPOCH")]
-            await self._connection(receiver).run_status_commands([*release, *claim])
+            await self._connection_to_member(receiver).run_status_commands([*release, *claim])
 
         def are_slots_released(reports: Reports) -> bool:
             return not any(number in one.lines and one.lines[number].slots for one in reports.values())
@@ -272,7 +278,7 @@ class ClusterChanger:
         deadline = now() + GOSSIP
         while True:
             try:
-                return await self._connection(name).run_status_commands([command])
+                return await self._connection_to_member(name).run_status_commands([command])
             except CommandRefusedError as error:
                 if tolerated and tolerated in str(error):
                     return None
@@ -280,13 +286,13 @@ class ClusterChanger:
                     raise
             await asyncio.sleep(0.25)
 
-    async def _meet_command(self, name: str) -> Command:
+    async def _build_meet_command(self, name: str) -> Command:
         """Return the CLUSTER MEET command that introduces another node to the member ``name``.
 
         Only an address that is confirmed to be the member's is used, because a stale address could now belong to a node
         of another cluster.
         """
-        report, connection = self._reports[name], self._connection(name)
+        report, connection = self._reports[name], self._connection_to_member(name)
         for other in self._running:
             line = self._reports[other].lines.get(report.id)
             if other != name and line and line.has_bus_link and not line.awaits_pong:
@@ -336,7 +342,7 @@ async def wait_for_atomic_migration(jobs: list[AtomicMigration]) -> Outcome:
     The migration stays in ``jobs`` until it has ended, so that the next call continues to wait for it.
     """
     job = jobs.pop()
-    if await job.wait(_PART):
+    if await job.start_and_wait(_PART):
         return _partial_progress_outcome(f"{job} moved")
     jobs.append(job)
     return _partial_progress_outcome(f"{job} are being copied")

@@ -132,7 +132,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         return {node.name: NodePorts(node_client_port(node, self._config), None) for node in desired}
 
     def annotate(self, table: MemberTable, snapshot: ClusterSnapshot[NodeReport]) -> MemberTable:
-        return TableBuilder(snapshot, {node.name for node in self._desired}, self._rules).build(table)
+        return TableBuilder(snapshot, {node.name for node in self._desired}, self._rules).build_table(table)
 
     async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         self._desired = desired
@@ -146,7 +146,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             await super().perform(stage, desired, report)
         finally:
             self._jobs.clear()
-            await self._nodes.unlock()
+            await self._nodes.unlock_cluster()
 
     async def settle(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
@@ -193,7 +193,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             obstacle = await self._lock_cluster()
             outcome = Failed(obstacle.detail) if obstacle else await self._create_changer(self.table).fail_over(heir)
         finally:
-            await self._nodes.unlock()
+            await self._nodes.unlock_cluster()
         if not isinstance(outcome, Done):
             raise CommandRefusedError(outcome.reason)
 
@@ -202,7 +202,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
 
     async def _lock_cluster(self) -> Optional[Obstacle]:
         members = self.table.alive if self.table else ()
-        holder = await self._nodes.lock(
+        holder = await self._nodes.lock_cluster(
             node for name, (node, report) in self._responding.items() if name in members and not report.own_line.primary
         )
         return (
@@ -214,7 +214,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         now = asyncio.get_running_loop().time
         deadline = now() + GOSSIP
         while True:
-            obstacle = self._rules.step_obstacle(action, await self.observe(self._desired, lambda _name: True))
+            obstacle = self._rules.why_step_is_unsafe(action, await self.observe(self._desired, lambda _name: True))
             if action.kind == PRUNE and _member_id_and_is_dead(self.table, action.node) != _member_id_and_is_dead(
                 self._planned_on, action.node
             ):
@@ -229,13 +229,15 @@ class RedisClusterDriver(TableDriver[NodeReport]):
     async def _perform_step(self, action: Action, table: MemberTable) -> Outcome:
         changes, name, interrupted = self._create_changer(table), action.node, get_shard_map(table).interrupted
         if action.kind == PRUNE:
-            return await changes.remove(name)
+            return await changes.remove_member(name)
         if action.operation == Operation.MEET:
-            return await (changes.reconnect_members() if action.reason == Reason.REPAIR else changes.join(name))
+            return await (
+                changes.reconnect_members() if action.reason == Reason.REPAIR else changes.join_empty_node(name)
+            )
         if action.operation == Operation.FAILOVER:
             return await changes.fail_over(name, "FORCE" if table.can_commit else "TAKEOVER")
         if action.operation == Operation.REPLICATE:
-            return await changes.replicate(name, str(action.observer))
+            return await changes.make_replica(name, str(action.observer))
         if action.operation == Operation.ADD_SLOTS:
             return await changes.add_slots()
         return await (changes.finish_migration(interrupted) if interrupted else changes.rebalance(name))

@@ -40,7 +40,7 @@ class KeyMigration:
         self._target = target
         self._access = access
 
-    async def move(self, slots: int, seconds: float) -> int:
+    async def move_slots(self, slots: int, seconds: float) -> int:
         """Move batches of slots, highest first, for about ``seconds``. Return the number of slots moved."""
         now = asyncio.get_running_loop().time
         deadline, moved = now() + seconds, 0
@@ -139,7 +139,7 @@ class AtomicMigration:
     def __str__(self) -> str:
         return f"{slot_count(self._slots)} slots {self._route}"
 
-    async def wait(self, seconds: float) -> bool:
+    async def start_and_wait(self, seconds: float) -> bool:
         """Start the migration unless it has been started, and wait. Return False if it is still running."""
         if self._earlier is None:
             self._earlier = frozenset(job.name for job in await self._list_migration_jobs())

@@ -116,7 +116,7 @@ class RedisNodes:
             connection.close()
             raise NoReplyError(f"the reply from {connection} is not from Redis: {error}") from None
 
-    async def lock(self, nodes: Iterable[Node]) -> Optional[str]:
+    async def lock_cluster(self, nodes: Iterable[Node]) -> Optional[str]:
         """Lock the cluster against controllers that do not share the state directory.
 
         A controller names its connections to the primaries, and then looks for another such name. The lock ends with
@@ -132,12 +132,12 @@ class RedisNodes:
             holder = next(filter(None, await asyncio.gather(*map(self._find_other_lock_holder, connections))), None)
             if not holder:
                 return None
-            await self.unlock()
+            await self.unlock_cluster()
             if now() > deadline:
                 return holder
             await asyncio.sleep(random.uniform(0.05, 0.5))  # noqa: S311 - two controllers must not retry in step
 
-    async def unlock(self) -> None:
+    async def unlock_cluster(self) -> None:
         async def release_node_lock(connection: NodeConnection) -> None:
             try:
                 await connection.call("CLIENT", "SETNAME", "")

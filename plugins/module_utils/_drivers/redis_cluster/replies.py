@@ -59,7 +59,7 @@ class ClusterNodesLine(NamedTuple):
         return self.is_connected and self.flags.isdisjoint(("fail?", "noaddr"))
 
     @property
-    def member(self) -> Member:
+    def as_member_entry(self) -> Member:
         """This line as an entry of a member list.
 
         A line with the flag ``noaddr`` gives no address, because a different node now answers at its old address.
@@ -198,7 +198,7 @@ def build_node_report(info: Mapping[str, str], nodes: Any, cluster_info: Any, jo
     version = f"Valkey {info['valkey_version']}" if "valkey_version" in info else f"Redis {info['redis_version']}"
     return NodeReport(
         own.id,
-        (own.member,),
+        (own.as_member_entry,),
         blank=len(listed) == 1 and not (own.slots or keys or own.importing),
         details=MemberDetails(version=version, holds={"slots": slot_count(own.slots), "keys": keys}),
         lines={line.id: line for line in listed if "handshake" not in line.flags or line is own},

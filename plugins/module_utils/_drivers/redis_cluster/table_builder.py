@@ -58,7 +58,7 @@ def merge_member_lists(reports: Iterable[NodeReport]) -> Optional[NodeReport]:
     if others and rank_cluster(others[0]) == rank_cluster(best):
         return None
     lines = {number: _line_with_current_address(number, best) for number in sorted(_listed_node_ids(best))}
-    return replace(best[0], members=tuple(line.member for line in lines.values()), lines=lines)
+    return replace(best[0], members=tuple(line.as_member_entry for line in lines.values()), lines=lines)
 
 
 def is_foreign_node(report: NodeReport, main: NodeReport) -> bool:
@@ -135,7 +135,7 @@ class TableBuilder:
         self._desired = frozenset(desired)
         self._rules = rules
 
-    def build(self, table: MemberTable) -> MemberTable:
+    def build_table(self, table: MemberTable) -> MemberTable:
         entries = tuple(self._build_table_entry(entry) for entry in table.entries)
         pairs = find_unlinked_member_pairs(self._reports)
         interrupted, resharding = self._find_open_migration()
@@ -146,7 +146,7 @@ class TableBuilder:
             number for number in self._reports if self._reports[number].blank or self._peer_lines_about_member(number)
         }
         shards = ShardMap(
-            {entry.name: self._shard_member(entry) for entry in entries},
+            {entry.name: self._build_shard_member(entry) for entry in entries},
             self._desired,
             {name: report.own_line.ip or report.peer_ip for name, report in blank.items()},
             uncovered=ALL_SLOTS & ~_union_of_slot_sets(report.own_line.slots for report in self._reports.values()),
@@ -212,7 +212,7 @@ class TableBuilder:
             sole_replicas=tuple(f"slots:{name}" for name in format_slot_ranges(slots)),
         )
 
-    def _shard_member(self, entry: MemberEntry) -> ShardMember:
+    def _build_shard_member(self, entry: MemberEntry) -> ShardMember:
         report, listed = self._reports.get(entry.id), self._snapshot.main.lines[entry.id]
         primary = report.own_line.primary if report else listed.primary
         copies = [

@@ -38,7 +38,7 @@ class SingleNodeJoinRules(Rules):
     def plan_additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:
-        yield from _JoinPlanner(discovery, observation, wanted, staying).actions()
+        yield from _JoinPlanner(discovery, observation, wanted, staying).plan_joins()
 
     def removal_blocker(self, observation: Observation) -> Optional[Obstacle]:
         if not observation.disagreement:
@@ -87,7 +87,7 @@ class _JoinPlanner:
         self._empty_nodes = [part[0] for part in parts if self._is_empty_node(part)]
         self._clusters = [part for part in parts if not self._is_empty_node(part)]
 
-    def actions(self) -> Iterator[Action]:
+    def plan_joins(self) -> Iterator[Action]:
         if self._parted:
             yield from self._refuse_partitioned()
             yield from self._refuse_unreachable(sorted(self._views))
@@ -146,7 +146,7 @@ class _JoinPlanner:
 
     def _join_empty_nodes(self, main: IslandNodes) -> Iterator[Action]:
         hub = next(filter(self._may_join, main), None)
-        obstacle = self._join_obstacle(main, hub)
+        obstacle = self._why_no_node_may_join(main, hub)
         for node in self._empty_nodes:
             if node not in main and self._may_join(node):
                 if obstacle:
@@ -154,7 +154,7 @@ class _JoinPlanner:
                 else:
                     yield Action(CONNECT, node, Reason.MISSING, hub, detail=f"{hub} does not list it as running")
 
-    def _join_obstacle(self, main: IslandNodes, hub: Optional[str]) -> Optional[tuple[Reason, str]]:
+    def _why_no_node_may_join(self, main: IslandNodes, hub: Optional[str]) -> Optional[tuple[Reason, str]]:
         """Return the reason and message if no node may join the island now."""
         if not hub:
             return (
@@ -193,7 +193,7 @@ class _JoinPlanner:
             node,
             Reason.SPLIT,
             f"the node is in another cluster with {_join_first_three_names(view.peers)}, and clusters are never "
-            f"merged. Move it by hand, or remove it from the source",
+            "merged. Move it by hand, or remove it from the source",
         )
 
     def _refuse_equal_clusters(self, node: str) -> Action:

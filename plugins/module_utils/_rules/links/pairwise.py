@@ -49,7 +49,9 @@ def connect_pairs(answering: Sequence[str], views: Mapping[str, View]) -> Iterat
             # places apart, otherwise the later node. Each node thus initiates about half of its links.
             callees = [*answering[(row + 1) % 2 : row : 2], *answering[row + 2 :: 2]]
             others = [peer for peer in lacking.difference(callees) if name in views[peer].linked]
-            yield from _connect_actions([peer for peer in callees if peer in lacking] + sorted(others), name, view)
+            yield from _build_connect_actions(
+                [peer for peer in callees if peer in lacking] + sorted(others), name, view
+            )
 
 
 def connect_unreachable(node: str, observers: Sequence[str], observation: Observation) -> Iterator[Action]:
@@ -62,18 +64,18 @@ def connect_unreachable(node: str, observers: Sequence[str], observation: Observ
         yield refuse_connect(node, Reason.NO_ANSWER, why.reason)
         return
     for observer in observers:
-        yield _connect_action(node, observer, observation.views[observer])
+        yield _build_connect_action(node, observer, observation.views[observer])
 
 
-def _connect_action(node: str, observer: str, view: View) -> Action:
+def _build_connect_action(node: str, observer: str, view: View) -> Action:
     detail = f"{observer} reports it unreachable" if node in view.down else f"{observer} does not list it"
     return Action(CONNECT, node, Reason.MISSING, observer, detail=detail)
 
 
-def _connect_actions(nodes: Sequence[str], observer: str, view: View) -> Iterable[Action]:
-    """Build the actions of :func:`_connect_action` for many nodes. Half a million take well under a second."""
+def _build_connect_actions(nodes: Sequence[str], observer: str, view: View) -> Iterable[Action]:
+    """Build the actions of :func:`_build_connect_action` for many nodes. Half a million take well under a second."""
     if view.down:
-        return [_connect_action(node, observer, view) for node in nodes]
-    template = _connect_action("", observer, view)
+        return [_build_connect_action(node, observer, view) for node in nodes]
+    template = _build_connect_action("", observer, view)
     columns = [repeat(value) if index != _NODE_FIELD_INDEX else nodes for index, value in enumerate(template)]
     return map(partial(tuple.__new__, Action), zip(*columns))

@@ -41,7 +41,7 @@ class DataTableRules(VotingRules):
             if node in table.unjoinable:
                 yield refuse_connect(node, *table.unjoinable[node])
             elif node in table.joinable:
-                obstacle = self._join_obstacle(node, seed, discovery, observation)
+                obstacle = self._why_node_may_not_join(node, seed, discovery, observation)
                 join = Action(CONNECT, node, Reason.MISSING, seed, detail=f"{seed} does not list it as running")
                 yield refuse_connect(node, *obstacle) if obstacle else join
             elif node not in table.by_name:
@@ -64,7 +64,7 @@ class DataTableRules(VotingRules):
         """Return True if the policy accepts the loss of this data, such as ``queue:shop/orders``."""
         return is_loss_accepted(name, self.accept_loss)
 
-    def _join_obstacle(
+    def _why_node_may_not_join(
         self, node: str, seed: Optional[str], discovery: Discovery, observation: Observation
     ) -> Optional[Obstacle]:
         """Return why an empty node may not join the cluster through the member ``seed`` now, or None if it may."""
@@ -73,7 +73,7 @@ class DataTableRules(VotingRules):
             return Obstacle(
                 Reason.NO_ANSWER, "the source lists no ready member that responds, so there is none to join"
             )
-        return obstacle or _second_cluster_obstacle(discovery, observation)
+        return obstacle or _why_join_may_create_second_cluster(discovery, observation)
 
     def _last_replica_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
         """Return the refusal if the cluster would lose data with this member."""
@@ -91,7 +91,7 @@ class DataTableRules(VotingRules):
         return self.removal_blocker(observation) or self._last_replica_obstacle(action.node, observation)
 
 
-def _second_cluster_obstacle(discovery: Discovery, observation: Observation) -> Optional[Obstacle]:
+def _why_join_may_create_second_cluster(discovery: Discovery, observation: Observation) -> Optional[Obstacle]:
     """Return an obstacle if a join would create a new cluster although one may already exist.
 
     An existing cluster cannot be ruled out while a listed node does not respond or the discovery is partial.

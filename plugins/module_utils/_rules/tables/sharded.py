@@ -36,7 +36,7 @@ class ShardedRules(VotingRules):
     ``repair_command``: the system's command that assigns slots to stray keys. The other fields are options.
     """
 
-    guarded: ClassVar[bool] = False  # the driver calls step_obstacle itself, under its lock in the cluster
+    guarded: ClassVar[bool] = False  # the driver calls why_step_is_unsafe itself, under its lock in the cluster
 
     accept_loss: tuple[str, ...] = ()
     replicas: Optional[int] = None
@@ -61,28 +61,28 @@ class ShardedRules(VotingRules):
         return Operation.DRAIN if has_slots else Operation.FORGET
 
     def is_action_outdated(self, action: Action, table: Optional[MemberTable]) -> bool:
-        return False  # a node has several steps in one plan, and step_obstacle checks each
+        return False  # a node has several steps in one plan, and why_step_is_unsafe checks each
 
-    def step_obstacle(self, action: Action, observation: Observation) -> Optional[Obstacle]:
+    def why_step_is_unsafe(self, action: Action, observation: Observation) -> Optional[Obstacle]:
         """Return why a planned action, or the rest of it, must not be performed on the cluster as it is now."""
         table, name, operation = observation.member_table, action.node, action.operation
         if not table:
             return _NO_LIST
         if action.kind == PRUNE:
-            return _change_obstacle(table) or self._why_removal_is_unsafe(name, table)
+            return _why_changes_are_blocked(table) or self._why_removal_is_unsafe(name, table)
         if action.reason == Reason.REPAIR:
             is_planned = any((one.node, one.operation) == (name, operation) for one in _plan_most_urgent_repair(table))
             return None if is_planned else _shard_changed_obstacle(name)
         if operation == Operation.MEET:
-            return _change_obstacle(table) if name in table.joinable else _shard_changed_obstacle(name)
+            return _why_changes_are_blocked(table) if name in table.joinable else _shard_changed_obstacle(name)
         shards = get_shard_map(table)
         if operation == Operation.ADD_SLOTS:
             return (
-                _change_obstacle(table)
+                _why_changes_are_blocked(table)
                 if shards.is_being_created and table.alive == shards.desired
                 else _shard_changed_obstacle(name)
             )
-        obstacle = _change_obstacle(table) or _unassigned_slots_obstacle(table)
+        obstacle = _why_changes_are_blocked(table) or _unassigned_slots_obstacle(table)
         if obstacle:
             return obstacle
         primary = str(action.observer) if operation == Operation.REPLICATE else name
@@ -111,9 +111,9 @@ class ShardedRules(VotingRules):
             yield refuse_connect(node, Reason.NO_ANSWER, "it is not a member, and can join only when it responds")
         shards, joining = get_shard_map(table), sorted(wanted & table.joinable)
         is_new = not shards.slot_counts_by_primary or (self.create and shards.is_being_created)
-        obstacle = (self._cluster_creation_obstacle(discovery, table, wanted) if is_new else None) or _change_obstacle(
-            table
-        )
+        obstacle = (
+            self._cluster_creation_obstacle(discovery, table, wanted) if is_new else None
+        ) or _why_changes_are_blocked(table)
         if obstacle:
             waiting = sorted(wanted & table.alive) if is_new else []
             yield from (refuse_connect(node, *obstacle) for node in (*waiting, *joining))
@@ -214,7 +214,7 @@ class ShardedRules(VotingRules):
 
     def removal_blocker(self, observation: Observation) -> Optional[Obstacle]:
         table = observation.member_table
-        return _cluster_obstacle(table) if table else _NO_LIST
+        return _why_only_repairs_are_allowed(table) if table else _NO_LIST
 
     def member_removal_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
         table = observation.member_table
@@ -316,14 +316,14 @@ class ShardedRules(VotingRules):
             return Obstacle(Reason.CHANGING, f"members are removed one at a time, and {first} is removed first")
         primary = shards.members[name].primary
         if primary in shards.slot_counts_by_primary:
-            return self._replica_obstacle(name, str(primary), shards)
+            return self._why_replica_must_stay(name, str(primary), shards)
         tolerance = len(shards.slot_counts_by_primary) - 1 - quorum_size(len(shards.slot_counts_by_primary) - 1)
         if name in shards.slot_counts_by_primary and tolerance < min(self.min_tolerance, table.tolerance):
             detail = f"without it {tolerance} primaries could fail, and policy.min_tolerance is {self.min_tolerance}"
             return Obstacle(Reason.MIN_TOLERANCE, f"{detail}: add a primary first, or lower the option")
         return None
 
-    def _replica_obstacle(self, name: str, primary: str, shards: ShardMap) -> Optional[Obstacle]:
+    def _why_replica_must_stay(self, name: str, primary: str, shards: ShardMap) -> Optional[Obstacle]:
         others = [one for one in shards.replicas_of_primary(primary) if one != name]
         for one in others:
             if one in shards.desired and not shards.members[one].is_synced:
@@ -392,7 +392,7 @@ def _plan_most_urgent_repair(table: MemberTable) -> list[Action]:
     ]
 
 
-def _cluster_obstacle(table: MemberTable) -> Optional[Obstacle]:
+def _why_only_repairs_are_allowed(table: MemberTable) -> Optional[Obstacle]:
     """Return what blocks every change except a repair."""
     shards = get_shard_map(table)
     if table.blocker:
@@ -413,8 +413,8 @@ def _unresponsive_member_obstacle(table: MemberTable) -> Optional[Obstacle]:
     return None
 
 
-def _change_obstacle(table: MemberTable) -> Optional[Obstacle]:
-    return _cluster_obstacle(table) or _unresponsive_member_obstacle(table)
+def _why_changes_are_blocked(table: MemberTable) -> Optional[Obstacle]:
+    return _why_only_repairs_are_allowed(table) or _unresponsive_member_obstacle(table)
 
 
 def _unassigned_slots_obstacle(table: MemberTable) -> Optional[Obstacle]:

@@ -52,7 +52,7 @@ class VotingRules(Rules):
         table = observation.member_table
         members = table.by_name if table else {}
         yield from self._peer_url_actions(observation, wanted, staying)
-        obstacle = self._addition_obstacle(observation, staying)
+        obstacle = self._why_additions_are_blocked(observation, staying)
         learner = next((entry.name for entry in members.values() if not entry.voter and entry.name in staying), None)
         for node in sorted(wanted):
             entry, unreachable = members.get(node), observation.unreachable.get(node)
@@ -106,7 +106,7 @@ class VotingRules(Rules):
                 )
         return None
 
-    def _addition_obstacle(self, observation: Observation, staying: AbstractSet[str]) -> Optional[Obstacle]:
+    def _why_additions_are_blocked(self, observation: Observation, staying: AbstractSet[str]) -> Optional[Obstacle]:
         """Return why no node may be added or promoted now, or None.
 
         :param staying: the members that the plan does not remove before its additions.
@@ -143,13 +143,13 @@ class VotingRules(Rules):
         table, entry = observation.member_table, _table_entry(name, observation)
         if not table or not entry:
             return
-        obstacle = self._live_removal_obstacle(entry, leaving, table) if entry.state == RUNS else None
+        obstacle = self._why_running_member_must_stay(entry, leaving, table) if entry.state == RUNS else None
         if obstacle:
             yield Action(REFUSE, name, obstacle.reason, refused=PRUNE, detail=obstacle.detail)
         else:
             yield Action(PRUNE, name, Reason.NOT_DESIRED, member_to_call(table, name), detail=detail)
 
-    def _live_removal_obstacle(
+    def _why_running_member_must_stay(
         self, entry: MemberEntry, leaving: frozenset[str], table: MemberTable
     ) -> Optional[Obstacle]:
         """Return why a running member is not removed now."""
@@ -213,7 +213,7 @@ class VotingRules(Rules):
         if action.operation == Operation.UPDATE_PEER_URL:
             return self.removal_blocker(observation)
         if action.kind == CONNECT:
-            return self._addition_obstacle(observation, observation.members)
+            return self._why_additions_are_blocked(observation, observation.members)
         entry = _table_entry(action.node, observation)
         # A running member is only ever removed in the first stage, so this one was dead when the plan was made.
         if entry and entry.state == RUNS:

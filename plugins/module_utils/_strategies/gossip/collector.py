@@ -40,7 +40,7 @@ class _IgnoredPackets:
     count: int = 0
     senders: set[str] = field(default_factory=set)
 
-    def add(self, sender: str) -> None:
+    def add_sender(self, sender: str) -> None:
         self.count += 1
         if len(self.senders) < MAX_SENDERS:
             self.senders.add(sender)
@@ -66,7 +66,7 @@ class HeartbeatCollector:
         self._second: Optional[int] = None
         self._this_second: dict[tuple[str, int], int] = {}
 
-    def collect(self, packet: bytes, address: str, port: int, now: float) -> None:
+    def collect_packet(self, packet: bytes, address: str, port: int, now: float) -> None:
         """Record the node that a packet announces, or the reason why the packet is ignored.
 
         :param address: the sender's address; ``port`` is its port.
@@ -139,4 +139,4 @@ class HeartbeatCollector:
             senders.add(sender)
 
     def _ignore_packet(self, reason: str, sender: str) -> None:
-        self._ignored.setdefault(reason, _IgnoredPackets()).add(sender)
+        self._ignored.setdefault(reason, _IgnoredPackets()).add_sender(sender)

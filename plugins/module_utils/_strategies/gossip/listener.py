@@ -89,7 +89,7 @@ def open_socket(channel: GossipChannel) -> socket.socket:
         sock.setblocking(False)
         _share_port(sock)
         _receive_joined_groups_only(sock)
-        _bind(sock, channel)
+        _bind_socket(sock, channel)
         if channel.is_group:
             _join_multicast_group(sock, channel)
     except BaseException:
@@ -158,7 +158,7 @@ def _receive_joined_groups_only(sock: socket.socket) -> None:
         sock.setsockopt(socket.IPPROTO_IP, _IP_MULTICAST_ALL, 0)
 
 
-def _bind(sock: socket.socket, channel: GossipChannel) -> None:
+def _bind_socket(sock: socket.socket, channel: GossipChannel) -> None:
     try:
         sock.bind((channel.address, channel.port))
     except OSError as error:

@@ -51,7 +51,7 @@ PacketParser = Callable[[bytes], str]
 Decrypt = Callable[[bytes, bytes], Optional[bytes]]
 
 
-def packet_parser(secret: Optional[str]) -> PacketParser:
+def build_packet_parser(secret: Optional[str]) -> PacketParser:
     """Return a function that extracts the node name from a packet, or raises UnreadablePacketError.
 
     :raises OptionError: ``secret`` cannot be written as UTF-8.

@@ -18,7 +18,7 @@ from ..._model.nodes import Discovery
 from ..._model.options import Option, StrategyOptions, duration_option, port_option
 from .collector import HeartbeatCollector
 from .listener import dropped_packets, open_socket, parse_channel
-from .packet import MAX_BYTES, packet_parser
+from .packet import MAX_BYTES, build_packet_parser
 
 
 def _check_ttl(option: str, value: int) -> None:
@@ -51,7 +51,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises DiscoveryError: the socket failed, or no heartbeat was received.
     """
     channel = parse_channel(config)
-    collector = HeartbeatCollector(packet_parser(config["secret"]))
+    collector = HeartbeatCollector(build_packet_parser(config["secret"]))
     with open_socket(channel) as sock:
         try:
             _listen(sock, config["listen"], collector)
@@ -75,4 +75,4 @@ def _listen(sock: socket.socket, seconds: float, collector: HeartbeatCollector) 
             except BlockingIOError:
                 selector.select(deadline - now)
                 continue
-            collector.collect(packet, address, port, now)
+            collector.collect_packet(packet, address, port, now)

@@ -68,7 +68,7 @@ def discovery_from_hosts(
     for name, variables in hosts.items():
         label, host = f"host {name[:100]!r}", _Host(name, variables)
         try:
-            entry = host.entry(config, any_has_address)
+            entry = host.as_static_entry(config, any_has_address)
         except ValueError as error:
             reasons.append(f"{label} is skipped: {error}")
             continue
@@ -89,7 +89,7 @@ class _Host:
         self._variables = {**variables, _HOST_NAME: name}
         self._attributes: dict[str, Any] = {_HOST_NAME: name}
 
-    def entry(self, config: Mapping[str, Any], any_has_address: bool) -> dict[str, Any]:
+    def as_static_entry(self, config: Mapping[str, Any], any_has_address: bool) -> dict[str, Any]:
         """Return the host in the form that the strategy ``static`` takes, without its state.
 
         :param any_has_address: whether any selected host has ``ansible_host``.

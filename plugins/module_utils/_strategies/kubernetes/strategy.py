@@ -232,7 +232,7 @@ async def _connect_with_retries(config: Mapping[str, Any], reporter: WatchErrorR
             connection = await to_thread(lambda: build_api_connection(config))
         except DiscoveryError as error:
             reporter.report_error("watch", error)
-            await asyncio.sleep(backoff.delay())
+            await asyncio.sleep(backoff.next_delay())
         else:
             reporter.report_recovery("watch")
             return connection

@@ -209,7 +209,7 @@ class RemovalResult(NamedTuple):
     listed: frozenset[str]
     answered: bool
 
-    def problem(self, why: str) -> str:
+    def why_removal_failed(self, why: str) -> str:
         return why if self.answered else "no remaining member responds, so it is unknown whether the node was removed"
 
 

@@ -53,12 +53,12 @@ def test_peer_assigns_our_node_name_when_none_is_set() -> None:
     assert flags >> 33 & 1
     assert struct.unpack_from(">H", first)[0] == len(first) - 2
     assert size == 9
-    assert handshake.feed(NAMED) == b""
-    reply = handshake.feed(challenge_from(PEER))
+    assert handshake.handle_frame(NAMED) == b""
+    reply = handshake.handle_frame(challenge_from(PEER))
     assert reply[:3] == b"\x00\x15r"
     assert reply[7:] == digest(COOKIE, CHALLENGE)
     assert not handshake.done
-    assert handshake.feed(acknowledgement(reply)) == b""
+    assert handshake.handle_frame(acknowledgement(reply)) == b""
     assert handshake.done
     assert (handshake.own_name, handshake.creation) == ("x1y2z@127.0.0.1", 77)
 
@@ -71,8 +71,8 @@ def test_handshake_uses_the_configured_node_name(status: bytes) -> None:
     assert first[17:] == b"me@127.0.0.1"
     assert not flags >> 33 & 1
     assert creation == handshake.creation > 3
-    handshake.feed(status)
-    handshake.feed(acknowledgement(handshake.feed(challenge_from(PEER))))
+    handshake.handle_frame(status)
+    handshake.handle_frame(acknowledgement(handshake.handle_frame(challenge_from(PEER))))
     assert (handshake.done, handshake.own_name) == (True, "me@127.0.0.1")
 
 
@@ -80,8 +80,8 @@ def test_frames_over_tls_have_a_four_byte_length_prefix() -> None:
     handshake = Handshake(PEER, WHERE, COOKIE, None, length_bytes=4)
     first = handshake.start()
     assert first[:4] == (len(first) - 4).to_bytes(4, "big")
-    handshake.feed(NAMED)
-    assert handshake.feed(challenge_from(PEER))[:5] == b"\x00\x00\x00\x15r"
+    handshake.handle_frame(NAMED)
+    assert handshake.handle_frame(challenge_from(PEER))[:5] == b"\x00\x00\x00\x15r"
 
 
 def test_flags_request_a_hidden_node_without_atom_cache_or_fragments() -> None:
@@ -116,9 +116,9 @@ def test_failed_handshake_raises_the_matching_error_without_the_cookie(
     handshake = new_handshake(own_name)
     handshake.start()
     for frame in frames[:-1]:
-        handshake.feed(frame)
+        handshake.handle_frame(frame)
     with pytest.raises(UnreachableError, match=text) as caught:
-        handshake.feed(frames[-1])
+        handshake.handle_frame(frames[-1])
     assert caught.type is kind
     assert WHERE in caught.value.reason
     assert COOKIE not in caught.value.reason
@@ -127,9 +127,9 @@ def test_failed_handshake_raises_the_matching_error_without_the_cookie(
 def test_close_after_the_challenge_reply_means_the_cookie_was_rejected() -> None:
     handshake = new_handshake()
     assert handshake.error_for_early_close().__class__ is ConnectionLost
-    handshake.feed(NAMED)
+    handshake.handle_frame(NAMED)
     assert handshake.error_for_early_close().__class__ is ConnectionLost
-    handshake.feed(challenge_from(PEER))
+    handshake.handle_frame(challenge_from(PEER))
     assert handshake.error_for_early_close().__class__ is CookieRejected
 
 
@@ -145,5 +145,5 @@ def test_random_frames_never_complete_the_handshake(frames: list[bytes]) -> None
     handshake = new_handshake()
     with contextlib.suppress(UnreachableError):
         for frame in frames:
-            handshake.feed(frame)
+            handshake.handle_frame(frame)
     assert not handshake.done

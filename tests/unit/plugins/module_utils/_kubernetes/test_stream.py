@@ -110,17 +110,17 @@ class TestDecoder:
 class TestBackoff:
     def test_delay_doubles_up_to_the_maximum(self) -> None:
         backoff = Backoff(lambda: 0.0)
-        assert [backoff.delay() for _try in range(8)] == [1, 2, 4, 8, 16, 30, 30, 30]
+        assert [backoff.next_delay() for _try in range(8)] == [1, 2, 4, 8, 16, 30, 30, 30]
         backoff.reset()
-        assert backoff.delay() == 1
+        assert backoff.next_delay() == 1
 
     def test_jitter_reduces_the_delay_by_up_to_half(self) -> None:
         backoff = Backoff(lambda: 1.0)
-        assert [backoff.delay() for _try in range(4)] == [0.5, 1, 2, 4]
+        assert [backoff.next_delay() for _try in range(4)] == [0.5, 1, 2, 4]
 
     def test_delay_is_at_least_the_retry_after_value(self) -> None:
         backoff = Backoff(lambda: 1.0)
-        assert [backoff.delay(requested) for requested in (3, 0.5, 60)] == [3, 1, 60]
+        assert [backoff.next_delay(requested) for requested in (3, 0.5, 60)] == [3, 1, 60]
 
     @pytest.mark.parametrize(
         ("header", "seconds"),

@@ -275,7 +275,7 @@ def test_temporary_state_problem_is_reported_and_a_later_pause_applies(loop, tmp
         if number == 4:
             monkeypatch.setattr(os, "replace", real)
             later = TopologyState(parse_topology({"strategy": "static", "config": {"nodes": []}}), str(tmp_path))
-            later.pause.set(Pause(time.time() + 3600))
+            later.pause.set_or_clear_pause(Pause(time.time() + 3600))
 
     answers = [*[discovered(1, 2)] * 4, discovered(1, 2, 3)]
     scenario = Scenario(SimulatedDriver(Cluster(names(1, 2), names(3))), answers, before_poll)

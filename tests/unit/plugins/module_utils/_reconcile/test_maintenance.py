@@ -120,7 +120,7 @@ class Scene:
 
     @property
     def recorded(self) -> list[str]:
-        return sorted(self.runs.open_state().maintenance.active())
+        return sorted(self.runs.open_state().maintenance.unexpired_records())
 
 
 @pytest.fixture

@@ -100,7 +100,7 @@ def leaf_paths(value: Any, path: tuple[Any, ...] = ()) -> Iterator[tuple[Any, ..
 
 @pytest.mark.parametrize("value", [1e100, -1e100, 1e14, -1e14, 10**400], ids=lambda value: f"{str(value)[:6]}")
 def test_run_survives_any_oversized_number_in_the_state_file(runs: Runs, value: float) -> None:
-    runs.open_state().pause.set(Pause(runs.clock.now.wall + 7200))
+    runs.open_state().pause.set_or_clear_pause(Pause(runs.clock.now.wall + 7200))
     file = runs.folder / "state.json"
     whole = file.read_text()
     for *path, last in leaf_paths(json.loads(whole)):
@@ -111,8 +111,8 @@ def test_run_survives_any_oversized_number_in_the_state_file(runs: Runs, value: 
 
 
 def test_longest_possible_pause_is_stored(runs: Runs) -> None:
-    runs.open_state().pause.set(Pause(runs.clock.now.wall + parse_duration("for", "999999999d")))
-    assert runs.open_state().pause.reason()
+    runs.open_state().pause.set_or_clear_pause(Pause(runs.clock.now.wall + parse_duration("for", "999999999d")))
+    assert runs.open_state().pause.pause_message()
 
 
 @pytest.mark.parametrize(
@@ -126,12 +126,12 @@ def test_longest_possible_pause_is_stored(runs: Runs) -> None:
 )
 def test_state_file_of_an_older_version_keeps_its_pause(runs: Runs, earlier: dict[str, Any]) -> None:
     """A value of None means that the older version did not write the key."""
-    runs.open_state().pause.set(Pause(runs.clock.now.wall + 7200))
+    runs.open_state().pause.set_or_clear_pause(Pause(runs.clock.now.wall + 7200))
     file = runs.folder / "state.json"
     content = {**json.loads(file.read_text()), **earlier}
     file.write_text(json.dumps({key: value for key, value in content.items() if earlier.get(key, "") is not None}))
     state = runs.open_state()
-    assert state.pause.reason()
+    assert state.pause.pause_message()
     assert not state.problems
     assert state.table.has_intent == ("intent" in earlier and earlier["intent"] is not None)
 
@@ -238,20 +238,20 @@ def test_failed_write_keeps_the_stored_pause_prunes_and_intent(
     runs: Runs, monkeypatch, module, function, number, path
 ) -> None:
     state = runs.open_state()
-    state.prune_budget.reserve(names(4))
+    state.prune_budget.reserve_prunes(names(4))
     state.table.store_intent("connect", name(6), name(1))
-    state.pause.set(Pause(runs.clock.now.wall + 7200))
+    state.pause.set_or_clear_pause(Pause(runs.clock.now.wall + 7200))
     state = runs.open_state()
     with monkeypatch.context() as patched:
         patched.setattr(module, function, refusing(getattr(module, function), number, path))
         state.absence.record_discovery(discovered(1, 2, 3, 4, 5))
         assert os.strerror(number) in state.problems[0]
     later = runs.open_state()
-    assert later.pause.reason()
+    assert later.pause.pause_message()
     assert later.prune_budget.recently_pruned_nodes() == names(4)
     assert later.table.pending_change(lambda _asked: False)
-    later.pause.set(None)
-    later.prune_budget.release(names(4))
+    later.pause.set_or_clear_pause(None)
+    later.prune_budget.release_reservation(names(4))
     assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}, (
         "the run that could not write saw the node listed"
     )
@@ -262,13 +262,13 @@ def test_unwritten_state_is_written_once_the_file_is_usable_again(runs: Runs, mo
     with monkeypatch.context() as patched:
         patched.setattr(os, "replace", refusing(os.replace, errno.ENOSPC, "state.json.new"))
         state.store.allow_file_retry()
-        state.prune_budget.reserve(names(4))
+        state.prune_budget.reserve_prunes(names(4))
         state.table.store_intent("connect", name(6), name(1))
         runs.clock.advance(60)
         state.store.allow_file_retry()
         state.absence.record_discovery(discovered(1, 2, 3, 4, 5))
         assert state.prune_budget.recently_pruned_nodes() == names(4)
-    runs.open_state().prune_budget.reserve(names(3))
+    runs.open_state().prune_budget.reserve_prunes(names(3))
     state.store.allow_file_retry()
     state.absence.record_discovery(discovered(1, 2, 3))
     assert state.prune_budget.recently_pruned_nodes() == names(3, 4)
@@ -358,7 +358,7 @@ def test_unusable_state_directory_is_reported_and_the_run_continues(tmp_path: Pa
     runs = Runs(tmp_path, Cluster(FIVE))
     given = str(make(tmp_path / "given"))
     state = open_state(runs.topology, given)
-    state.prune_budget.reserve(names(5))
+    state.prune_budget.reserve_prunes(names(5))
     assert state.prune_budget.recently_pruned_nodes() == names(5)
     assert problem in state.problems[0]
     assert given in state.problems[0]
@@ -389,7 +389,7 @@ def test_group_writable_directory_is_accepted_only_for_a_private_group(
     monkeypatch.setattr(pwd, "getpwuid", lambda _number: SimpleNamespace(pw_name="ann"))
     runs = Runs(tmp_path, Cluster(FIVE))
     state = open_state(runs.topology, str(_make_group_writable(tmp_path / "given")))
-    state.prune_budget.reserve(names(5))
+    state.prune_budget.reserve_prunes(names(5))
     assert bool(state.folder) == is_used, state.problems
 
 

@@ -60,26 +60,26 @@ def identity(directory: Path, **policy: bool) -> ClusterIdentity:
 def test_cluster_is_recognised_by_its_id_or_members(
     tmp_path: Path, known: MemberTable, seen: MemberTable, is_new: bool
 ) -> None:
-    identity(tmp_path).record(known, may_replace=False)
-    identity(tmp_path).record(seen, may_replace=True)
+    identity(tmp_path).record_cluster(known, may_replace=False)
+    identity(tmp_path).record_cluster(seen, may_replace=True)
     assert bool(identity(tmp_path).describe_mismatch(seen)) == is_new
 
 
 @pytest.mark.parametrize(("removed", "is_new"), [({"node-b", "node-c"}, False), ({"node-b"}, True)])
 def test_cluster_without_an_id_stays_known_if_runs_shrink_it_to_one_node(tmp_path, removed, is_new):
-    identity(tmp_path).record(table("abc"), may_replace=True)
+    identity(tmp_path).record_cluster(table("abc"), may_replace=True)
     identity(tmp_path).record_removal(removed)
     assert bool(identity(tmp_path).describe_mismatch(table("a"))) == is_new
 
 
 def test_known_cluster_is_replaced_only_with_allow_new_cluster_and_outside_check_mode(tmp_path: Path) -> None:
     old, new = table("abc", "one"), table("de", "two")
-    identity(tmp_path).record(old, may_replace=True)
+    identity(tmp_path).record_cluster(old, may_replace=True)
     assert not identity(tmp_path, allow_new_cluster=True).describe_mismatch(new)
-    identity(tmp_path, allow_new_cluster=True).record(new, may_replace=False)
+    identity(tmp_path, allow_new_cluster=True).record_cluster(new, may_replace=False)
     message = str(identity(tmp_path).describe_mismatch(new))
     assert all(fact in message for fact in ("node-a, node-b, node-c", "node-d", "policy.allow_new_cluster"))
-    identity(tmp_path, allow_new_cluster=True).record(new, may_replace=True)
+    identity(tmp_path, allow_new_cluster=True).record_cluster(new, may_replace=True)
     assert not identity(tmp_path).describe_mismatch(new)
     assert identity(tmp_path).describe_mismatch(old)
 

@@ -127,14 +127,14 @@ def test_change_made_by_another_run_before_the_lock_is_not_repeated(runs: Runs, 
 def test_pause_is_read_even_after_a_partial_or_failed_discovery(runs: Runs) -> None:
     """A loop reads the pause again in each round."""
     state = runs.open_state()
-    runs.open_state().pause.set(Pause(runs.clock.now.wall + 7200))
+    runs.open_state().pause.set_or_clear_pause(Pause(runs.clock.now.wall + 7200))
     for discovery in (Discovery.partial([Node(name(1))], ["half"]), Discovery.failed(["SERVFAIL"])):
         state.absence.record_discovery(discovery)
-        assert state.pause.reason()
+        assert state.pause.pause_message()
 
 
 def test_paused_run_reports_but_changes_nothing(runs: Runs) -> None:
-    runs.open_state().pause.set(Pause(runs.clock.now.wall + 7200, "upgrade", "ann"))
+    runs.open_state().pause.set_or_clear_pause(Pause(runs.clock.now.wall + 7200, "upgrade", "ann"))
     result = runs.converge(names(1, 2, 3))
     assert refusals(result) == {name(3): "paused"}
     assert result["verdict"] == "split"
@@ -146,11 +146,11 @@ def test_paused_run_reports_but_changes_nothing(runs: Runs) -> None:
 def test_pause_that_ends_later_applies_if_two_are_set(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(names(1, 2), names(3)), paused_until="2027-01-15T10:00:00Z")
     assert "2027-01-15 10:00 UTC" in str(runs.converge(names(1, 2, 3))["memory"]["paused"])
-    runs.open_state().pause.set(Pause(runs.clock.now.wall + 3600))
+    runs.open_state().pause.set_or_clear_pause(Pause(runs.clock.now.wall + 3600))
     assert "2027-01-15 10:00 UTC" in str(runs.converge(names(1, 2, 3))["memory"]["paused"])
-    runs.open_state().pause.set(Pause(runs.clock.now.wall + 9 * 3600))
+    runs.open_state().pause.set_or_clear_pause(Pause(runs.clock.now.wall + 9 * 3600))
     assert "2027-01-15 17:00 UTC" in str(runs.converge(names(1, 2, 3))["memory"]["paused"])
-    runs.open_state().pause.set(None)
+    runs.open_state().pause.set_or_clear_pause(None)
     runs.clock.advance(2 * 3600)
     assert runs.converge(names(1, 2, 3))["memory"]["paused"] is None
 

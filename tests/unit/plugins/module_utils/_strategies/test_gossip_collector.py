@@ -39,7 +39,7 @@ def result(collector: HeartbeatCollector, dropped: int = 0) -> Discovery:
 
 def test_each_announced_name_becomes_one_node(collector: HeartbeatCollector) -> None:
     for now, (packet, sender) in enumerate([(b"app@b", "10.0.0.2"), (b"app@a", "10.0.0.1"), (b"app@b", "10.0.0.2")]):
-        collector.collect(packet, sender, PORT, now)
+        collector.collect_packet(packet, sender, PORT, now)
     found = result(collector)
     assert (found.status, found.authoritative) == (COMPLETE, False)
     assert found.nodes == (
@@ -51,8 +51,8 @@ def test_each_announced_name_becomes_one_node(collector: HeartbeatCollector) -> 
 def test_name_from_several_addresses_makes_the_discovery_partial(collector: HeartbeatCollector) -> None:
     """This happens if every host calls its node app@127.0.0.1."""
     for number in (3, 1, 2, 4):
-        collector.collect(b"app@127.0.0.1", f"10.0.0.{number}", PORT, 0)
-    collector.collect(b"app@b", "10.0.0.9", PORT, 0)
+        collector.collect_packet(b"app@127.0.0.1", f"10.0.0.{number}", PORT, 0)
+    collector.collect_packet(b"app@b", "10.0.0.9", PORT, 0)
     found = result(collector)
     assert (found.status, found.names) == (PARTIAL, {"app@127.0.0.1", "app@b"})
     (reason,) = found.reasons
@@ -69,9 +69,9 @@ def test_no_packets_is_a_failure_that_names_the_channel_and_duration(collector: 
 
 def test_only_unreadable_packets_is_a_failure_that_counts_them(collector: HeartbeatCollector) -> None:
     for number in range(5):
-        collector.collect(b"undecipherable", f"10.0.0.{number}", PORT, 0)
-        collector.collect(b"alien", "10.0.0.1", PORT, 0)
-    collector.collect(b"noise", "10.0.0.1", PORT, 0)
+        collector.collect_packet(b"undecipherable", f"10.0.0.{number}", PORT, 0)
+        collector.collect_packet(b"alien", "10.0.0.1", PORT, 0)
+    collector.collect_packet(b"noise", "10.0.0.1", PORT, 0)
     with pytest.raises(DiscoveryError) as error:
         result(collector, dropped=7)
     assert str(error.value) == (
@@ -85,8 +85,8 @@ def test_only_unreadable_packets_is_a_failure_that_counts_them(collector: Heartb
 def test_unreadable_or_dropped_packet_makes_the_discovery_partial(
     collector: HeartbeatCollector, packet: bytes, dropped: int
 ) -> None:
-    collector.collect(b"app@a", "10.0.0.1", PORT, 0)
-    collector.collect(packet, "10.0.0.2", PORT, 0)
+    collector.collect_packet(b"app@a", "10.0.0.1", PORT, 0)
+    collector.collect_packet(packet, "10.0.0.2", PORT, 0)
     found = result(collector, dropped)
     assert (found.status, found.authoritative, len(found.reasons)) == (PARTIAL, False, 1)
     assert "app@a" in found.names
@@ -94,11 +94,11 @@ def test_unreadable_or_dropped_packet_makes_the_discovery_partial(
 
 def test_packets_are_rate_limited_per_sender(collector: HeartbeatCollector) -> None:
     for number in range(MAX_PACKETS_PER_SECOND + 5):
-        collector.collect(b"app@a", "10.0.0.9", PORT, 3.0 + number / 10_000)
-    collector.collect(b"app@late", "10.0.0.9", PORT, 3.9)
-    collector.collect(b"app@beside", "10.0.0.9", 4000, 3.9)
-    collector.collect(b"app@b", "10.0.0.2", PORT, 3.9)
-    collector.collect(b"app@c", "10.0.0.9", PORT, 4.0)
+        collector.collect_packet(b"app@a", "10.0.0.9", PORT, 3.0 + number / 10_000)
+    collector.collect_packet(b"app@late", "10.0.0.9", PORT, 3.9)
+    collector.collect_packet(b"app@beside", "10.0.0.9", 4000, 3.9)
+    collector.collect_packet(b"app@b", "10.0.0.2", PORT, 3.9)
+    collector.collect_packet(b"app@c", "10.0.0.9", PORT, 4.0)
     found = result(collector)
     assert found.names == {"app@a", "app@beside", "app@b", "app@c"}
     assert found.status == PARTIAL
@@ -108,9 +108,9 @@ def test_packets_are_rate_limited_per_sender(collector: HeartbeatCollector) -> N
 
 def test_names_are_limited_per_sender(collector: HeartbeatCollector) -> None:
     for number in range(MAX_NAMES_PER_SENDER + 3):
-        collector.collect(f"fake@{number}".encode(), "10.0.0.9", PORT, number)
-    collector.collect(b"fake@0", "10.0.0.9", PORT, 0)
-    collector.collect(b"app@a", "10.0.0.1", PORT, 0)
+        collector.collect_packet(f"fake@{number}".encode(), "10.0.0.9", PORT, number)
+    collector.collect_packet(b"fake@0", "10.0.0.9", PORT, 0)
+    collector.collect_packet(b"app@a", "10.0.0.1", PORT, 0)
     found = result(collector)
     assert len(found.nodes) == MAX_NAMES_PER_SENDER + 1
     assert "app@a" in found.names
@@ -121,9 +121,9 @@ def test_total_names_and_senders_are_limited(collector: HeartbeatCollector) -> N
     """Thousands of names from thousands of addresses cause neither unbounded memory use nor a failure."""
     for number in range(3 * MAX_SENDERS):
         address = f"10.{number >> 16}.{number >> 8 & 255}.{number & 255}"
-        collector.collect(f"fake@{number}".encode(), address, PORT, 0)
-        collector.collect(b"noise", address, PORT, 0)
-    collector.collect(b"fake@1", "10.255.0.1", PORT, 0)
+        collector.collect_packet(f"fake@{number}".encode(), address, PORT, 0)
+        collector.collect_packet(b"noise", address, PORT, 0)
+    collector.collect_packet(b"fake@1", "10.255.0.1", PORT, 0)
     found = result(collector)
     assert (found.status, len(found.nodes)) == (PARTIAL, MAX_NAMES)
     assert any("at least 4096 senders (10.0.0.0, " in reason for reason in found.reasons)
@@ -144,5 +144,5 @@ def sizes(thing: object) -> Iterator[int]:
 
 def test_senders_stored_per_name_are_limited(collector: HeartbeatCollector) -> None:
     for number in range(100):
-        collector.collect(b"app@a", f"10.0.0.{number}", PORT, 0)
+        collector.collect_packet(b"app@a", f"10.0.0.{number}", PORT, 0)
     assert len(result(collector).nodes[0].attributes["heard_from"]) == 8

@@ -23,7 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossi
     UNNAMED_SENDER,
     WRONG_SECRET,
     UnreadablePacketError,
-    packet_parser,
+    build_packet_parser,
 )
 from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 from hypothesis import example, given, settings
@@ -55,8 +55,8 @@ def encrypted(plain: bytes, secret: str = SECRET, iv: bytes = bytes(range(16)), 
     return iv + encryptor.update(plain + pad) + encryptor.finalize()
 
 
-plain_node = packet_parser(None)
-secret_node = packet_parser(SECRET)
+plain_node = build_packet_parser(None)
+secret_node = build_packet_parser(SECRET)
 
 
 def rejection_reason(node_of: Callable[[bytes], str], packet: bytes) -> str:
@@ -189,14 +189,14 @@ def test_bad_padding_is_reported_as_a_decryption_failure(pad: bytes) -> None:
 
 def test_unencodable_secret_is_rejected_without_being_shown() -> None:
     with pytest.raises(OptionError, match="config.secret: cannot be encoded in UTF-8") as error:
-        packet_parser("hidden\ud800")
+        build_packet_parser("hidden\ud800")
     assert "hidden" not in str(error.value)
     assert error.value.__suppress_context__
 
 
 def test_non_ascii_secret_is_encoded_as_utf_8() -> None:
     assert (
-        packet_parser("gehe\N{LATIN SMALL LETTER I WITH DIAERESIS}m")(
+        build_packet_parser("gehe\N{LATIN SMALL LETTER I WITH DIAERESIS}m")(
             encrypted(CAPTURED, "gehe\N{LATIN SMALL LETTER I WITH DIAERESIS}m")
         )
         == "alpha@127.0.3.31"

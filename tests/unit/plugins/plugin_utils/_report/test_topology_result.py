@@ -69,10 +69,10 @@ def test_link_is_missing_if_a_responding_end_does_not_list_it(missing, one_end, 
     )
     marks = {pair: read.link_state(*pair) for pair in combinations(NAMES, 2)}
     assert marks == {(a, b): read.link_state(b, a) for a, b in marks}
-    assert {frozenset(pair) for pair in read.missing()} == {
+    assert {frozenset(pair) for pair in read.iter_missing_links()} == {
         frozenset(pair) for pair, mark in marks.items() if mark in ("one", "none")
     }
-    assert read.missing_links == len(list(read.missing()))
+    assert read.missing_links == len(list(read.iter_missing_links()))
     assert all(marks[pair] == "unknown" for pair in combinations(sorted(silent), 2))
 
 
