@@ -178,6 +178,7 @@ def test_member_that_was_listed_by_its_address_is_forgotten_only_after_absent_fo
         assert cluster.heal([*addresses, dead.address])["verdict"] == "whole"
         dead.kill()
         cluster.wait_failed(dead)
-        assert refusals(cluster.heal(addresses, {**policy, "absent_for": 600})) == {dead.name: "not_yet"}
+        early = cluster.heal(addresses, {**policy, "absent_for": 600})
+        assert (refusals(early), list(early["memory"]["missing"])) == ({dead.name: "not_yet"}, [dead.name])
         wait_until(lambda: bool(cluster.heal(addresses, policy)["pruned"]), PATIENCE, "absent_for to pass")
         cluster.wait_listed(staying)

@@ -346,7 +346,7 @@ class Reconciler:
         self.record.record_ok_to_stop({name: rules.may_stop(name) for name in sorted(rules.members)}, expiries)
 
     def _report_state(self) -> None:
-        self.record.state_summary = self._state.summary(self.record.members)
+        self.record.state_summary = self._state.summary(self.record.observation)
         self.state_problems = self._state.pop_warnings()
         for warning in (*self._warnings, *self.state_problems):
             self.record.warn(warning)

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Mapping, Sequence
+from typing import Mapping
 
 from .._model.nodes import COMPLETE, Discovery
 from .._model.observation import Observation
@@ -91,9 +91,15 @@ class AbsenceTracker:
         problem = f"the removal cannot be recorded, so it waits until this problem is fixed: {store.file_problem}"
         return replace(absence, state_problem=problem if store.file_problem else "")
 
-    def missing_since(self, members: Sequence[str]) -> dict[str, str]:
-        now, missing = self._store.clock(), self._store.state.polls.missing
-        return {name: iso_time(now.to_unix_time(missing[name].since)) for name in members if name in missing}
+    def missing_since(self, observation: Observation) -> dict[str, str]:
+        """Return when the source stopped listing each member, which it may have listed under another name."""
+        now, state = self._store.clock(), self._store.state
+        absences = {
+            name: state.polls.missing.get(observation.name_in_source(name, state.known)) for name in observation.members
+        }
+        return {
+            name: iso_time(now.to_unix_time(absence.since)) for name, absence in sorted(absences.items()) if absence
+        }
 
     def _absence_counter(self, state: State) -> AbsenceCounter:
         policy = self._policy

@@ -8,6 +8,7 @@ from __future__ import annotations
 import logging
 from typing import Callable, NamedTuple, Optional, Sequence
 
+from .._model.observation import Observation
 from .._model.options import Topology
 from .._model.results import StateSummary
 from .absence_tracker import AbsenceTracker
@@ -70,11 +71,11 @@ class TopologyState:
         """The topology's own directory, or None if nothing outlives this process."""
         return self.store.file.folder if self.store.file else None
 
-    def summary(self, members: Sequence[str]) -> StateSummary:
+    def summary(self, observation: Observation) -> StateSummary:
         """Return the result key ``memory``."""
         return {
             "folder": self.folder,
-            "missing": self.absence.missing_since(members),
+            "missing": self.absence.missing_since(observation),
             "paused": self.pause.pause_message(),
             "changed": self.run_log.last_change_time(),
         }
