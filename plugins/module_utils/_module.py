@@ -69,7 +69,7 @@ def execute_command(command: Command, request: CommandRequest) -> CommandResult:
     with capture_log(request.topology, request.masked) as captured:
         result = _run_catching_errors(command, request)
     values, warnings = result.returned
-    return result._replace(returned=ModuleResult({**values, "debug_log": captured.lines()}, warnings))
+    return result._replace(returned=ModuleResult({**values, "debug_log": captured.captured_lines()}, warnings))
 
 
 def _run_catching_errors(command: Command, request: CommandRequest) -> CommandResult:

@@ -55,7 +55,7 @@ def add_row(
 @contextmanager
 def at_call(word: str, fault: Callable[[], None], *, is_after: bool) -> Iterator[None]:
     """Inject a fault once, just before or after the first pipeline in which a command has this word."""
-    pipeline, pending = NodeConnection.pipeline, [fault]
+    pipeline, pending = NodeConnection.run_pipeline, [fault]
 
     async def faulty(self: NodeConnection, commands: Any, timeout: float | None = None) -> Any:
         is_hit = any(word in command[:2] for command in commands)
@@ -67,7 +67,7 @@ def at_call(word: str, fault: Callable[[], None], *, is_after: bool) -> Iterator
         return replies
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(NodeConnection, "pipeline", faulty)
+        patch.setattr(NodeConnection, "run_pipeline", faulty)
         yield
     assert not pending, f"the driver never sent {word}"
 

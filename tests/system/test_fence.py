@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import (
     EMPTY,
-    atom_form,
-    match_form,
+    erlang_atom,
+    erlang_match,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import fence as _erlang_fence
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.members import ErlangMembers
@@ -92,8 +92,8 @@ def test_incomplete_cookie_change_is_rolled_back(monkeypatch: pytest.MonkeyPatch
     """Make the fence's final check fail, as if one peer had kept the old cookie."""
     failing_fence = replaced(
         _erlang_fence._FENCE,
-        match_form(EMPTY, _erlang_fence._PEERS_WITH_OLD_COOKIE),
-        match_form(EMPTY, atom_form("one")),
+        erlang_match(EMPTY, _erlang_fence._PEERS_WITH_OLD_COOKIE),
+        erlang_match(EMPTY, erlang_atom("one")),
     )
     monkeypatch.setattr(_erlang_fence, "_FENCE", failing_fence)
     with beams(3) as nodes:
@@ -177,7 +177,7 @@ def test_unfencing_restores_a_per_peer_cookie() -> None:
 
 
 def test_before_otp_25_1_a_fenced_node_leaves_by_a_separate_call(monkeypatch: pytest.MonkeyPatch) -> None:
-    missing = replaced(_erlang_fence._FENCE, atom_form("disconnect"), atom_form("not_there_yet"))
+    missing = replaced(_erlang_fence._FENCE, erlang_atom("disconnect"), erlang_atom("not_there_yet"))
     monkeypatch.setattr(_erlang_fence, "_FENCE", missing)
     with beams(3) as nodes:
         join(nodes)

@@ -210,7 +210,7 @@ class TableDriver(Driver, Generic[R]):
                 why = unreachable[entry.name]
                 unreachable[entry.name] = replace(why, reason=f"{why.reason}. {entry.start_instructions}")
         unreachable.update((name, Unreachable(why)) for name, why in table.foreign_nodes.items())
-        for name, other in snapshot.aliases.items():
+        for name, other in snapshot.member_names_by_alias.items():
             unreachable[name] = Unreachable(_LISTED_TWICE.format(other), answers_as=other)
         return Observation(snapshot.views(table), unreachable, table)
 

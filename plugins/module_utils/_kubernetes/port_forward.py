@@ -86,7 +86,7 @@ class ApiServer:
         host = urlsplit(connection.host).hostname or ""
         return cls(connection, proxy, [] if proxy else await resolve_host(host, deadline, _resolution_error))
 
-    async def websocket(self, pod: Pod, port: int, deadline: float) -> ClientConnection:
+    async def open_websocket(self, pod: Pod, port: int, deadline: float) -> ClientConnection:
         """Open the WebSocket that forwards one port of a pod. Nothing is read from it yet.
 
         :param deadline: a time on the event loop's clock.
@@ -230,7 +230,7 @@ class PortForward:
         :param deadline: a time on the event loop's clock.
         :raises PortForwardError: the port-forward cannot be opened. A closed port is reported later, in ``problem``.
         """
-        websocket = await server.websocket(pod, port, deadline)
+        websocket = await server.open_websocket(pod, port, deadline)
         try:
             await asyncio.wait_for(_read_port_headers(websocket, port), _time_left(deadline))
             return cls(websocket, port)

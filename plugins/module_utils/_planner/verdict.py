@@ -17,7 +17,7 @@ _IN_PROGRESS = frozenset({Reason.AWAITING_START, Reason.UNKNOWN})
 _CLEAR_WITH_TIME = frozenset({Reason.NOT_YET, Reason.UNCONFIRMED})
 
 
-def verdicts(
+def find_verdicts(
     discovery: Optional[Discovery], observation: Observation, plan: Optional[Plan], under_way: bool = False
 ) -> tuple[Verdict, ...]:
     """Return all verdicts that apply, in the order of ``Verdict``, or none if the cluster was not observed.

@@ -46,7 +46,7 @@ class CapturedLog:
         self._lines.append(f"{clock}.{int(record.msecs):03d}Z {text}")
         self._count += 1
 
-    def lines(self) -> list[str]:
+    def captured_lines(self) -> list[str]:
         dropped = self._count - len(self._lines)
         return [*([f"{self._topology}: {dropped} earlier lines were dropped"] if dropped else []), *self._lines]
 

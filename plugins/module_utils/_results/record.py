@@ -37,7 +37,7 @@ from .._model.results import (
     VerdictEvent,
 )
 from .._model.shards import ShardMap, slot_ranges
-from .._planner.verdict import verdicts
+from .._planner.verdict import find_verdicts
 from .._rules.base import Rules
 from .._rules.stopping import StopDecision
 from .causes import group_by_cause
@@ -298,7 +298,7 @@ class RunRecord:
     @property
     def verdicts(self) -> Sequence[str]:
         """All verdicts that apply, the main verdict first; empty if the run ended before its source answered."""
-        return [one.value for one in verdicts(self.discovery, self.observation, self._plan, self._under_way)]
+        return [one.value for one in find_verdicts(self.discovery, self.observation, self._plan, self._under_way)]
 
     @property
     def verdict(self) -> Optional[str]:

@@ -42,7 +42,7 @@ class AbsenceTracker:
         self.caches.record_answers(discovery.answers)
         now = self._store.clock()
 
-        def update_state(state: State) -> None:
+        def store_poll_and_claims(state: State) -> None:
             gap = 0.0 if state.polls.last is None else now.seconds - state.polls.last
             state.began = now.seconds if state.ran is None else state.began
             state.ran = now.seconds
@@ -54,7 +54,7 @@ class AbsenceTracker:
             )
             update_own_claims(state, kept, self._policy, gap if proves_absence else None, cross_checked)
 
-        self._store.update(update_state, now)
+        self._store.update(store_poll_and_claims, now)
         self._last_discovery_counted = self._store.state.polls.last == now.seconds
 
     def _count_poll(self, discovery: Discovery, state: State, now: float) -> bool:

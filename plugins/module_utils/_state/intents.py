@@ -68,12 +68,12 @@ class TableState:
             if entry.state == UNSTARTED and (entry.id in self.added_members or is_added(entry))
         )
 
-        def update_state(state: State) -> None:
+        def store_added_members(state: State) -> None:
             state.added_members = ours
             state.intent = None if clear_intent else state.intent
 
         if ours != self.added_members or (clear_intent and self.has_intent):
-            self._store.update(update_state)
+            self._store.update(store_added_members)
 
     def store_intent(self, verb: str, node: str, asked: str) -> None:
         """Record a change before requesting it. Without a response it may still happen after this process ends."""

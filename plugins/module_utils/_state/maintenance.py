@@ -55,7 +55,7 @@ class MaintenanceRecords:
         """
         now = self._store.clock().wall
 
-        def update_state(state: State) -> None:
+        def apply_record_change(state: State) -> None:
             state.maintenance = {
                 other: kept
                 for other, kept in state.maintenance.items()
@@ -67,7 +67,7 @@ class MaintenanceRecords:
 
         self._store.allow_file_retry()
         has_file = self._store.file is not None
-        self._store.update(update_state, synced=True)
+        self._store.update(apply_record_change, synced=True)
         if has_file and not self._store.file:
             raise StateError(f"the maintenance of {name} cannot be recorded: {self._store.file_problem}")
 

@@ -60,7 +60,7 @@ class RunLog:
         now = self._store.clock()
         made = [event for event in events if event["event"] in _CHANGE_EVENTS]
 
-        def update_state(state: State) -> None:
+        def store_run_summary(state: State) -> None:
             state.ran = now.seconds
             state.members = list(members) or state.members
             state.left.update({event["node"] or "": now.seconds for event in events if event["event"] == "left"})
@@ -69,7 +69,7 @@ class RunLog:
             if verdict:
                 state.verdict = LastVerdict(verdict, now.seconds)
 
-        self._store.update(update_state, now)
+        self._store.update(store_run_summary, now)
         if self._store.file and made:
             self._store.file.write_history(lambda folder: _append_events(folder, made))
 

@@ -104,7 +104,7 @@ class TitledList(NamedTuple):
     command: str = ""
 
 
-class Section(NamedTuple):
+class TopologySection(NamedTuple):
     anchor: str
     topology: str
     status: Status
@@ -115,12 +115,12 @@ class Section(NamedTuple):
     parts: list[TitledList]
 
 
-def build_section(result: TopologyResult, anchor: str, command: str) -> Section:
+def build_section(result: TopologyResult, anchor: str, command: str) -> TopologySection:
     """Build the section for one topology.
 
     :param command: the command that converges the topology, or empty if it is unknown.
     """
-    return Section(
+    return TopologySection(
         anchor=anchor,
         topology=result.topology,
         status=topology_status(result),

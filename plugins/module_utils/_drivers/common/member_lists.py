@@ -145,7 +145,7 @@ class ClusterSnapshot(Generic[R]):
         return names
 
     @cached_property
-    def aliases(self) -> Mapping[str, str]:
+    def member_names_by_alias(self) -> Mapping[str, str]:
         """Each desired node that is already a member under another name, with that name.
 
         Adding such a node would add the same server twice.
@@ -195,7 +195,7 @@ class ClusterSnapshot(Generic[R]):
             entries,
             self.names.get(leader) if leader else None,
             self._why_list_may_be_stale(entries),
-            frozenset(desired).difference(self.names.values(), foreign_nodes, self.aliases),
+            frozenset(desired).difference(self.names.values(), foreign_nodes, self.member_names_by_alias),
             foreign_nodes,
             needs_leader,
             details={self.names[member.id]: self._member_details(member, leader) for member in self.main.members},

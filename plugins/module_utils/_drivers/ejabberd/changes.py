@@ -23,17 +23,17 @@ from ..base import OutcomeCallback, Problems, report_action_outcomes
 from ..common.atomic import run_uninterrupted, run_with_final_step
 from ..common.beam.forms import (
     EMPTY,
-    atom_form,
-    block_form,
-    call_form,
+    erlang_atom,
+    erlang_block,
+    erlang_call,
+    erlang_fun,
+    erlang_if,
+    erlang_integer,
+    erlang_list,
+    erlang_operator,
+    erlang_tuple,
+    erlang_variable,
     eval_call,
-    fun_form,
-    if_form,
-    integer_form,
-    list_form,
-    operator_form,
-    tuple_form,
-    variable_form,
 )
 from ..common.beam.members import BeamMembers, watch_removal
 from ..common.polling import poll_until
@@ -49,15 +49,15 @@ _FORGET_TIMEOUT = 10.0
 _NOT_ALONE = "not_alone"
 _ALONE = "alone"
 _LOCKED = "aborted"
-_ONLY_SELF = list_form(call_form("erlang", "node"))
-_IS_EMPTY = operator_form("=:=", tuple_form(KNOWN_NODES, TABLES_WITH_RECORDS), tuple_form(_ONLY_SELF, EMPTY))
-_JOIN_IF_EMPTY = if_form(
-    operator_form("andalso", IS_LOADED, _IS_EMPTY),
-    call_form("ejabberd_cluster", "join", variable_form("Member")),
-    atom_form(_NOT_ALONE),
+_ONLY_SELF = erlang_list(erlang_call("erlang", "node"))
+_IS_EMPTY = erlang_operator("=:=", erlang_tuple(KNOWN_NODES, TABLES_WITH_RECORDS), erlang_tuple(_ONLY_SELF, EMPTY))
+_JOIN_IF_EMPTY = erlang_if(
+    erlang_operator("andalso", IS_LOADED, _IS_EMPTY),
+    erlang_call("ejabberd_cluster", "join", erlang_variable("Member")),
+    erlang_atom(_NOT_ALONE),
 )
-_LOCK = tuple_form(atom_form("selfheal_cluster_join"), call_form("erlang", "self"))
-_JOIN_UNDER_LOCK = call_form("global", "trans", _LOCK, fun_form(_JOIN_IF_EMPTY), _ONLY_SELF, integer_form(0))
+_LOCK = erlang_tuple(erlang_atom("selfheal_cluster_join"), erlang_call("erlang", "self"))
+_JOIN_UNDER_LOCK = erlang_call("global", "trans", _LOCK, erlang_fun(_JOIN_IF_EMPTY), _ONLY_SELF, erlang_integer(0))
 """Erlang code that joins a node only if it is empty and has no peers, in one step.
 
 It takes a lock without waiting, so that two concurrent runs cannot both delete the node's database.
@@ -65,14 +65,14 @@ It takes a lock without waiting, so that two concurrent runs cannot both delete 
 
 # The node deletes its database and halts, so it sends no reply. ejabberd_cluster:leave is not used: in 26.07 it deletes
 # the database while Mnesia runs, which fails, so the node would be a member again after a restart.
-_LEAVE = if_form(
-    operator_form("=/=", RUNNING_NODES, _ONLY_SELF),
-    block_form(
-        call_form("application", "stop", atom_form("mnesia")),
-        call_form("mnesia", "delete_schema", _ONLY_SELF),
-        call_form("erlang", "halt", integer_form(0)),
+_LEAVE = erlang_if(
+    erlang_operator("=/=", RUNNING_NODES, _ONLY_SELF),
+    erlang_block(
+        erlang_call("application", "stop", erlang_atom("mnesia")),
+        erlang_call("mnesia", "delete_schema", _ONLY_SELF),
+        erlang_call("erlang", "halt", erlang_integer(0)),
     ),
-    atom_form(_ALONE),
+    erlang_atom(_ALONE),
 )
 
 

@@ -14,60 +14,60 @@ from ..._model.errors import UnreachableError
 from ..._model.observation import View
 from ..common.beam.forms import (
     Form,
-    atom_form,
-    call_form,
+    erlang_atom,
+    erlang_call,
+    erlang_if,
+    erlang_integer,
+    erlang_length,
+    erlang_operator,
+    erlang_tuple,
+    erlang_variable,
     eval_call,
-    if_form,
-    integer_form,
-    length_form,
     list_comprehension,
     list_filter,
-    operator_form,
-    tuple_form,
-    variable_form,
 )
 from ..common.beam.query import ViewQuery, result_or_raise
 
 _NOT_RUNNING = "not_running"
-_TABLE = variable_form("Table")
+_TABLE = erlang_variable("Table")
 
 
 def _mnesia_table_info_call(item: str) -> Form:
-    return call_form("mnesia", "table_info", _TABLE, atom_form(item))
+    return erlang_call("mnesia", "table_info", _TABLE, erlang_atom(item))
 
 
 # Every other storage type keeps its records over a restart, also an external one such as leveldb.
-_SURVIVES_RESTART = operator_form("=/=", _mnesia_table_info_call("storage_type"), atom_form("ram_copies"))
-_LOCAL_TABLES = call_form("mnesia", "system_info", atom_form("local_tables"))
+_SURVIVES_RESTART = erlang_operator("=/=", _mnesia_table_info_call("storage_type"), erlang_atom("ram_copies"))
+_LOCAL_TABLES = erlang_call("mnesia", "system_info", erlang_atom("local_tables"))
 TABLES_WITH_RECORDS = list_filter(
     "Table",
     _LOCAL_TABLES,
-    operator_form("=/=", _TABLE, atom_form("schema")),
+    erlang_operator("=/=", _TABLE, erlang_atom("schema")),
     _SURVIVES_RESTART,
-    operator_form(">", _mnesia_table_info_call("size"), integer_form(0)),
+    erlang_operator(">", _mnesia_table_info_call("size"), erlang_integer(0)),
 )
 """The Mnesia tables that have records on the node's disk."""
 # While a table is being loaded, it looks empty.
-IS_LOADED = operator_form(
-    "=:=", call_form("mnesia", "wait_for_tables", _LOCAL_TABLES, integer_form(0)), atom_form("ok")
+IS_LOADED = erlang_operator(
+    "=:=", erlang_call("mnesia", "wait_for_tables", _LOCAL_TABLES, erlang_integer(0)), erlang_atom("ok")
 )
-KNOWN_NODES = call_form("ejabberd_cluster", "get_known_nodes")
+KNOWN_NODES = erlang_call("ejabberd_cluster", "get_known_nodes")
 """All members, including the node itself and members that are down."""
-RUNNING_NODES = call_form("ejabberd_cluster", "get_nodes")
+RUNNING_NODES = erlang_call("ejabberd_cluster", "get_nodes")
 """The node itself and the members that it is connected to."""
 
-_REPLICA_HOLDERS = call_form("mnesia_lib", "copy_holders", _mnesia_table_info_call("cstruct"))
+_REPLICA_HOLDERS = erlang_call("mnesia_lib", "copy_holders", _mnesia_table_info_call("cstruct"))
 _UNREADABLE_TABLES = list_filter(
     "Table",
-    call_form("mnesia", "system_info", atom_form("tables")),
-    operator_form("=:=", _mnesia_table_info_call("where_to_read"), atom_form("nowhere")),
-    operator_form("=/=", _mnesia_table_info_call("ram_copies"), _REPLICA_HOLDERS),
+    erlang_call("mnesia", "system_info", erlang_atom("tables")),
+    erlang_operator("=:=", _mnesia_table_info_call("where_to_read"), erlang_atom("nowhere")),
+    erlang_operator("=/=", _mnesia_table_info_call("ram_copies"), _REPLICA_HOLDERS),
 )
 _PARTLY_REPLICATED_TABLES = list_filter(
-    "Table", TABLES_WITH_RECORDS, operator_form("<", length_form(_REPLICA_HOLDERS), length_form(KNOWN_NODES))
+    "Table", TABLES_WITH_RECORDS, erlang_operator("<", erlang_length(_REPLICA_HOLDERS), erlang_length(KNOWN_NODES))
 )
 _UNDER_REPLICATED_TABLES = list_comprehension(
-    _TABLE, operator_form("++", _UNREADABLE_TABLES, _PARTLY_REPLICATED_TABLES), tuple_form(_TABLE, _REPLICA_HOLDERS)
+    _TABLE, erlang_operator("++", _UNREADABLE_TABLES, _PARTLY_REPLICATED_TABLES), erlang_tuple(_TABLE, _REPLICA_HOLDERS)
 )
 """The disk tables that are not replicated to every member, each with the nodes that hold a replica.
 
@@ -75,14 +75,14 @@ These are the tables that the member cannot read (for example, of a module that 
 non-empty tables that some member lacks. The number of records on other nodes is unknown.
 """
 
-_IS_RUNNING = call_form(
-    "lists", "keymember", atom_form("ejabberd"), integer_form(1), call_form("application", "which_applications")
+_IS_RUNNING = erlang_call(
+    "lists", "keymember", erlang_atom("ejabberd"), erlang_integer(1), erlang_call("application", "which_applications")
 )
-_VIEW_FIELDS = tuple_form(
-    KNOWN_NODES, RUNNING_NODES, TABLES_WITH_RECORDS, call_form("init", "get_status"), _UNDER_REPLICATED_TABLES
+_VIEW_FIELDS = erlang_tuple(
+    KNOWN_NODES, RUNNING_NODES, TABLES_WITH_RECORDS, erlang_call("init", "get_status"), _UNDER_REPLICATED_TABLES
 )
 _VIEW_CALL = eval_call(
-    if_form(operator_form("andalso", _IS_RUNNING, IS_LOADED), _VIEW_FIELDS, atom_form(_NOT_RUNNING)), {}
+    erlang_if(erlang_operator("andalso", _IS_RUNNING, IS_LOADED), _VIEW_FIELDS, erlang_atom(_NOT_RUNNING)), {}
 )
 """The call that returns the members and the non-empty tables, or ``not_running`` while ejabberd is starting."""
 

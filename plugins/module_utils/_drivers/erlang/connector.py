@@ -18,7 +18,15 @@ from ..._model.nodes import Node
 from ..._model.plan import Action
 from ..base import OutcomeCallback, Problems, report_action_outcomes
 from ..common.atomic import run_uninterrupted, run_with_final_step
-from ..common.beam.forms import atom_form, block_form, call_form, eval_call, list_form, match_form, variable_form
+from ..common.beam.forms import (
+    erlang_atom,
+    erlang_block,
+    erlang_call,
+    erlang_list,
+    erlang_match,
+    erlang_variable,
+    eval_call,
+)
 from ..common.polling import poll_until
 from .fence import LEAVE, FencedNodeOpener, needs_fallback_leave_call
 from .members import ErlangMembers
@@ -28,18 +36,18 @@ from .view import MARK_REJOIN
 
 _CONNECT_NODE = ExportFun(Atom("net_kernel"), Atom("connect_node"), 1)
 
-_PEERS, _LEFT = variable_form("Peers"), variable_form("Left")
-_LEAVE_AND_RECONNECT = block_form(
+_PEERS, _LEFT = erlang_variable("Peers"), erlang_variable("Left")
+_LEAVE_AND_RECONNECT = erlang_block(
     MARK_REJOIN,
-    match_form(_PEERS, call_form("erlang", "nodes")),
-    match_form(_LEFT, LEAVE),
-    call_form(
+    erlang_match(_PEERS, erlang_call("erlang", "nodes")),
+    erlang_match(_LEFT, LEAVE),
+    erlang_call(
         "timer",
         "apply_after",
-        variable_form("Milliseconds"),
-        atom_form("lists"),
-        atom_form("any"),
-        list_form(variable_form("Connect"), _PEERS),
+        erlang_variable("Milliseconds"),
+        erlang_atom("lists"),
+        erlang_atom("any"),
+        erlang_list(erlang_variable("Connect"), _PEERS),
     ),
     _LEFT,
 )

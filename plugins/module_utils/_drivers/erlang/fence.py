@@ -26,20 +26,20 @@ from ..._model.nodes import Node
 from ..._model.options import Topology
 from ..common.beam.forms import (
     EMPTY,
-    atom_form,
-    block_form,
-    call_form,
+    erlang_atom,
+    erlang_block,
+    erlang_call,
+    erlang_if,
+    erlang_integer,
+    erlang_list,
+    erlang_match,
+    erlang_operator,
+    erlang_tuple,
+    erlang_variable,
     eval_call,
-    if_form,
-    integer_form,
     list_comprehension,
     list_filter,
-    list_form,
-    match_form,
-    operator_form,
     try_catch,
-    tuple_form,
-    variable_form,
 )
 from ..common.beam.opener import ConnectionOpener
 
@@ -48,49 +48,49 @@ _NOT_FENCED = "not_fenced"
 _MUST_LEAVE = "must_leave"
 
 _ALL, _NEW, _NODE, _OLD, _BEFORE, _OTHERS = (
-    variable_form(name) for name in ("All", "New", "Node", "Old", "Before", "Others")
+    erlang_variable(name) for name in ("All", "New", "Node", "Old", "Before", "Others")
 )
-_SELF = call_form("erlang", "node")
-_FENCE_STORAGE_KEY = atom_form("selfheal_cluster_fence")
-_SAVED_COOKIES = call_form("persistent_term", "get", _FENCE_STORAGE_KEY, EMPTY)
-_COOKIE = call_form("erlang", "get_cookie", _NODE)
+_SELF = erlang_call("erlang", "node")
+_FENCE_STORAGE_KEY = erlang_atom("selfheal_cluster_fence")
+_SAVED_COOKIES = erlang_call("persistent_term", "get", _FENCE_STORAGE_KEY, EMPTY)
+_COOKIE = erlang_call("erlang", "get_cookie", _NODE)
 # nodes(known) always includes nonode@nohost, the name before distribution started. It cannot have a cookie.
-_KNOWN_NODES = operator_form("++", variable_form("Members"), call_form("erlang", "nodes", atom_form("known")))
-_ALL_PEERS = operator_form(
-    "--", call_form("lists", "usort", _KNOWN_NODES), list_form(atom_form("nonode@nohost"), _SELF)
+_KNOWN_NODES = erlang_operator("++", erlang_variable("Members"), erlang_call("erlang", "nodes", erlang_atom("known")))
+_ALL_PEERS = erlang_operator(
+    "--", erlang_call("lists", "usort", _KNOWN_NODES), erlang_list(erlang_atom("nonode@nohost"), _SELF)
 )
-_RESTORE_COOKIES = block_form(
-    list_comprehension(tuple_form(_NODE, _OLD), _SAVED_COOKIES, call_form("erlang", "set_cookie", _NODE, _OLD)),
-    call_form("persistent_term", "erase", _FENCE_STORAGE_KEY),
+_RESTORE_COOKIES = erlang_block(
+    list_comprehension(erlang_tuple(_NODE, _OLD), _SAVED_COOKIES, erlang_call("erlang", "set_cookie", _NODE, _OLD)),
+    erlang_call("persistent_term", "erase", _FENCE_STORAGE_KEY),
 )
-_PEERS_WITH_OLD_COOKIE = list_filter("Node", _ALL, operator_form("=/=", _COOKIE, _NEW))
-LEAVE = if_form(
-    call_form("erlang", "function_exported", atom_form("global"), atom_form("disconnect"), integer_form(0)),
-    call_form("global", "disconnect"),
-    atom_form(_MUST_LEAVE),
+_PEERS_WITH_OLD_COOKIE = list_filter("Node", _ALL, erlang_operator("=/=", _COOKIE, _NEW))
+LEAVE = erlang_if(
+    erlang_call("erlang", "function_exported", erlang_atom("global"), erlang_atom("disconnect"), erlang_integer(0)),
+    erlang_call("global", "disconnect"),
+    erlang_atom(_MUST_LEAVE),
 )
 """Erlang code that makes a member drop all its links; see :func:`needs_fallback_leave_call`."""
-_CHANGE_COOKIES_AND_LEAVE = block_form(
-    match_form(
+_CHANGE_COOKIES_AND_LEAVE = erlang_block(
+    erlang_match(
         _BEFORE,
-        if_form(
-            operator_form("=:=", _SAVED_COOKIES, EMPTY),
-            list_form(tuple_form(_SELF, call_form("erlang", "get_cookie"))),
+        erlang_if(
+            erlang_operator("=:=", _SAVED_COOKIES, EMPTY),
+            erlang_list(erlang_tuple(_SELF, erlang_call("erlang", "get_cookie"))),
             _SAVED_COOKIES,
         ),
     ),
-    call_form("persistent_term", "put", _FENCE_STORAGE_KEY, _BEFORE),
-    call_form("erlang", "set_cookie", _SELF, _NEW),
+    erlang_call("persistent_term", "put", _FENCE_STORAGE_KEY, _BEFORE),
+    erlang_call("erlang", "set_cookie", _SELF, _NEW),
     # A node uses its own cookie for every other node for which no other cookie was set.
-    match_form(_ALL, _ALL_PEERS),
-    match_form(_OTHERS, list_comprehension(_NODE, _PEERS_WITH_OLD_COOKIE, tuple_form(_NODE, _COOKIE))),
-    call_form("persistent_term", "put", _FENCE_STORAGE_KEY, operator_form("++", _OTHERS, _BEFORE)),
-    list_comprehension(tuple_form(_NODE, _OLD), _OTHERS, call_form("erlang", "set_cookie", _NODE, _NEW)),
-    match_form(EMPTY, _PEERS_WITH_OLD_COOKIE),
+    erlang_match(_ALL, _ALL_PEERS),
+    erlang_match(_OTHERS, list_comprehension(_NODE, _PEERS_WITH_OLD_COOKIE, erlang_tuple(_NODE, _COOKIE))),
+    erlang_call("persistent_term", "put", _FENCE_STORAGE_KEY, erlang_operator("++", _OTHERS, _BEFORE)),
+    list_comprehension(erlang_tuple(_NODE, _OLD), _OTHERS, erlang_call("erlang", "set_cookie", _NODE, _NEW)),
+    erlang_match(EMPTY, _PEERS_WITH_OLD_COOKIE),
     LEAVE,
 )
-_FENCE = try_catch(_CHANGE_COOKIES_AND_LEAVE, block_form(_RESTORE_COOKIES, atom_form(_NOT_FENCED)))
-_UNFENCE = block_form(_RESTORE_COOKIES, operator_form("=/=", call_form("erlang", "get_cookie"), _NEW))
+_FENCE = try_catch(_CHANGE_COOKIES_AND_LEAVE, erlang_block(_RESTORE_COOKIES, erlang_atom(_NOT_FENCED)))
+_UNFENCE = erlang_block(_RESTORE_COOKIES, erlang_operator("=/=", erlang_call("erlang", "get_cookie"), _NEW))
 
 
 def needs_fallback_leave_call(answer: Any) -> bool:

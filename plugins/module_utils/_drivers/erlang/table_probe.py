@@ -17,62 +17,66 @@ from ..._erldist.terms import parse_node_names
 from ..._model.member_table import TableReport
 from ..common.beam.forms import (
     EMPTY,
-    atom_form,
-    call_form,
+    erlang_atom,
+    erlang_call,
+    erlang_if,
+    erlang_integer,
+    erlang_list,
+    erlang_operator,
+    erlang_tuple,
+    erlang_variable,
     eval_call,
-    if_form,
-    integer_form,
     list_comprehension,
-    list_form,
-    operator_form,
     try_catch,
-    tuple_form,
-    variable_form,
 )
 from ..common.beam.table_systems import MNESIA, RABBITMQ
 
-_UNDEFINED = atom_form("undefined")
+_UNDEFINED = erlang_atom("undefined")
 _SHARED_MNESIA = "mnesia"
 _UNKNOWN = "unknown"
 _NO_TABLE = "false"
 
 # A loaded application is enough: it stays loaded when it is stopped.
-_RABBITMQ = call_form("application", "get_key", atom_form("rabbit"), atom_form("vsn"))
+_RABBITMQ = erlang_call("application", "get_key", erlang_atom("rabbit"), erlang_atom("vsn"))
 # The table that mnesia:system_info(db_nodes) reads. It exists as long as Mnesia runs.
-_MNESIA_SETTINGS = atom_form("mnesia_gvar")
-MAY_HAVE_TABLE = operator_form(
+_MNESIA_SETTINGS = erlang_atom("mnesia_gvar")
+MAY_HAVE_TABLE = erlang_operator(
     "or",
     *(
-        call_form("erlang", "function_exported", atom_form(module), atom_form("module_info"), integer_form(0))
+        erlang_call("erlang", "function_exported", erlang_atom(module), erlang_atom("module_info"), erlang_integer(0))
         for module in ("rabbit", "mnesia")
     ),
 )
 """A cheap test for RabbitMQ or Mnesia on a member. Once an application has started, its module stays loaded."""
 
-_RABBIT_NODE_MONITOR = atom_form("rabbit_node_monitor")
-_QUERY_MONITOR = call_form(
-    "gen_server", "call", _RABBIT_NODE_MONITOR, atom_form("partitions"), variable_form("Milliseconds")
+_RABBIT_NODE_MONITOR = erlang_atom("rabbit_node_monitor")
+_QUERY_MONITOR = erlang_call(
+    "gen_server", "call", _RABBIT_NODE_MONITOR, erlang_atom("partitions"), erlang_variable("Milliseconds")
 )
 # RabbitMQ 4.3 and later use only Khepri, and have no function that reports partitions.
-_HAS_PARTITIONS = call_form(
-    "erlang", "function_exported", _RABBIT_NODE_MONITOR, atom_form("partitions"), integer_form(0)
+_HAS_PARTITIONS = erlang_call(
+    "erlang", "function_exported", _RABBIT_NODE_MONITOR, erlang_atom("partitions"), erlang_integer(0)
 )
-_QUERY_MONITOR_IF_RUNNING = if_form(
-    operator_form("=:=", call_form("erlang", "whereis", _RABBIT_NODE_MONITOR), _UNDEFINED),
+_QUERY_MONITOR_IF_RUNNING = erlang_if(
+    erlang_operator("=:=", erlang_call("erlang", "whereis", _RABBIT_NODE_MONITOR), _UNDEFINED),
     EMPTY,
-    try_catch(_QUERY_MONITOR, atom_form(_UNKNOWN)),
+    try_catch(_QUERY_MONITOR, erlang_atom(_UNKNOWN)),
 )
-_PARTITIONS = if_form(_HAS_PARTITIONS, _QUERY_MONITOR_IF_RUNNING, EMPTY)
+_PARTITIONS = erlang_if(_HAS_PARTITIONS, _QUERY_MONITOR_IF_RUNNING, EMPTY)
 _SCHEMA_COPIES = (
-    call_form("ets", "lookup", _MNESIA_SETTINGS, tuple_form(atom_form("schema"), atom_form(of)))
+    erlang_call("ets", "lookup", _MNESIA_SETTINGS, erlang_tuple(erlang_atom("schema"), erlang_atom(of)))
     for of in ("disc_copies", "ram_copies")
 )
 _NODES = list_comprehension(
-    tuple_form(variable_form("_"), variable_form("Nodes")), operator_form("++", *_SCHEMA_COPIES), variable_form("Nodes")
+    erlang_tuple(erlang_variable("_"), erlang_variable("Nodes")),
+    erlang_operator("++", *_SCHEMA_COPIES),
+    erlang_variable("Nodes"),
 )
-_OTHER_NODES = operator_form("--", call_form("lists", "append", _NODES), list_form(call_form("erlang", "node")))
-_MNESIA = if_form(operator_form("=:=", _OTHER_NODES, EMPTY), atom_form(_NO_TABLE), atom_form(_SHARED_MNESIA))
-_TABLE = if_form(operator_form("=/=", _RABBITMQ, _UNDEFINED), _PARTITIONS, try_catch(_MNESIA, atom_form(_NO_TABLE)))
+_OTHER_NODES = erlang_operator("--", erlang_call("lists", "append", _NODES), erlang_list(erlang_call("erlang", "node")))
+_MNESIA = erlang_if(erlang_operator("=:=", _OTHER_NODES, EMPTY), erlang_atom(_NO_TABLE), erlang_atom(_SHARED_MNESIA))
+_TABLE = erlang_if(
+    erlang_operator("=/=", _RABBITMQ, _UNDEFINED), _PARTITIONS, try_catch(_MNESIA, erlang_atom(_NO_TABLE))
+)
 
 
 def build_table_probe_call(timeout: float) -> RemoteCall:

@@ -16,56 +16,56 @@ from ..._model.policy import REJOIN_WINDOW
 from ..common.beam.forms import (
     EMPTY,
     Form,
-    atom_form,
-    block_form,
-    call_form,
+    erlang_atom,
+    erlang_block,
+    erlang_call,
+    erlang_if,
+    erlang_integer,
+    erlang_length,
+    erlang_match,
+    erlang_operator,
+    erlang_tuple,
+    erlang_variable,
     eval_call,
-    if_form,
-    integer_form,
-    length_form,
-    match_form,
-    operator_form,
-    tuple_form,
-    variable_form,
 )
 from .table_probe import MAY_HAVE_TABLE
 
 _LONG_AGO = 10**9
 
-_NOW = call_form("erlang", "monotonic_time", atom_form("second"))
-_REJOIN_MARK_KEY = atom_form("selfheal_cluster_rejoined")
-MARK_REJOIN = call_form("persistent_term", "put", _REJOIN_MARK_KEY, _NOW)
+_NOW = erlang_call("erlang", "monotonic_time", erlang_atom("second"))
+_REJOIN_MARK_KEY = erlang_atom("selfheal_cluster_rejoined")
+MARK_REJOIN = erlang_call("persistent_term", "put", _REJOIN_MARK_KEY, _NOW)
 """Erlang code with which a member records that it is about to leave and rejoin. A restart discards the mark."""
 
-_DESIRED, _VISIBLE, _MISSING = (variable_form(name) for name in ("Desired", "Visible", "Missing"))
+_DESIRED, _VISIBLE, _MISSING = (erlang_variable(name) for name in ("Desired", "Visible", "Missing"))
 _COMPARE = (
-    match_form(_VISIBLE, call_form("erlang", "nodes", atom_form("visible"))),
-    match_form(_MISSING, operator_form("--", _DESIRED, _VISIBLE)),
+    erlang_match(_VISIBLE, erlang_call("erlang", "nodes", erlang_atom("visible"))),
+    erlang_match(_MISSING, erlang_operator("--", _DESIRED, _VISIBLE)),
 )
-_NO_EXTRA_PEERS = operator_form(
-    "=:=", length_form(_VISIBLE), operator_form("-", length_form(_DESIRED), length_form(_MISSING))
+_NO_EXTRA_PEERS = erlang_operator(
+    "=:=", erlang_length(_VISIBLE), erlang_operator("-", erlang_length(_DESIRED), erlang_length(_MISSING))
 )
 _STATE = (
     _MISSING,
-    if_form(_NO_EXTRA_PEERS, EMPTY, operator_form("--", _VISIBLE, _DESIRED)),
-    call_form("erlang", "nodes", atom_form("hidden")),
-    call_form("init", "get_status"),
-    if_form(
-        operator_form("=:=", _VISIBLE, EMPTY),
-        call_form("init", "get_argument", atom_form("hidden")),
-        atom_form("error"),
+    erlang_if(_NO_EXTRA_PEERS, EMPTY, erlang_operator("--", _VISIBLE, _DESIRED)),
+    erlang_call("erlang", "nodes", erlang_atom("hidden")),
+    erlang_call("init", "get_status"),
+    erlang_if(
+        erlang_operator("=:=", _VISIBLE, EMPTY),
+        erlang_call("init", "get_argument", erlang_atom("hidden")),
+        erlang_atom("error"),
     ),
-    call_form("application", "get_env", atom_form("kernel"), atom_form("prevent_overlapping_partitions")),
-    call_form("application", "get_env", atom_form("kernel"), atom_form("connect_all")),
-    call_form("application", "get_env", atom_form("kernel"), atom_form("dist_auto_connect")),
-    operator_form(
+    erlang_call("application", "get_env", erlang_atom("kernel"), erlang_atom("prevent_overlapping_partitions")),
+    erlang_call("application", "get_env", erlang_atom("kernel"), erlang_atom("connect_all")),
+    erlang_call("application", "get_env", erlang_atom("kernel"), erlang_atom("dist_auto_connect")),
+    erlang_operator(
         "-",
         _NOW,
-        call_form("persistent_term", "get", _REJOIN_MARK_KEY, operator_form("-", _NOW, integer_form(_LONG_AGO))),
+        erlang_call("persistent_term", "get", _REJOIN_MARK_KEY, erlang_operator("-", _NOW, erlang_integer(_LONG_AGO))),
     ),
 )
-_SYNCED = call_form(
-    "gen_server", "call", atom_form("global_name_server"), atom_form("get_synced"), variable_form("Milliseconds")
+_SYNCED = erlang_call(
+    "gen_server", "call", erlang_atom("global_name_server"), erlang_atom("get_synced"), erlang_variable("Milliseconds")
 )
 
 
@@ -83,12 +83,12 @@ class StateQuery:
     def __init__(self, desired: Collection[str], global_timeout: float, mesh_only: bool = False) -> None:
         self.desired = frozenset(desired)
         self._milliseconds = int(global_timeout * 1000)
-        self._has_table = atom_form("false") if mesh_only else MAY_HAVE_TABLE
-        self.with_global = self._build_call(operator_form("--", _VISIBLE, _SYNCED))
+        self._has_table = erlang_atom("false") if mesh_only else MAY_HAVE_TABLE
+        self.with_global = self._build_call(erlang_operator("--", _VISIBLE, _SYNCED))
         self.without_global = self._build_call(_VISIBLE)
 
     def _build_call(self, unsynced: Form) -> RemoteCall:
-        expression = block_form(*_COMPARE, tuple_form(*_STATE, self._has_table, unsynced))
+        expression = erlang_block(*_COMPARE, erlang_tuple(*_STATE, self._has_table, unsynced))
         names = [Atom(name) for name in sorted(self.desired)]
         return eval_call(expression, {"Desired": names, "Milliseconds": self._milliseconds})
 

@@ -103,7 +103,7 @@ class ExecMembers:
         """Return True if an undesired name may belong to a node that discovery lists under another name."""
         return name in self._possible_aliases
 
-    async def run(self, template: CommandTemplate, observer: str, node: Optional[str] = None) -> bytes:
+    async def run_command(self, template: CommandTemplate, observer: str, node: Optional[str] = None) -> bytes:
         """Run one of the topology's commands.
 
         :raises UnreachableError: a placeholder has no value, or the command failed.
@@ -127,7 +127,7 @@ class ExecMembers:
 
         async def run_for_action(action: Action) -> None:
             try:
-                await self.run(template, str(action.observer), action.node)
+                await self.run_command(template, str(action.observer), action.node)
                 problems[action] = None
             except UnreachableError as error:
                 problems[action] = error.reason
@@ -167,7 +167,7 @@ class ExecMembers:
     async def _read_member_list(self, name: str) -> Optional[ListedNames]:
         phase = COMMAND
         try:
-            printed = await self.run(self._list_nodes, name)
+            printed = await self.run_command(self._list_nodes, name)
             phase = OUTPUT
             listing = self._read(printed)
         except UnreachableError as error:

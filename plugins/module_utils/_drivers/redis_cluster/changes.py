@@ -199,7 +199,7 @@ class ClusterChanger:
         commands: list[Command] = [("CLUSTER", "SETSLOT", slot, "IMPORTING", source) for slot in slots]
         commands += [("CLUSTER", "COUNTKEYSINSLOT", slot) for slot in slots]
         commands += [("CLUSTER", "SETSLOT", slot, "STABLE") for slot in slots]
-        replies = await self._connection_to_member(name).pipeline(commands, GOSSIP)
+        replies = await self._connection_to_member(name).run_pipeline(commands, GOSSIP)
         return any(replies[len(slots) : 2 * len(slots)])
 
     def _may_redirect_migration(self, migration: Migration) -> bool:

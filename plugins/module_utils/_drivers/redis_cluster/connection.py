@@ -155,17 +155,17 @@ class NodeConnection:
         raise failure
 
     async def call(self, *command: Union[str, bytes, int]) -> Any:
-        """Run one command and return its reply. See :meth:`pipeline`."""
-        return (await self.pipeline([command]))[0]
+        """Run one command and return its reply. See :meth:`run_pipeline`."""
+        return (await self.run_pipeline([command]))[0]
 
     async def run_status_commands(self, commands: Sequence[Command], timeout: Optional[float] = None) -> None:
-        """Run commands that reply with a status, and check each status. See :meth:`pipeline`."""
-        for reply in await self.pipeline(commands, timeout):
+        """Run commands that reply with a status, and check each status. See :meth:`run_pipeline`."""
+        for reply in await self.run_pipeline(commands, timeout):
             if not (isinstance(reply, bytes) and reply.startswith((b"OK", b"NOKEY", b"BUMPED", b"STILL"))):
                 self.close()
                 raise NoReplyError(f"{self} sent a reply that is not from Redis")
 
-    async def pipeline(self, commands: Sequence[Command], timeout: Optional[float] = None) -> list[Any]:
+    async def run_pipeline(self, commands: Sequence[Command], timeout: Optional[float] = None) -> list[Any]:
         """Send commands at once, and return their replies.
 
         :raises UnreachableError: the connection is closed, or has just failed.

@@ -106,7 +106,7 @@ class KeyMigration:
         # REPLACE: a key that is on both nodes after a failed call is current on the source, which still serves it.
         migrate: Command = ("MIGRATE", ip, port, "", 0, _MIGRATE_TIMEOUT * 1000, "REPLACE", *login, "KEYS")
         while slots:
-            replies = await source.pipeline([("CLUSTER", "GETKEYSINSLOT", slot, _KEYS_PER_CALL) for slot in slots])
+            replies = await source.run_pipeline([("CLUSTER", "GETKEYSINSLOT", slot, _KEYS_PER_CALL) for slot in slots])
             keys = {slot: found for slot, found in zip(slots, map(parse_keys, replies)) if found}
             for calls in _split_into_pipelines(migrate, keys):
                 await source.run_status_commands(calls, _MIGRATE_TIMEOUT + self._access.timeout)

@@ -155,7 +155,7 @@ class RedisNodes:
     async def _find_other_lock_holder(self, connection: NodeConnection) -> Optional[str]:
         commands = [("CLIENT", "SETNAME", self._lock_name), ("CLIENT", "LIST", "TYPE", "normal")]
         try:
-            _named, clients = await connection.pipeline(commands)
+            _named, clients = await connection.run_pipeline(commands)
         except UnreachableError as error:
             raise CommandRefusedError(f"the cluster could not be locked: {error}") from None
         holders = _LOCK_HOLDER.findall(clients.decode("utf-8", "replace")) if isinstance(clients, bytes) else []
@@ -166,7 +166,7 @@ class RedisNodes:
 
 async def _read_node_report(connection: NodeConnection) -> NodeReport:
     try:
-        text, nodes, state = await connection.pipeline([_INFO, *_CLUSTER_VIEW])
+        text, nodes, state = await connection.run_pipeline([_INFO, *_CLUSTER_VIEW])
     except CommandRefusedError:
         # INFO tells a Sentinel, a standalone server and an old release apart.
         problem = why_server_is_unsupported(parse_info(await connection.call("INFO", "server")))

@@ -18,70 +18,70 @@ Form = Tuple[Any, ...]
 EMPTY: Form = (Atom("nil"), 0)
 
 
-def atom_form(name: str) -> Form:
+def erlang_atom(name: str) -> Form:
     return (Atom("atom"), 0, Atom(name))
 
 
-def integer_form(value: int) -> Form:
+def erlang_integer(value: int) -> Form:
     return (Atom("integer"), 0, value)
 
 
-def variable_form(name: str) -> Form:
+def erlang_variable(name: str) -> Form:
     return (Atom("var"), 0, Atom(name))
 
 
-def tuple_form(*parts: Form) -> Form:
+def erlang_tuple(*parts: Form) -> Form:
     return (Atom("tuple"), 0, list(parts))
 
 
-def list_form(*parts: Form) -> Form:
+def erlang_list(*parts: Form) -> Form:
     form = EMPTY
     for part in reversed(parts):
         form = (Atom("cons"), 0, part, form)
     return form
 
 
-def call_form(module: str, function: str, *args: Form) -> Form:
-    return (Atom("call"), 0, (Atom("remote"), 0, atom_form(module), atom_form(function)), list(args))
+def erlang_call(module: str, function: str, *args: Form) -> Form:
+    return (Atom("call"), 0, (Atom("remote"), 0, erlang_atom(module), erlang_atom(function)), list(args))
 
 
-def length_form(value: Form) -> Form:
-    return call_form("erlang", "length", value)
+def erlang_length(value: Form) -> Form:
+    return erlang_call("erlang", "length", value)
 
 
-def operator_form(operator: str, one: Form, other: Form) -> Form:
+def erlang_operator(operator: str, one: Form, other: Form) -> Form:
     return (Atom("op"), 0, Atom(operator), one, other)
 
 
-def match_form(pattern: Form, value: Form) -> Form:
+def erlang_match(pattern: Form, value: Form) -> Form:
     return (Atom("match"), 0, pattern, value)
 
 
-def block_form(*expressions: Form) -> Form:
+def erlang_block(*expressions: Form) -> Form:
     return (Atom("block"), 0, list(expressions))
 
 
-def if_form(condition: Form, yes: Form, no: Form) -> Form:
+def erlang_if(condition: Form, yes: Form, no: Form) -> Form:
     clauses: list[Form] = [
-        (Atom("clause"), 0, [atom_form(name)], [], [body]) for name, body in (("true", yes), ("false", no))
+        (Atom("clause"), 0, [erlang_atom(name)], [], [body]) for name, body in (("true", yes), ("false", no))
     ]
     return (Atom("case"), 0, condition, clauses)
 
 
 def try_catch(body: Form, handler: Form) -> Form:
     """Build ``try Body catch _:_ -> Handler end``. Variables that the body binds are unbound in the handler."""
-    any_exception = tuple_form(variable_form("_"), variable_form("_"), variable_form("_"))
+    any_exception = erlang_tuple(erlang_variable("_"), erlang_variable("_"), erlang_variable("_"))
     return (Atom("try"), 0, [body], [], [(Atom("clause"), 0, [any_exception], [], [handler])], [])
 
 
-def fun_form(body: Form) -> Form:
+def erlang_fun(body: Form) -> Form:
     """Build an Erlang fun that takes no arguments."""
     return (Atom("fun"), 0, (Atom("clauses"), [(Atom("clause"), 0, [], [], [body])]))
 
 
 def list_filter(name: str, source: Form, *conditions: Form) -> Form:
     """Build the filtering list comprehension ``[Name || Name <- Source, Conditions...]``."""
-    return (Atom("lc"), 0, variable_form(name), [(Atom("generate"), 0, variable_form(name), source), *conditions])
+    return (Atom("lc"), 0, erlang_variable(name), [(Atom("generate"), 0, erlang_variable(name), source), *conditions])
 
 
 def list_comprehension(pattern: Form, source: Form, value: Form) -> Form:
@@ -106,12 +106,12 @@ def eval_script_call(source: str, bindings: Mapping[str, Any]) -> RemoteCall:
     :param source: expressions, the last of which yields the answer. It never contains outside data.
     :param bindings: the values of its variables, by name.
     """
-    second, none = integer_form(2), atom_form("none")
-    tokens = call_form("erlang", "element", second, call_form("erl_scan", "string", variable_form("Source")))
-    parsed = call_form(
-        "erlang", "hd", call_form("erlang", "element", second, call_form("erl_parse", "parse_exprs", tokens))
+    second, none = erlang_integer(2), erlang_atom("none")
+    tokens = erlang_call("erlang", "element", second, erlang_call("erl_scan", "string", erlang_variable("Source")))
+    parsed = erlang_call(
+        "erlang", "hd", erlang_call("erlang", "element", second, erlang_call("erl_parse", "parse_exprs", tokens))
     )
-    answer = call_form("erl_eval", "expr", parsed, variable_form("Bindings"), none, none, atom_form("value"))
+    answer = erlang_call("erl_eval", "expr", parsed, erlang_variable("Bindings"), none, none, erlang_atom("value"))
     # erl_eval needs the bindings sorted by name.
     bound = [(Atom(name), bindings[name]) for name in sorted(bindings)]
     return eval_call(answer, {"Source": charlist(f"begin {source} end."), "Bindings": bound})

@@ -135,7 +135,7 @@ def test_unreachable_node_whose_name_does_not_resolve_is_a_possible_match_for_an
 
 
 def aliases(snapshot: Snapshot) -> Mapping[str, str]:
-    found = snapshot.aliases
+    found = snapshot.member_names_by_alias
     assert not table(snapshot).missing & found.keys()
     return found
 

@@ -51,7 +51,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes i
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import verdicts
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import find_verdicts
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.holds_data import DataTableRules
 
 A, B, C, D, E = (f"rabbit@{letter}" for letter in "abcde")
@@ -130,7 +130,7 @@ def planned(views: Views, *desired: str, partial: bool = False, stopping: str = 
     nodes = [Node(name, state=TERMINATING if name == stopping else READY) for name in desired]
     discovery = Discovery.partial(nodes, ["a page is missing"]) if partial else Discovery.complete(nodes)
     todo = plan(discovery, observation, TOPOLOGY.policy, DataTableRules(reversible=False))
-    return Result(observation, todo, verdicts(discovery, observation, todo)[0])
+    return Result(observation, todo, find_verdicts(discovery, observation, todo)[0])
 
 
 def test_fresh_nodes_form_a_cluster_only_when_all_listed_nodes_respond() -> None:

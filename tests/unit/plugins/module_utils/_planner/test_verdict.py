@@ -22,7 +22,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import verdicts
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import find_verdicts
 from hypothesis import given
 
 from .plans import AT_ONCE, EXCLUSIVE, JOINS_ALONE, PAIRWISE, discovered, mesh, name, seen_down, without
@@ -30,7 +30,7 @@ from .scenarios import scenarios
 
 
 def found(discovery, observation, rules=EXCLUSIVE, policy=AT_ONCE):
-    return verdicts(discovery, observation, plan(discovery, observation, policy, rules))
+    return find_verdicts(discovery, observation, plan(discovery, observation, policy, rules))
 
 
 def with_state(number, state):
@@ -45,14 +45,14 @@ def test_fully_linked_cluster_is_whole(rules) -> None:
 
 def test_failed_discovery_gives_only_the_discovery_failed_verdict() -> None:
     failed = Discovery.failed(["403"])
-    assert verdicts(failed, mesh((1, 2, 3)), plan(discovered(1), mesh((1,)), AT_ONCE, EXCLUSIVE)) == (
+    assert find_verdicts(failed, mesh((1, 2, 3)), plan(discovered(1), mesh((1,)), AT_ONCE, EXCLUSIVE)) == (
         "discovery_failed",
     )
 
 
 def test_a_run_that_saw_no_cluster_has_no_verdict() -> None:
-    assert verdicts(None, Observation({}), None) == ()
-    assert verdicts(discovered(1, 2), Observation({}), None) == ()
+    assert find_verdicts(None, Observation({}), None) == ()
+    assert find_verdicts(discovered(1, 2), Observation({}), None) == ()
 
 
 def test_verdict_is_no_node_answers_if_all_nodes_are_unreachable() -> None:
@@ -115,7 +115,7 @@ def test_verdict_is_whole_only_if_converged_and_fully_known(scenario) -> None:
     if scenario.discovery.status == FAILED:
         return
     planned = plan(scenario.discovery, scenario.observation, scenario.policy, scenario.rules)
-    words = verdicts(scenario.discovery, scenario.observation, planned)
+    words = find_verdicts(scenario.discovery, scenario.observation, planned)
     assert list(words) == [word for word in VERDICTS if word in words]
     assert words
     if words == ("whole",):
