@@ -57,7 +57,8 @@ class Writer:
 
     def lost(self, member: Member) -> list[str]:
         """Return the acknowledged keys that the member does not have."""
-        return [key for key in self.written if not member.call("kv/range", key=key).get("kvs")]
+        stored = member.call("kv/range", key=_encoded("key"), range_end=_encoded("kez"), keys_only=True).get("kvs", [])
+        return sorted(set(self.written) - {entry["key"] for entry in stored})
 
 
 def _encoded(text: str) -> str:

@@ -20,9 +20,8 @@ import os
 import shutil
 import signal
 import subprocess
-import urllib.request
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -129,31 +128,27 @@ class Member:
 
     def call(self, what: str, timeout: float = 10, **content: Any) -> Any:
         """Return the reply of its JSON gateway, even if it is an error."""
-        try:
-            with self._request(f"v3/{what}", timeout, json.dumps(content).encode()) as reply:
-                return json.load(reply)
-        except urllib.error.HTTPError as error:
-            return json.load(error)
+        return self._request(f"/v3/{what}", timeout, json.dumps(content).encode())
 
     def is_healthy(self) -> bool:
         try:
-            with self._request("health", 5) as reply:
-                return bool(json.load(reply)["health"] == "true")
-        except (OSError, http.client.HTTPException):
+            return bool(self._request("/health", 5)["health"] == "true")
+        except (OSError, ValueError, KeyError, http.client.HTTPException):
             return False
 
     def _request(self, path: str, timeout: float, content: bytes | None = None) -> Any:
-        context = None
+        """Return the JSON reply. urllib would load the system's certificates for each request, even without TLS."""
         if self._tls:
             context = self._tls.trusting()
             context.check_hostname = False
             context.load_cert_chain(str(self._client_certificate))
-        request = urllib.request.Request(f"{self.url}/{path}", content)
-        if self.token:
-            request.add_header("Authorization", self.token)
-        # No proxy: the address may be in a network namespace of the test.
-        handlers = (urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
-        return urllib.request.build_opener(*(handlers if context else handlers[:1])).open(request, timeout=timeout)
+            connection = http.client.HTTPSConnection(self.address, self.port, timeout=timeout, context=context)
+        else:
+            connection = http.client.HTTPConnection(self.address, self.port, timeout=timeout)
+        with closing(connection):
+            headers = {"Authorization": self.token} if self.token else {}
+            connection.request("GET" if content is None else "POST", path, content, headers)
+            return json.load(connection.getresponse())
 
     def leads(self) -> bool:
         status = self.call("maintenance/status")
