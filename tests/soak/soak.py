@@ -269,6 +269,10 @@ class Soak:
         """Check the verdict ``whole``. Return False if the cluster broke after the run, and a new run notices that."""
         for server in self._listed:
             peers = [one for one in self._listed if self._network.are_connected(one.name, server.name)]
+            if server.is_up and peers == [server] and not self._system.sees_partitions_at_once:
+                time.sleep(self._system.detection_time)
+                if not _is_whole(self._run(Step("wait"), _RUN_UNDER_FAULTS)):
+                    return False
             if not server.is_up or peers == [server]:
                 raise Violation(f"the verdict is whole, but {server.name} is {'isolated' if server.is_up else 'down'}")
         deadline = time.monotonic() + _CONDITION

@@ -23,12 +23,14 @@ MEMBERS = "members"
 
 class System(ABC):
     """``fewest_servers``, ``most_servers``: how many servers the source lists at first, and at most.
-    ``detection_time``: the seconds that a server needs to notice an unresponsive peer."""
+    ``detection_time``: the seconds that a server needs to notice an unresponsive peer.
+    ``sees_partitions_at_once``: False if the driver learns of a partition only after ``detection_time``."""
 
     driver: str
     fewest_servers = 3
     most_servers: int
     detection_time: float
+    sees_partitions_at_once = True
 
     @abstractmethod
     def options(self) -> Options:

@@ -35,6 +35,7 @@ class RedisCluster(System):
     fewest_servers = 6
     most_servers = 8
     detection_time = 8.0
+    sees_partitions_at_once = False
 
     def __init__(self) -> None:
         self._servers: dict[str, Server] = {}
