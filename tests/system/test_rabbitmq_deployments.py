@@ -126,6 +126,11 @@ class TestClusterWithQueues:
         wait_until_whole(nodes[:3], tmp_path_factory.mktemp("state"))
         return nodes
 
+    @pytest.fixture(autouse=True)
+    def first_node_leads(self, nodes: list[Rabbit]) -> None:
+        """No test kills the first node. On 3.10, an election that needs every remaining member can get stuck."""
+        nodes[0].lead_coordinator()
+
     @pytest.mark.parametrize(
         ("create", "delete", "named"),
         [
@@ -319,6 +324,24 @@ class TestClusterWithQueues:
         assert result["verdict"] == "whole", warnings(result)
         with client(staying[0].address) as shop:
             shop.publish("log", b"2")
+
+    def test_streams_are_not_grown_while_the_stream_coordinator_has_no_leader(
+        self, nodes: list[Rabbit], tmp_path: Path
+    ) -> None:
+        members, server = nodes[:3], "coordination, {rabbit_stream_coordinator, node()}"
+        with client(nodes[0].address) as shop:
+            shop.declare("audit", "stream")
+        eval_from_guide(nodes[0], "delete_replica", VHOST="/", STREAM="audit", NODE=nodes[2].name)
+        wait_until(lambda: nodes[0].replicas("audit") == names(nodes[:2]), 60, "the stream to drop the replica")
+        wait_until_whole(members, tmp_path)
+        for node in nodes[:2]:
+            node.eval(f"ra:stop_server({server})")
+        result = heal(members, tmp_path, **GROW)
+        assert nodes[0].replicas("audit") == names(nodes[:2])
+        assert (result["verdict"], "has no leader" in warnings(result)) == ("not_whole", True), warnings(result)
+        for node in nodes[:2]:
+            node.eval(f"ra:restart_server({server})")
+        wait_until_whole(members, tmp_path)
 
     def test_command_in_the_guide_removes_a_stream_replica_on_a_node_that_is_down(self, nodes: list[Rabbit]) -> None:
         nodes[2].kill()

@@ -227,6 +227,12 @@ class Rabbit(Beam):
         """Return the nodes in the Raft group of the stream coordinator."""
         return self.names("[Node || {_, Node} <- element(2, ra:members({rabbit_stream_coordinator, node()}))]")
 
+    def lead_coordinator(self) -> None:
+        """Make this node the leader of the stream coordinator."""
+        server = "{rabbit_stream_coordinator, node()}"
+        transfer = f"catch ra:transfer_leadership({server}, {server})"
+        wait_until(lambda: self.eval(transfer) == "already_leader", 60, f"{self.name} to lead the stream coordinator")
+
     def forget_member(self, node: Rabbit) -> None:
         """Forget a member without removing its replicas, as the clean-up of peer discovery does."""
         function = "rabbit_db_cluster:forget_member" if self._has_db_cluster() else "rabbit_mnesia:forget_cluster_node"

@@ -217,10 +217,10 @@ def _link(text: str) -> str:
 
 ADD_REPLICAS = _link(r"""
 F@stream_coordinators F@with_change_lock F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority
-F@local_replicas F@mirror_nodes F@replica_nodes F@local_problem F@replica_problems F@survey_replicas
+F@local_replicas F@mirror_nodes F@replica_nodes F@local_problem F@replica_problems F@survey_replicas F@poll F@wait_until
 F@save_pending_replicas F@pending_replicas F@add_pending_replicas F@quorum_queues F@replica_problem F@voters
-F@has_quorum F@find_queue F@find_quorum_queue F@others_hold_all_messages F@has_replica_on F@poll F@wait_until
-F@delete_stream_replica F@members
+F@has_quorum F@find_queue F@find_quorum_queue F@others_hold_all_messages F@has_replica_on F@delete_stream_replica
+F@members
 
 F@replace_replica = fun (Node, VHost, Name) -> rabbit_quorum_queue:delete_member(VHost, Name, Node), IsStillListed =
 lists:any(fun(Queue) -> F@has_replica_on(Node, Queue) end, F@find_quorum_queue(VHost, Name)), not IsStillListed andalso
@@ -240,16 +240,17 @@ Name, Node) end end, F@grow = fun (Queue, Node, []) -> F@add_replica(Queue, Node
 {resource, VHost, _, Name} = amqqueue:get_name(Queue), F@wait_until(fun() -> lists:all(fun(Current) -> case [Other ||
 Other <- Forgotten, F@has_replica_on(Other, Current)] of [] -> F@add_replica(Current, Node) =:= ok; [Other | _] ->
 F@delete_replica(Current, Other), false end end, F@find_queue(VHost, Name)) end) end, F@grow_all = fun (Node, Members,
-Survey) -> [F@grow(Queue, Node, F@replica_nodes(Queue) -- Members) || Queue <- F@all_queues(), F@needs_majority(Queue),
-not F@has_replica_on(Node, Queue), F@has_quorum(Queue, Survey)] end, F@is_coordinator_member = fun (Node, Coordinators)
--> case ra:members(Coordinators) of {ok, Servers, _} -> lists:member({rabbit_stream_coordinator, Node}, Servers); _ ->
-false end end, F@add_to_coordinator = fun (Node, Coordinators) -> F@wait_until(fun() -> F@is_coordinator_member(Node,
-Coordinators) orelse begin [ra:cast_aux_command(Server, maybe_resize_coordinator_cluster) || Server <- Coordinators],
-false end end) end, F@main = fun (#{node := Node, members := Members, listed := Listed, store := Store, grow := Grow})
--> Coordinators = F@stream_coordinators(Members, Node), F@with_change_lock(Members, fun() -> Survey =
-F@survey_replicas([Node | Members]), F@restore_replicas(Node, Survey), Grow andalso F@grow_all(Node, Listed ++
-F@members(Store), Survey), Coordinators =:= [] orelse F@add_to_coordinator(Node, Coordinators), ok end) end,
-F@main(Script@inputs)
+Survey, IsCoordinated) -> [F@grow(Queue, Node, F@replica_nodes(Queue) -- Members) || Queue <- F@all_queues(),
+F@needs_majority(Queue), IsCoordinated orelse not F@is_stream(Queue), not F@has_replica_on(Node, Queue),
+F@has_quorum(Queue, Survey)] end, F@is_coordinator_member = fun (Node, Coordinators) -> case ra:members(Coordinators) of
+{ok, Servers, _} -> lists:member({rabbit_stream_coordinator, Node}, Servers); _ -> false end end, F@add_to_coordinator =
+fun (Node, Coordinators) -> F@wait_until(fun() -> F@is_coordinator_member(Node, Coordinators) orelse begin
+[ra:cast_aux_command(Server, maybe_resize_coordinator_cluster) || Server <- Coordinators], false end end) end, F@main =
+fun (#{node := Node, members := Members, listed := Listed, store := Store, grow := Grow}) -> Coordinators =
+F@stream_coordinators(Members, Node), F@with_change_lock(Members, fun() -> Survey = F@survey_replicas([Node | Members]),
+IsCoordinated = Coordinators =/= [] andalso F@wait_until(fun() -> element(1, ra:members(Coordinators)) =:= ok end),
+F@restore_replicas(Node, Survey), Grow andalso F@grow_all(Node, Listed ++ F@members(Store), Survey, IsCoordinated),
+IsCoordinated andalso F@add_to_coordinator(Node, Coordinators), ok end) end, F@main(Script@inputs)
 """)
 
 AT_RISK = _link(r"""

@@ -20,6 +20,7 @@
 %%   4. With grow, add a replica of every quorum queue and stream that has a quorum. First remove its replicas on
 %%      forgotten nodes, which would raise the quorum and never vote.
 %%   5. Make the stream coordinator add the node now. By itself it takes up to half a minute.
+%%   Steps 4 and 5 leave out the streams and the coordinator if the coordinator has no leader.
 -module(add_replicas).
 -export([main/1]).
 -import(cluster, [members/1, with_change_lock/2, wait_until/1, stream_coordinators/2]).
@@ -32,10 +33,11 @@ main(#{node := Node, members := Members, listed := Listed, store := Store, grow 
     Coordinators = stream_coordinators(Members, Node),
     with_change_lock(Members, fun() ->
         Survey = survey_replicas([Node | Members]),
+        IsCoordinated = Coordinators =/= [] andalso wait_until(fun() -> element(1, ra:members(Coordinators)) =:= ok end),
         restore_replicas(Node, Survey),
         %% Khepri returns an empty list if its query fails. Every replica would then seem to be on a forgotten node.
-        Grow andalso grow_all(Node, Listed ++ members(Store), Survey),
-        Coordinators =:= [] orelse add_to_coordinator(Node, Coordinators),
+        Grow andalso grow_all(Node, Listed ++ members(Store), Survey, IsCoordinated),
+        IsCoordinated andalso add_to_coordinator(Node, Coordinators),
         ok
     end).
 
@@ -73,9 +75,11 @@ replace_replica(Node, VHost, Name) ->
     IsStillListed = lists:any(fun(Queue) -> has_replica_on(Node, Queue) end, find_quorum_queue(VHost, Name)),
     not IsStillListed andalso rabbit_quorum_queue:add_member(VHost, Name, Node, 5000) =:= ok.
 
-grow_all(Node, Members, Survey) ->
+%% Without a leader of the stream coordinator, each change of a stream would block for minutes.
+grow_all(Node, Members, Survey, IsCoordinated) ->
     [grow(Queue, Node, replica_nodes(Queue) -- Members)
-     || Queue <- all_queues(), needs_majority(Queue), not has_replica_on(Node, Queue), has_quorum(Queue, Survey)].
+     || Queue <- all_queues(), needs_majority(Queue), IsCoordinated orelse not is_stream(Queue),
+        not has_replica_on(Node, Queue), has_quorum(Queue, Survey)].
 
 grow(Queue, Node, []) ->
     add_replica(Queue, Node);
