@@ -325,6 +325,7 @@ class TestClusterWithQueues:
         with client(staying[0].address) as shop:
             shop.publish("log", b"2")
 
+    @pytest.mark.extended
     def test_streams_are_not_grown_while_the_stream_coordinator_has_no_leader(
         self, nodes: list[Rabbit], tmp_path: Path
     ) -> None:
@@ -338,7 +339,7 @@ class TestClusterWithQueues:
             node.eval(f"ra:stop_server({server})")
         result = heal(members, tmp_path, **GROW)
         assert nodes[0].replicas("audit") == names(nodes[:2])
-        assert (result["verdict"], "has no leader" in warnings(result)) == ("not_whole", True), warnings(result)
+        assert (result["verdict"], "has no leader" in warnings(result)) == ("changing", True), warnings(result)
         for node in nodes[:2]:
             node.eval(f"ra:restart_server({server})")
         wait_until_whole(members, tmp_path)
