@@ -1,7 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the module ``maintenance``. A task that only names its topology takes the options from the inventory."""
+"""The action plugin for the module ``maintenance``.
+
+If a task gives only the name of a topology, the other options are read from the inventory.
+"""
 
 from __future__ import annotations
 
@@ -40,7 +43,7 @@ class ActionModule(ModuleAction):
 
     @cached_property
     def _topology_host(self) -> TopologyHost | None:
-        """The inventory host that has the topology's options, or None if the task has them all."""
+        """The inventory host whose variables hold the topology's options; None if the task's arguments give them."""
         variables, given = self._variables, self._task.args
         if "strategy" in given:
             return None
@@ -59,7 +62,7 @@ class ActionModule(ModuleAction):
 
     @property
     def _runs_for_another_host(self) -> bool:
-        """Whether the task's host is not its topology's host, so that the task's own connection must not be used."""
+        """Whether the task targets a host other than the topology's host. If so, its connection must not be used."""
         target = self._task.delegate_to or self._variables["inventory_hostname"]
         return self._topology_host is not None and self._topology_host.name != target
 

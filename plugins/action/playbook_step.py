@@ -93,9 +93,10 @@ class ActionModule(ActionBase):
         }
 
     def _report_topologies(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
-        """Print all topologies if this is the first host of the play, and fail this host if its topology failed.
+        """Print the report on all topologies once per play, and fail the current host if its topology failed.
 
-        With ``run_once`` the task would fail all hosts or none.
+        The play's first host prints the report. ``run_once`` is not used, because the task would fail all hosts or
+        none.
         """
         host, is_check = variables["inventory_hostname"], options["step"] == "check"
         own = host_result(host, variables)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the steps of the playbook ``rolling`` that surround the work on the members."""
+"""The action plugin for the playbook ``rolling``: the steps before and after the work on the members."""
 
 from __future__ import annotations
 

@@ -118,7 +118,10 @@ def _parse_names_by_observer(argument: str, value: Any) -> dict[str, frozenset[s
 
 
 def _earlier_discoveries(discovery: Discovery, policy: Policy, confirmed: Any) -> tuple[Discovery, ...]:
-    """Return the earlier discoveries that ``confirmed`` stands for. ``True`` means as many as the policy requires."""
+    """Return copies of the discovery, to stand in for the earlier polls that confirm a removal.
+
+    :param confirmed: the number of polls that agreed, or True for as many as the policy requires.
+    """
     count = (policy.confirmations if confirmed else 1) if isinstance(confirmed, bool) else confirmed
     if not isinstance(count, int) or count < 1:
         raise ValueError(f"confirmed must be true, false or a number of discoveries, not {confirmed!r}")

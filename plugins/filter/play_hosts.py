@@ -42,7 +42,7 @@ def play_hosts(variables: Any, play: str, allow: list[str] | None = None) -> lis
 
 
 def why_no_topologies(topologies: list[str], sources: list[str], limit: str | None = None, inside: Any = ()) -> str:
-    """Return why a playbook would have no topology to work on, or an empty string."""
+    """Return a message that explains why a playbook has no topology to work on; empty if it has one."""
     if context.CLIARGS.get("syntax"):
         return ""
     missing = [source for source in map(str, sources) if "," not in source and not Path(source).exists()]

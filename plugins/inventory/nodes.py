@@ -203,7 +203,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                     self._call_and_collect_errors(topology, self._add_nodes, topology, nodes_by_topology[topology])
 
     def _check_top_level_keys(self, path: str) -> None:
-        """Check the file's top-level keys first. Ansible would ignore a misspelt option and report a missing one."""
+        """Check the file's top-level keys early: Ansible would report a misspelt option only as a missing option."""
         document = parse_inventory_text(
             self.loader.get_text_file_contents(path).rstrip()
         )  # as the lookup ``file`` returns it
@@ -252,7 +252,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         return True
 
     def _register_topology_file(self, topology: str, path: str) -> list[str]:
-        """Record that ``path`` defines the topology, and return all files of this inventory that do."""
+        """Record that a file defines the topology, and return all inventory files that define it so far."""
         files = _FILES_BY_INVENTORY.setdefault(self.inventory, {}).setdefault(topology, {})
         files.setdefault(os.path.realpath(path), path)
         return list(files.values())
@@ -260,7 +260,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
     def _check_name_unused(self, topology: str) -> None:
         """Check that the topology's name is not already used in the inventory.
 
-        :raises PluginError: a group or a host has this name, and its tasks would now run on the controller.
+        :raises PluginError: a group or another host has this name. Plays meant for that group or host would run on the
+            controller instead.
         """
         known = self.inventory.hosts.get(topology)
         if known and any(group.name == "topologies" for group in known.get_groups()):
@@ -277,7 +278,10 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             )
 
     def _add_host(self, name: str, group: str) -> Host:
-        """Add a host and return it. Set variables on this object, because a lookup by name would find a group first."""
+        """Add a host to the inventory and return the host object.
+
+        Set variables on the returned object: if they are set by name, a group with the same name gets them instead.
+        """
         return self.inventory.hosts[self.inventory.add_host(name, group)]
 
     def _fetch_nodes(
@@ -389,7 +393,10 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             _set_vars(host, load_host_vars(self.loader, self._path, f"{topology}.{variables['node_name']}"))
 
     def _add_to_keyed_group(self, entry: Any, variables: Mapping[str, Any], host: str, strict: bool) -> None:
-        """Add the host to a keyed group. Convert a number or boolean key to text, since Ansible would make no group."""
+        """Add the host to a group from ``keyed_groups``.
+
+        A key that is a number or a boolean is converted to text, because Ansible would create no group for it.
+        """
         try:
             value = self._compose(entry["key"], variables)
         except Exception:  # Ansible decides below whether this is an error

@@ -102,7 +102,10 @@ class LookupModule(LookupBase):
         return nodes
 
     def _base_directory(self, topology: Any, variables: Mapping[str, Any]) -> str:
-        """Return where relative paths start: beside the topology's cluster file, this host's, or the playbook."""
+        """Return the base directory for relative paths.
+
+        This is the directory of the topology's inventory file, or of the current host's, or else of the playbook.
+        """
         if topology in variables.get("groups", {}).get("topologies", ()):
             variables = variables["hostvars"][topology]
         templar: Any = self._templar
@@ -111,7 +114,7 @@ class LookupModule(LookupBase):
 
 
 def _remove_client_files() -> None:
-    """Remove the keys that the kubernetes client wrote to disk. Its atexit handler does not run in a worker."""
+    """Delete the Kubernetes client's temporary key files. Its own cleanup does not run in an Ansible worker."""
     client: Any = sys.modules.get("kubernetes.config.kube_config")
     if client:
         client._cleanup_temp_files()

@@ -2,7 +2,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The module that waits until a member may stop, and later until it is back."""
+"""The module that waits until a cluster member can be stopped safely, and later until the member has recovered."""
 
 from __future__ import annotations
 

@@ -42,7 +42,7 @@ CallResult = Union[Any, BadRpc]
 
 
 class CallBatch:
-    """A group of remote calls with one future, which resolves when every call has its reply."""
+    """A group of remote calls that are awaited together, through one future."""
 
     def __init__(self, calls: Sequence[RemoteCall], future: asyncio.Future[list[CallResult]]) -> None:
         self.calls = calls
@@ -64,7 +64,7 @@ class CallBatch:
 class PendingCalls:
     """The calls on one connection that are waiting for a reply.
 
-    :param own_name: our node name from the handshake. Replies go to a process with this node name and ``creation``.
+    :param own_name: our node name from the handshake. Replies are addressed to this node.
     :param where: node, address and port, for messages.
     """
 
@@ -124,7 +124,8 @@ class PendingCalls:
     def _parse_reply_header(self, frame: bytes, position: int) -> tuple[int, int]:
         """Parse the start of a ``{Ref, Reply}`` message.
 
-        :returns: the number of our request (0 if the message is not a reply), and the offset of the reply in the frame.
+        :returns: the number of the request that is answered (0 if the message is not a reply), and the offset of the
+            reply in the frame.
         """
         if frame[position : position + 3] != bytes((VERSION, 104, 2)):
             return 0, position
@@ -143,7 +144,7 @@ def _parse_call_result(term: Any, call: RemoteCall, where: str) -> CallResult:
 
 
 def _classify_error(reason: Any) -> tuple[str, Optional[str]]:
-    """Return the error class of a failed call and, for ``undef``, the missing function.
+    """Return the kind of error of a failed call, and the function's name if the function is undefined.
 
     The rest of the reason is dropped, because it may contain secret arguments of the call.
     """

@@ -86,8 +86,9 @@ class NodeConnection(asyncio.Protocol):
         :param others: more IP addresses of the member, tried after ``address``. Invalid entries are ignored.
         :param port: the distribution port. If None, it is looked up in epmd.
         :param own_name: our node name. If None, the member assigns a name.
-        :param first: calls to send with our challenge reply. The member is not authenticated at that point, so they
-            must not contain a secret. :meth:`initial_call_results` returns their results after authentication.
+        :param first: remote calls to send during the handshake, with the challenge reply. The member is not
+            authenticated at that point, so they must not contain a secret. :meth:`initial_call_results` returns their
+            results after authentication.
         :param dial: the function that opens a socket to a port of the member.
         :param tls: the TLS settings, or None for plain TCP. The connection to epmd never uses TLS.
         :param timeout: seconds for the whole operation, including name resolution.

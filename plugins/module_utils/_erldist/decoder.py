@@ -68,7 +68,10 @@ def decode_nested_term_at(data: bytes, position: int) -> tuple[Any, int]:
 
 
 class _TermParser:
-    """A cursor over encoded terms. Each method consumes the bytes it decodes; ``_BY_TAG`` ones start after the tag."""
+    """A parser that reads Erlang terms from a buffer. Each method advances past the bytes that it decodes.
+
+    The methods listed in ``_BY_TAG`` start after the term's tag byte.
+    """
 
     def __init__(self, data: bytes, position: int, max_terms: int) -> None:
         self.position = position

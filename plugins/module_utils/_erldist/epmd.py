@@ -93,14 +93,14 @@ async def list_registered_nodes(host: str, epmd_port: int, timeout: float) -> li
 
 
 def describe_names(registered: Sequence[tuple[str, int]]) -> str:
-    """Return a phrase for messages with the names that an epmd lists."""
+    """Format the node names that are registered with an epmd, for use in a message."""
     found = sorted({make_printable(name[:80]) for name, _port in registered})
     more = f" and {len(found) - _MAX_SHOWN_NAMES} more" if len(found) > _MAX_SHOWN_NAMES else ""
     return f"epmd lists {', '.join(found[:_MAX_SHOWN_NAMES]) or 'no nodes'}{more}"
 
 
 async def _describe_registered_nodes(where: str, address: Address, epmd_port: int, deadline: float, dial: Dial) -> str:
-    """Return the names that epmd lists as a suffix for a message, or nothing if the query fails."""
+    """Query epmd and return its node names as text to append to a message; empty if the query fails."""
     deadline = min(deadline, asyncio.get_running_loop().time() + _NAMES_HINT_TIMEOUT)
     try:
         response = await _query_epmd(
@@ -113,7 +113,7 @@ async def _describe_registered_nodes(where: str, address: Address, epmd_port: in
 
 
 def _is_complete_port_response(response: bytes) -> bool:
-    """Return True if a PORT2_RESP is complete.
+    """Return True if epmd's response to a port lookup (PORT2_RESP) has arrived in full.
 
     Its fields are tag, result, port, type, protocol, two versions, name and extra. For an unknown node it has only the
     tag and the result.

@@ -3,8 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The client side of the Erlang distribution handshake, version 6 (``erl_dist_protocol`` in the ERTS User's Guide).
 
-No I/O: it takes frames and returns bytes to send. We connect as a hidden node: without the flag PUBLISHED the peer does
-not announce us to other nodes. Without DIST_HDR_ATOM_CACHE and FRAGMENTS, every message arrives in one piece.
+This module does no I/O: it takes frames and returns bytes to send. We connect as a hidden node: without the flag
+PUBLISHED the peer does not announce us to other nodes. The flags DIST_HDR_ATOM_CACHE and FRAGMENTS are not set either,
+so every message arrives in one piece.
 """
 
 from __future__ import annotations
@@ -54,8 +55,8 @@ class Handshake:
 
     :param peer: the full name of the expected node.
     :param where: node, address and port, for messages.
-    :param own_name: our node name, or None to let the peer assign one. A fixed name stays in the peer's tables and may
-        already be in use. The peer reuses assigned names for later clients.
+    :param own_name: our node name, or None to let the peer assign one. An assigned name is better: it cannot be in use
+        already, and the peer reuses it later, whereas a fixed name stays in the peer's tables.
     :param length_bytes: the size of a frame's length prefix: 2 over plain TCP, 4 over TLS.
     """
 

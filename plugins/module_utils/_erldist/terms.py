@@ -65,14 +65,14 @@ class ExportFun:
 
 @dataclass(frozen=True)
 class Fun:
-    """A local fun. ``data`` is its encoding after the size field, which only the originating node can interpret."""
+    """An Erlang anonymous function. ``data`` holds its encoded bytes after the size field, which are not decoded."""
 
     data: bytes
 
 
 @dataclass(frozen=True)
 class Bitstring:
-    """An Erlang bitstring. Only the ``last`` (1 to 8) most significant bits of the final byte are used."""
+    """An Erlang bitstring. ``last`` is the number of bits (1 to 8) used in the final byte, from the high end."""
 
     data: bytes
     last: int
@@ -88,7 +88,10 @@ class ImproperList:
 
 @dataclass(frozen=True)
 class MapAsPairs:
-    """An Erlang map that a dict cannot hold: its keys are lists, or are equal only in Python (1 and 1.0)."""
+    """An Erlang map stored as key-value pairs, because its keys do not work in a Python dict.
+
+    Examples are keys that are lists, and the keys 1 and 1.0, which Python treats as equal.
+    """
 
     pairs: tuple[tuple[Any, Any], ...]
 

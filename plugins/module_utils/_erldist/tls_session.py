@@ -42,7 +42,7 @@ _CLIENT_CERTIFICATE_OPTIONS = "driver_config.tls.client_cert and client_key"
 class TlsSettings:
     """The TLS settings for all members of a topology.
 
-    :param context: may verify certificates, but never checks the host name.
+    :param context: the SSL context. It may verify certificates, but the host name is checked separately.
     :param check_hostname: whether a verified certificate has to match the host in the member's name.
     :param has_certificate: whether the context has a client certificate.
     """
@@ -76,12 +76,12 @@ class TlsStream:
         self._first_bytes = b""
 
     def start(self) -> bytes:
-        """Return the first bytes to send."""
+        """Start the TLS handshake and return the first bytes to send."""
         self.feed(b"")
         return self.pending_output()
 
     def feed(self, data: bytes) -> bytes:
-        """Process bytes from the member, and return the decrypted data, which is empty until ``open`` is true.
+        """Process bytes from the member and return the decrypted data, which is empty during the handshake.
 
         :raises TlsFailed: either side rejects the other.
         """
@@ -110,11 +110,11 @@ class TlsStream:
         return self.pending_output()
 
     def pending_output(self) -> bytes:
-        """Return the bytes that TLS itself has to send, including an alert before a failure."""
+        """Return the TLS protocol bytes that are waiting to be sent, such as handshake messages or an alert."""
         return self._outgoing.read()
 
     def _read_records(self) -> bytes:
-        """Return the data of all complete records."""
+        """Decrypt all complete TLS records received so far, and return their data."""
         parts = []
         with contextlib.suppress(ssl.SSLWantReadError):
             while not self.ended:
@@ -184,10 +184,12 @@ def certificate_hosts(certificate: Mapping[str, Any]) -> list[str]:
 
 
 def matches_host(names: list[str], host: str) -> bool:
-    """Return True if ``host`` matches ``names`` by RFC 6125, section 6.4. A wildcard must be the whole first label.
+    """Return True if the host matches one of a certificate's names (RFC 6125, section 6.4).
 
-    OpenSSL matches an IP address only against IP entries, and ``inet_tls_dist`` only against DNS entries. Both are
-    accepted here, so that certificates that members accept from each other work.
+    A wildcard must be the whole first label.
+
+    An IP address may match an IP entry, as in OpenSSL, or a DNS entry, as in Erlang's ``inet_tls_dist``. Certificates
+    that work between members therefore work here too.
     """
     address = _parse_ip(host)
     if address is not None:

@@ -32,7 +32,7 @@ class FinishedCommand(NamedTuple):
     """The output of a command that has exited.
 
     ``failure``: a phrase such as "failed with exit code 2", or None if the exit code was 0.
-    ``is_stderr_cut``: ``stderr`` is only the beginning of what the command wrote.
+    ``is_stderr_cut``: whether ``stderr`` was truncated.
     """
 
     stdout: bytes
@@ -44,7 +44,7 @@ class FinishedCommand(NamedTuple):
 async def run(label: str, argv: Sequence[str], timeout: float) -> bytes:
     """Run a command in the module's directory and environment, and return its stdout.
 
-    :raises UnreachableError: the command failed, or see :func:`run_to_exit`.
+    :raises UnreachableError: the command could not start, failed, timed out or printed too much.
     """
     done = await run_to_exit(label, argv, timeout)
     if done.failure:
@@ -61,7 +61,7 @@ async def run_to_exit(
     environment: Optional[Mapping[str, str]] = None,
     max_output: int = MAX_OUTPUT_BYTES,
 ) -> FinishedCommand:
-    """Run a command in a new process group, without input, until it exits with any exit code.
+    """Run a command in a new process group, without input, and return its output whatever the exit code.
 
     On a timeout or a cancellation, the whole group is killed.
 
@@ -88,9 +88,10 @@ async def run_to_exit(
 
 
 class _OrphanKiller:
-    """A small process that kills a command's process group when this process dies, even by SIGKILL.
+    """A helper process that kills a command's process group when its parent dies, even by SIGKILL.
 
-    The kernel then closes the guard's input. Linux's parent-death signal would not reach the command's own children.
+    The helper notices the death because the kernel closes its standard input. Linux's parent-death signal is not used,
+    because it would not reach the command's own children.
     """
 
     def __init__(self) -> None:
@@ -105,13 +106,13 @@ class _OrphanKiller:
                 self._process.stdin.write(b"%d\n" % group)
 
     def close(self) -> None:
-        """End the guard, and leave the group alone: a command that has finished may have started a daemon."""
+        """Stop the helper process without killing the command's process group, which may contain a daemon."""
         with self._process:
             self._process.kill()
 
 
 class _RunningCommand(asyncio.SubprocessProtocol):
-    """A running command. ``ended`` resolves when it has exited and closed its output, or has printed too much."""
+    """A running command. The future ``ended`` resolves when it exits and closes its pipes, or prints too much."""
 
     def __init__(self, guard: _OrphanKiller, max_output: int) -> None:
         loop = asyncio.get_running_loop()

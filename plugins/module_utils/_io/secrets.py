@@ -36,10 +36,9 @@ def _mask_recursively(value: Any, secrets: Collection[str]) -> Any:
 
 
 def secret_variants(secret: str) -> list[str]:
-    """Return the secret stripped of surrounding whitespace, followed by the unstripped secret if that differs.
+    """Return the forms of a secret to try: without surrounding whitespace, and then as given if that differs.
 
-    Editors and ``ansible-vault`` add a trailing newline, but the cluster may have been given the secret with that same
-    newline.
+    Editors and ``ansible-vault`` add a trailing newline, which may or may not be part of the cluster's secret.
     """
     return list(dict.fromkeys((secret.strip() or secret, secret)))
 

@@ -27,7 +27,7 @@ _registry = _SharedInstances()
 
 @contextmanager
 def share_instances() -> Iterator[None]:
-    """Make :func:`get_shared_instance` give all threads in this context the same objects; close them on exit."""
+    """Let all threads share objects through :func:`get_shared_instance`, and close the objects on exit."""
     instances = _registry.shared = {}
     try:
         yield

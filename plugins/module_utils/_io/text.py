@@ -59,7 +59,7 @@ def mask_credentials(text: str, secrets: Iterable[str]) -> str:
 def decode_file(content: bytes) -> str:
     """Decode a text file, dropping any byte order mark and converting all line endings to LF.
 
-    Without a UTF-16 mark each byte is one character, so decoding never fails.
+    A file that is not marked as UTF-16 is read as one character per byte, so decoding never fails.
     """
     if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
         text = content.decode("utf-16", "replace")

@@ -26,7 +26,8 @@ class AbortableConnection:
     def __init__(self, on_limit: Callable[[float], None] = lambda _seconds: None) -> None:
         """Create the connection without a socket.
 
-        :param on_limit: called with the seconds after which to abort the connection; each call replaces the last limit.
+        :param on_limit: a callback that schedules the abort of the connection after the given seconds. Each call
+            replaces the previous schedule.
         """
         self._on_limit = on_limit
         self._deadline: Optional[float] = None
@@ -75,7 +76,7 @@ class AbortableConnection:
             self._shut_down_socket()
 
     def close(self) -> None:
-        """Close the duplicated socket. Call this when no more connections will be opened."""
+        """Close the copy of the socket that is kept for aborting. Call this when no more connections will be opened."""
         with self._lock:
             self._close_socket()
 

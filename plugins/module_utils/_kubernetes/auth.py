@@ -51,12 +51,12 @@ class ApiConnection:
     """The address, credentials and connection pool for requests to one API server.
 
     namespace: the default namespace, used if the topology sets none.
-    configuration: a :class:`TokenConfiguration` or the kubernetes client's, with TLS, client certificate and proxy.
+    configuration: the TLS, client certificate and proxy settings, in the form that the kubernetes client uses.
     tls: the TLS context; None for http://.
     pool: a urllib3 pool, built from ``configuration`` and ``tls``.
-    headers: sent with each request. A name may occur several times.
+    headers: the HTTP headers of each request. A name may occur several times.
     secrets: values that must be masked in messages.
-    tls_identity: equal for connections with the same TLS settings and certificates.
+    tls_identity: a fingerprint of the TLS settings and certificates, for comparing connections.
     """
 
     host: str
@@ -135,7 +135,7 @@ def api_server_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
 
 
 def connection_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
-    """Return the options that :func:`build_api_connection` uses. Equal options mean the same server and credentials."""
+    """Return a key made of the connection options. Equal keys mean the same API server and credentials."""
     return tuple(config[option] for option in _VARIABLES_BY_OPTION)
 
 

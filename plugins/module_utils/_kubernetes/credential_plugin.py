@@ -256,7 +256,10 @@ def _string_or_empty(value: Any) -> str:
 
 
 def _stderr_summary(stderr: str, known: Sequence[str]) -> str:
-    """Return the first meaningful line of standard error, masked. In a Python traceback, that is the exception."""
+    """Return the line of standard error that best explains a failure, with secrets masked.
+
+    This is the first meaningful line, or the exception line of a Python traceback.
+    """
     for line in stderr.splitlines():
         if line.strip() and not line[0].isspace() and not line.startswith("Traceback "):
             return f": {truncate_to_one_line(mask_credentials(line[:_MAX_LINE_LENGTH], known))}"
@@ -270,7 +273,7 @@ MAX_TOKEN_AGE = 300.0
 
 
 class Credentials(NamedTuple):
-    """A plugin's credentials, as the keys of a kubeconfig user, and their expiry in Unix time (0 if unknown)."""
+    """The credentials from a credential plugin, as kubeconfig user fields, and their expiry (Unix time, or 0)."""
 
     user: dict[str, str]
     expire: float
@@ -284,7 +287,10 @@ class _PluginRun(NamedTuple):
 
     @property
     def token(self) -> Optional[str]:
-        """The token, if it is the only credential. Certificates are never reused: their rejection is hard to detect."""
+        """The reusable token from this plugin run; None unless the run succeeded and returned only a token.
+
+        Client certificates are never reused, because it is hard to detect that a server has rejected one.
+        """
         user = self.answer.result().user if self.answer.done() and not self.answer.exception() else {}
         return user["token"].strip() if set(user) == {"token"} else None
 
@@ -321,7 +327,9 @@ class _CredentialCache:
 
 
 def _run_plugin_or_reuse_token(plugin: Hashable, run: Callable[[], Credentials]) -> Credentials:
-    """Run the plugin. Within ``sharing``, reuse a run that is in progress or whose token is still valid.
+    """Run the credential plugin, or reuse a cached run that is in progress or whose token is still valid.
+
+    The cache exists only inside :func:`share_instances`.
 
     :param plugin: a cache key made of everything that the plugin's output depends on.
     :raises Exception: any exception from ``run``.

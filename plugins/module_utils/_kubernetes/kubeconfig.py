@@ -4,8 +4,8 @@
 """Loads a kubeconfig into a client configuration, with error messages that contain no secrets.
 
 The kubernetes client's own messages may quote whole entries of the file. The client also differs from kubectl in how it
-merges files, runs credential plugins and impersonates. It is therefore given a single, already resolved context, and
-handles only auth providers and the temporary files for embedded certificates.
+merges files, runs credential plugins and impersonates. The client is therefore given a single, already resolved
+context, and handles only auth providers and the temporary files for embedded certificates.
 """
 
 from __future__ import annotations
@@ -107,7 +107,10 @@ def _validated_proxy_url(cluster: Mapping[str, Any]) -> str:
 
 
 def _user_with_credentials(chosen: KubeContext, user_label: str) -> dict[str, Any]:
-    """Return the kubeconfig user with its token. Like kubectl, run the plugin only if it has no other credentials."""
+    """Return the kubeconfig's user entry with its credentials filled in.
+
+    As in kubectl, the credential plugin runs only if the entry has no other credentials.
+    """
     user = dict(chosen.user)
     token = _user_token(user, user_label)
     plugin = user.pop("exec", None)

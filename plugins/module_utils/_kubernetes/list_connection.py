@@ -3,8 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Shares one HTTP connection per API server among the list requests of all topologies in a process.
 
-HTTP/1.1 allows one request at a time, so a list has exclusive use of the connection, and aborting it affects no other
-list. A list that would wait too long opens another connection. One connection stays open when all lists are done.
+HTTP/1.1 allows one request at a time, so list requests queue for the connection, and aborting one request does not
+affect the others. A request that would wait too long opens another connection. One connection stays open for later
+requests.
 """
 
 from __future__ import annotations
@@ -31,7 +32,8 @@ LIFETIME = 300.0
 class ListConnection:
     """A reusable connection for list requests. Its socket opens on the first request, and reopens if it was closed.
 
-    ``was_idle``: the connection was last used by an earlier list, so the server may have dropped it since.
+    ``was_idle``: whether the connection has been idle since an earlier list request. If so, the server may have dropped
+    it.
 
     :raises urllib3.exceptions.HTTPError: the API server's URL is invalid.
     """
@@ -60,10 +62,10 @@ class ListConnection:
 
 @dataclass
 class _ConnectionQueue:
-    """The queue of lists for one API server's shared connection.
+    """The queue of list requests that wait for the shared connection to one API server.
 
-    ``lists``: the number of lists that are waiting or reading. ``changed_at``: when the connection last changed hands,
-    on ``time.monotonic``.
+    ``lists``: the number of requests that are waiting for the connection or using it.
+    ``changed_at``: when the connection was last handed over, on ``time.monotonic``.
     """
 
     released: threading.Condition
@@ -88,7 +90,7 @@ class _ConnectionQueue:
         return taken
 
     def release(self, connection: Optional[ListConnection]) -> None:
-        """Hand the connection to the next list. Pass None if the connection cannot be reused."""
+        """Hand the connection to the next waiting request. Pass None if the connection cannot be reused."""
         self.lists -= 1
         self.reading -= 1
         if connection:
@@ -125,7 +127,10 @@ class _ConnectionQueues:
                 queue.close()
 
     def _close_expired(self) -> None:
-        """Close expired connections on all routes: after a certificate renewal, the old route is never used again."""
+        """Close the expired idle connections to all API servers.
+
+        All queues are checked, because a queue is never used again once its client certificate has been renewed.
+        """
         for route, queue in list(self._queues.items()):
             if queue.free and queue.free.is_expired:
                 queue.close()
@@ -135,10 +140,10 @@ class _ConnectionQueues:
 
 @contextmanager
 def borrow_list_connection(api: ApiConnection) -> Iterator[ListConnection]:
-    """Provide a connection for the requests of one list.
+    """Provide an HTTP connection for reading all pages of one Kubernetes list.
 
-    The connection is reused only within ``sharing``, and only if the list succeeds: behind a load balancer, a new
-    connection may reach a healthy server.
+    Inside :func:`share_instances`, the connection is kept for reuse. After a failure it is not reused: behind a load
+    balancer, a new connection may reach a healthy server.
 
     :raises urllib3.exceptions.HTTPError: see :class:`ListConnection`.
     """

@@ -57,7 +57,7 @@ class ApiError(DiscoveryError):
 
     @property
     def affects_all_namespaces(self) -> bool:
-        """Whether a request for another namespace would fail in the same way."""
+        """Whether this error would also occur for every other namespace."""
         return self.status in (None, 401, 429)
 
 
@@ -111,7 +111,7 @@ def list_all_pages(
     take: Callable[[list[Any]], T],
     pages: Optional[int] = None,
 ) -> list[T]:
-    """Read all pages of a list, and return the result of ``take`` for each page.
+    """Read all pages of a Kubernetes list, and return the data extracted from each page.
 
     :param config: supplies the user's selectors for the error message about an invalid selector.
     :param take: reduces the items of one page to the data to keep, so that only one decoded page is in memory.

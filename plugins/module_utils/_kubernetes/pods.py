@@ -32,14 +32,14 @@ class Pod:
 
 @dataclass(frozen=True)
 class PodNameHints:
-    """The clues to a pod in a node's name: the pod's name or IP address, and sometimes its namespace."""
+    """The facts about a pod that a node name reveals: the pod's name or IP address, and sometimes its namespace."""
 
     ip: Optional[str] = None
     pod_name: Optional[str] = None
     namespace: Optional[str] = None
 
     def candidate_namespaces(self, namespaces: list[str]) -> list[str]:
-        """Return the given namespaces in which the pod could be."""
+        """Filter the namespaces down to those that may contain the pod."""
         return [namespace for namespace in namespaces if self.namespace in (None, namespace)]
 
 

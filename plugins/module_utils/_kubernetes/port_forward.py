@@ -61,7 +61,10 @@ def require_websockets() -> None:
 
 @dataclass(frozen=True)
 class ApiServer:
-    """The route to an API server, shared by any number of port-forwards. ``addresses`` is empty behind a proxy."""
+    """The connection settings for an API server, shared by any number of port-forwards.
+
+    ``addresses``: the server's resolved IP addresses; empty if a proxy is used.
+    """
 
     connection: ApiConnection
     proxy: Optional[str]
@@ -325,7 +328,7 @@ async def _read_port_headers(websocket: ClientConnection, port: int) -> None:
 def _kubelet_error(message: bytes) -> str:
     """Return the text of a kubelet's error, reduced to "Connection refused" for a closed port.
 
-    That is the most common error, and each container runtime words it differently and adds paths on its host.
+    A closed port is the most common error. Each container runtime words it differently and adds local paths.
     """
     text = truncate_to_one_line(message.decode(errors="replace"))
     return _REFUSED if _REFUSED.lower() in text.lower() else text or "no reason given"

@@ -75,7 +75,7 @@ def list_resource_version(payload: Any, resource: Resource) -> str:
 def peek_continue_token(body: bytes) -> str:
     """Extract the continue token from a page without decoding its JSON.
 
-    The result is empty unless the token precedes the items, as it does in the API server's output (seen on 1.34).
+    The token is found only if it comes before the items, as it does in Kubernetes 1.34. Otherwise the result is empty.
     """
     match = _LEADING_CONTINUE_TOKEN.match(body, 0, _PEEK_BYTES)
     return match[1].decode() if match else ""
@@ -84,8 +84,8 @@ def peek_continue_token(body: bytes) -> str:
 def drop_unused_fields(decoded: dict[str, Any]) -> dict[str, Any]:
     """Delete the large lists that discovery does not use from a decoded JSON object.
 
-    These lists make up most of a pod. As a JSON ``object_hook``, this frees them while the page is being decoded. A
-    label with the same name is a string, and is kept.
+    These lists make up most of a pod. This function is a JSON ``object_hook``, so their memory is freed during
+    decoding. A label that is named like one of these fields is kept.
     """
     if decoded and not _UNUSED_FIELDS.isdisjoint(decoded):  # managedFields is mostly empty objects
         for key in _UNUSED_FIELDS:

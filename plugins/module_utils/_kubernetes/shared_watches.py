@@ -141,7 +141,7 @@ class _SharedWatch:
 
 
 def _selectors_covering_all_values(labels: Sequence[str], watched: AbstractSet[LabelValues]) -> Iterator[str]:
-    """Yield label selectors that together cover all watched values. They also match other value combinations."""
+    """Yield label selectors that together match every subscriber's labels, and possibly other objects too."""
     ordered = sorted(watched)
     for start in range(0, len(ordered), _MAX_TOPOLOGIES):
         yield from _split_long_selector(labels, ordered[start : start + _MAX_TOPOLOGIES])
@@ -216,7 +216,10 @@ async def watch_list(
 
 
 def _parse_equality_selector(selector: str) -> Mapping[str, str]:
-    """Parse a selector of ``key=value`` terms into a mapping. Other terms or a repeated key give an empty mapping."""
+    """Parse a label selector of ``key=value`` terms into a mapping.
+
+    The mapping is empty if the selector has any other kind of term, or repeats a key.
+    """
     parts = selector.split(",")
     matches = [_LABEL.fullmatch(part.strip()) for part in parts]
     selected = {label[1]: label[2] for label in matches if label}

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decodes a watch stream into events, and computes the backoff between watch attempts. Does no I/O.
 
-Only the fact of a change matters, not its content: no object is kept.
+The objects in the events are discarded, because callers only need to know that something changed.
 https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
 """
 
@@ -111,6 +111,6 @@ class Backoff:
         self._next = FIRST_DELAY
 
     def next_delay(self, requested: float = 0.0) -> float:
-        """Return the seconds to wait before the next attempt: at least ``requested``, the server's Retry-After."""
+        """Return the seconds to wait before the next attempt, which is never less than the server's Retry-After."""
         delay, self._next = self._next, min(2 * self._next, MAX_DELAY)
         return max(delay * (1 - self._random() / 2), requested)

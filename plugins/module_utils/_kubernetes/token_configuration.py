@@ -1,9 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Access to an API server with a token and without a proxy: from options, a pod's service account or a kubeconfig.
+"""Configures token access to an API server without the kubernetes client library.
 
-These setups must work where only urllib3 is installed. Every other setup uses the kubernetes client.
+The token comes from the options, a pod's service account or a kubeconfig, and only urllib3 is needed. Any other setup,
+such as one with a proxy, uses the kubernetes client.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ _ADDRESS_VARIABLES = ("KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT")
 
 @dataclass
 class TokenConfiguration:
-    """The attributes of the kubernetes client's ``Configuration`` that this collection uses, under the same names."""
+    """A stand-in for the kubernetes client's ``Configuration``, with only the attributes that this collection uses."""
 
     host: str = ""
     api_key: dict[str, str] = field(default_factory=dict, repr=False)

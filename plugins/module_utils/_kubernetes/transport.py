@@ -29,7 +29,7 @@ def require_urllib3() -> None:
 def create_tls_context(configuration: Any) -> ssl.SSLContext:
     """Create the TLS context for connections to the API server.
 
-    :param configuration: a ``TokenConfiguration`` or the kubernetes client's.
+    :param configuration: the client settings, with the paths of the certificates.
     :raises DiscoveryError: a certificate can't be read.
     """
     from urllib3.util import ssl_
@@ -94,7 +94,7 @@ _INVALID_PROXY_URL = (
 def is_proxied(host: Optional[str]) -> bool:
     """Return True if an environment variable sets a proxy for this URL's scheme. NO_PROXY is not considered.
 
-    :param host: None for a service account, whose URL begins with https.
+    :param host: the API server's URL. None means the in-cluster URL, which uses https.
     """
     scheme = "http" if (host or "").startswith("http:") else "https"
     return not getproxies().keys().isdisjoint((scheme, "all"))
@@ -103,7 +103,7 @@ def is_proxied(host: Optional[str]) -> bool:
 def create_pool(configuration: Any, tls: Optional[ssl.SSLContext]) -> Any:
     """Create a urllib3 pool. The kubernetes client decides whether it goes through a proxy.
 
-    :param configuration: a ``TokenConfiguration`` or the kubernetes client's.
+    :param configuration: the client settings, including the proxy.
     :raises MissingLibraryError: the proxy needs a library that is not installed.
     :raises DiscoveryError: the proxy is not a URL.
     """

@@ -46,7 +46,7 @@ async def run_until_first_error(watches: Iterable[Coroutine[Any, Any, None]]) ->
 
 
 class ErrorListener(Protocol):
-    """The interface for being notified of each failed watch attempt, and of a watch that works."""
+    """The interface of a listener that is notified when a watch attempt fails or succeeds."""
 
     def report_error(self, what: str, error: ClusterError) -> None: ...
 
@@ -165,8 +165,8 @@ class Watch:
 class _CallbackRelay:
     """Relays callbacks from a watch attempt's thread to the event loop, until the attempt ends.
 
-    Changes that arrive before the loop handles the first are merged. ``connection`` is aborted at its time limit, and
-    when the attempt ends.
+    Changes that arrive faster than the event loop handles them are merged into one callback. The relay also aborts the
+    attempt's connection when its time limit passes or the attempt ends.
     """
 
     def __init__(self, opened: Callback, changed: ChangeCallback, healthy: Callback, labels: Sequence[str]) -> None:

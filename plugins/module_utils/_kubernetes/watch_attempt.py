@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs one watch attempt: lists to get a resourceVersion if none is known, then reads the event stream.
+"""Runs one attempt to watch a Kubernetes list: gets a resourceVersion if needed, then reads the event stream.
 
 The watch starts from a list's resourceVersion. The kubernetes client instead resumes from the last event's version,
 which can be outdated after the initial events, so that live pods are reported as deleted.
@@ -45,8 +45,8 @@ class WatchTimeoutError(ApiError):
 class WatchAttempt:
     """One attempt to watch a list, over one connection.
 
-    ``version``: the resourceVersion from which the next attempt resumes. ``listed``: this attempt starts with a list
-    request to get a version. ``opened_at``: when the stream opened, on ``time.monotonic``; None if it did not.
+    ``version``: the resourceVersion from which the next attempt resumes. ``listed``: whether this attempt starts with a
+    list request to get a version. ``opened_at``: when the stream opened, on ``time.monotonic``; None if it did not.
     """
 
     def __init__(
@@ -174,7 +174,7 @@ class WatchAttempt:
 
 
 def _chunk_reader(response: Any) -> Callable[[], bytes]:
-    """Return a function that reads the bytes available so far. Compression was not requested, so none is undone."""
+    """Return a function that reads the response bytes available so far, without decompressing them."""
     if hasattr(response, "read1"):
         return lambda: bytes(response.read1(_CHUNK_BYTES, decode_content=False))
     return lambda: bytes(response._fp.read1(_CHUNK_BYTES))  # urllib3 before 2.2

@@ -21,7 +21,7 @@ _LIST_EXAMPLE = "[./nodes.sh, --json]"
 
 
 def _check_argv(option: str, argv: Any) -> None:
-    """Check the argument list. Messages do not quote an argument, since it may be a secret."""
+    """Check the command's argument list. Error messages never quote an argument, since it may be a secret."""
     if not isinstance(argv, list):
         raise OptionError(option, f"must be a list of arguments such as {_LIST_EXAMPLE}, because no shell is used")
     for index, argument in enumerate(argv):

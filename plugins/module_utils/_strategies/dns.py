@@ -38,7 +38,7 @@ _IPV4_ONLY = "ipv4only.arpa."
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
-    """Query the addresses of ``query``.
+    """Look up the A and AAAA records of the configured DNS name, and return them as nodes.
 
     :raises OptionError: ``query`` is not a domain name, or a nameserver is not an address.
     :raises MissingLibraryError: dnspython is missing.
@@ -59,7 +59,7 @@ def nodes_from_addresses(
 ) -> tuple[list[Node], list[str]]:
     """Turn addresses into nodes.
 
-    :param prefixes: queries the network's NAT64 prefixes. It is called only if they affect the result.
+    :param prefixes: a function that looks up the network's NAT64 prefixes. It is called only when needed.
     :returns: the nodes, and the reasons why addresses were skipped. Nodes are sorted by address, IPv4 first. A host
         that is also listed under a NAT64 or IPv4-mapped address gets one node, with its IPv4 address.
     """

@@ -31,7 +31,7 @@ _ETCD_SERVER = re.compile(r"_etcd-server[-.]", re.IGNORECASE)
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
-    """Query the SRV records of ``query``.
+    """Look up the SRV records of the configured DNS name, and return their targets as nodes.
 
     :raises OptionError: ``query`` is not a domain name, or a nameserver is not an address.
     :raises MissingLibraryError: dnspython is missing.
@@ -58,7 +58,8 @@ def nodes_from_srv_records(
 ) -> tuple[list[Node], list[str]]:
     """Turn SRV records into nodes.
 
-    :param several_ports: a node has a record for each of its ports. Otherwise each port is an instance of its own.
+    :param several_ports: True if records that differ only in their port describe one node, False if they describe
+        separate instances.
     :param query: the queried name, whose service label shows what the port is used for.
     :returns: the nodes, and a reason for each record that was skipped or stands for several instances. There is one
         node per target, sorted by name, with the attributes of the target's preferred record.
@@ -122,7 +123,7 @@ def _node_from_target(name: str, host: str, records: Sequence[SrvRecord], addres
 def _shared_target_problems(
     host: str, records: Sequence[SrvRecord], addresses: Sequence[str], several_ports: bool
 ) -> list[str]:
-    """Report a target that stands for several instances. One IPv4 and one IPv6 address count as one instance."""
+    """Report an SRV target that several instances share. One IPv4 and one IPv6 address count as one instance."""
     ipv6_count = sum(":" in address for address in addresses)
     counts = {
         "ports": 0 if several_ports else len({record.port for record in records}),

@@ -38,7 +38,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
 
 
 def discovery_from_epmd_answers(answers: Mapping[str, EpmdAnswer]) -> Discovery:
-    """Combine the answers, keyed by host, into a discovery."""
+    """Combine the responses of each host's epmd into a discovery."""
     nodes: list[Node] = []
     reasons: list[str] = []
     for host, answer in answers.items():
@@ -87,7 +87,7 @@ def _search_path() -> Iterator[str]:
 
 
 def _erlang_root() -> Optional[str]:
-    """Locate Erlang's ``code:root_dir/0``: the directory with ``erts-…`` whose ``bin`` holds the ``erl`` on PATH."""
+    """Find Erlang's installation directory (``code:root_dir/0``), starting from the ``erl`` on PATH."""
     erl = shutil.which("erl")
     if not erl:
         return None
@@ -118,7 +118,7 @@ def _read_file(path: str) -> Optional[bytes]:
 
 
 def _open_nonblocking(path: str, flags: int) -> int:
-    """Open without blocking: a FIFO may have no writer."""
+    """Open a file without blocking, in case it is a FIFO that has no writer."""
     return os.open(path, flags | os.O_NONBLOCK)
 
 
@@ -144,7 +144,7 @@ _DOT = re.compile(r"\.(?=[\x00-\x20%]|\Z)")
 
 
 def parse_hosts_text(text: str) -> list[str]:
-    """Parse the distinct hosts as ``file:consult/1`` does: each is an atom or a string, followed by a dot.
+    """Return the distinct hosts in the text of ``.hosts.erlang``. Each is an atom or a string, then a dot.
 
     :raises DiscoveryError: the text is not a list of hosts, or spells one host in two ways, which would duplicate its
         nodes. The message gives the line number but not the content, because a wrong file may contain a secret.

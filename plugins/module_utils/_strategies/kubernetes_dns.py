@@ -26,7 +26,8 @@ OPTIONS = StrategyOptions(
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     """Query the addresses of the Service, which must be headless.
 
-    :raises OptionError: ``service`` is not a name or cannot be completed here, or a nameserver is not an address.
+    :raises OptionError: ``service`` is invalid or cannot be expanded to a full DNS name on this host, or a nameserver
+        is not an address.
     :raises MissingLibraryError: dnspython is missing.
     """
     service = config["service"]

@@ -1,7 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Strategy ``rancher``: the containers of this container's own service, from Rancher's metadata service.
+"""Strategy ``rancher``: the nodes are the containers of the Rancher service in which this process runs.
+
+They are read from Rancher's metadata service.
 
 https://rancher.com/docs/rancher/v1.6/en/rancher-services/metadata-service/
 """

@@ -58,7 +58,8 @@ def get_declared_options(strategy: str) -> StrategyOptions:
 def discover(source: Source, attempt: int = 0) -> Discovery:
     """Poll the source once. A source that cannot be read gives a failed discovery, never an empty one.
 
-    :param attempt: the number of this poll within the round, so that each poll can start with a different server.
+    :param attempt: the number of this poll within one reconciliation round, so that each poll can start with a
+        different server.
     :raises MissingLibraryError: this Python lacks a library that the strategy needs.
     :raises OptionError: an option turns out to be wrong only when it is used.
     """
@@ -77,7 +78,7 @@ async def watch(source: Source, changed: Callable[[], None], on_message: Callabl
     Both callbacks run in the event loop's thread and must not block.
 
     :param changed: called soon after each change, and whenever a change may have been missed, such as when the watch
-        starts. Changes between the caller's last poll and that moment are not reported individually.
+        starts. One call may therefore stand for several changes.
     :param on_message: called with a message for the user when the watch fails, and when it recovers.
     :raises OptionError: an option turns out to be wrong.
     :raises MissingLibraryError: this Python lacks a library that the strategy needs.

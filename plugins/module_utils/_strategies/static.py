@@ -20,8 +20,8 @@ OPTIONS = StrategyOptions(
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     """Parse the listed nodes.
 
-    :raises OptionError: ``nodes`` is not a list, an entry is not a node, or two entries have the same name, in whatever
-        spelling.
+    :raises OptionError: ``nodes`` is not a list, an entry is not a node, or two entries name the same node, even if
+        they are spelt differently.
     """
     entries = config["nodes"]
     if not isinstance(entries, (list, tuple)):

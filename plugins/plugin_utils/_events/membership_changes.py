@@ -25,8 +25,8 @@ SourceEvent = dict[str, Any]
 class MembershipDiff:
     """Tracks the known nodes of one topology and reports what each discovery changes.
 
-    A node stays known until a later discovery proves that it left. A discovery that failed, is partial or lists no
-    nodes proves nothing, and a non-authoritative source never reports that a node left.
+    A node is reported as gone only when a complete, non-empty discovery omits it. Sources that can miss running nodes
+    (non-authoritative sources) never report a node as gone.
     """
 
     def __init__(self, topology: str, authoritative: bool) -> None:
@@ -43,8 +43,8 @@ class MembershipDiff:
     def is_empty(self) -> bool:
         """Whether the last discovery was complete and listed no nodes.
 
-        The cause may be a renamed label or a cluster that was scaled to zero. An event cannot distinguish the two, and
-        rulebooks have no policy that would require a confirmation.
+        The cause may be a renamed label or a cluster that was scaled to zero. The two look the same, and a rulebook
+        would act on the event without confirmation, so no node is reported as gone.
         """
         last = self._last
         return last is not None and last.status == COMPLETE and self._authoritative and not last.nodes
@@ -66,7 +66,7 @@ class MembershipDiff:
         return self._build_event(CHANGED, **differences) if differences or self.is_empty != was_empty else None
 
     def build_repeat_event(self) -> SourceEvent | None:
-        """Return an event that repeats the known nodes, or None before the first discovery and while it is failing."""
+        """Return an event that repeats the known nodes; None before the first poll or while the source is failing."""
         return None if self._known is None or self.is_failing else self._build_event(UNCHANGED)
 
     def _differences(self, before: Mapping[str, Node]) -> dict[str, list[dict[str, Any]]]:

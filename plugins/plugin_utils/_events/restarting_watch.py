@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A watch that is restarted whenever it ends."""
+"""Keeps the watch on a discovery source running, by restarting the watch whenever it ends."""
 
 from __future__ import annotations
 

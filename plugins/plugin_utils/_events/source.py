@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The event source ``membership``: one watcher per topology, which discovers, emits the differences, and waits."""
+"""The event source ``membership``, which polls each topology's source and emits an event when its nodes change."""
 
 from __future__ import annotations
 
@@ -49,7 +49,11 @@ class Queue(Protocol):
 
 @dataclass(frozen=True)
 class EventTiming:
-    """The timing of one topology's events. ``pause`` and ``repeat`` are in seconds; 0 means never to repeat."""
+    """The timing settings for one topology's events.
+
+    ``pause``: the minimum seconds between two events.
+    ``repeat``: the seconds without an event after which the known nodes are sent again; 0 turns this off.
+    """
 
     loop: LoopTiming
     pause: float
@@ -59,8 +63,8 @@ class EventTiming:
 async def emit_events(queue: Queue, args: Mapping[str, Any]) -> None:
     """Put an event for each change of each topology into the queue, until cancelled.
 
-    This must never return: when one source returns or raises, ansible-rulebook stops all sources and rules, with exit
-    code 0 or 1 (measured on ansible-rulebook 1.3.2).
+    This function must never return: when one event source returns or raises, ansible-rulebook stops all sources and
+    rules, with exit code 0 or 1 (measured on ansible-rulebook 1.3.2).
 
     :raises PluginError: an argument is invalid.
     """

@@ -56,7 +56,7 @@ def read_inventory_sources(paths: Iterable[str]) -> list[Source]:
 def parse_topology_source(name: Any, options: Any, templar: Templar | None = None, directory: str = ".") -> Source:
     """Validate one topology and return its source.
 
-    :param templar: resolves the templates in ``strategy`` and ``config``. With None they are used as they are.
+    :param templar: resolves the templates in ``strategy`` and ``config``. If it is None, templates are not resolved.
     :param directory: where relative paths start.
     :raises PluginError: the name or an option is invalid.
     """
@@ -94,7 +94,7 @@ def _read_topologies(loader: DataLoader, path: str) -> Mapping[str, Any]:
 
 
 def _vault_loader() -> DataLoader:
-    """Return a loader with the Vault passwords from the files in Ansible's configuration. Prompts are not possible."""
+    """Return an Ansible loader that has the Vault passwords from the configured password files. It never prompts."""
     loader = DataLoader()
     secrets = []
     for entry in [*constants.DEFAULT_VAULT_IDENTITY_LIST, constants.DEFAULT_VAULT_PASSWORD_FILE]:

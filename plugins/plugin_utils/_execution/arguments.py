@@ -41,7 +41,7 @@ def arguments_from_host_variables(
 
 
 def build_validated_request(arguments: Mapping[str, Any], spec: Mapping[str, Any], check_mode: bool) -> CommandRequest:
-    """Validate the arguments as a module would.
+    """Validate the arguments against the module's argument spec, and return the request to run.
 
     :raises TypeError: an argument has a type that cannot be passed to a module.
     :raises ValueError: the arguments do not fit the spec.
@@ -71,7 +71,7 @@ def short_secret_warnings(spec: Mapping[str, Any], arguments: Mapping[str, Any])
 
 
 def _as_json(value: Any, option: str = "") -> Any:
-    """Return a copy as a module would receive it, without Ansible's template tags.
+    """Return a copy of the value as a module would receive it: plain JSON data without Ansible's template tags.
 
     :raises TypeError: JSON cannot hold the value. The message names only its type, since it may be a secret.
     """

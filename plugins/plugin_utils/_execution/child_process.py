@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A child process that sends each result to its parent as soon as the result is ready.
 
-If one of Ansible's workers is killed, Ansible ends the play and all results are lost. If this process is killed, for
-example when memory runs out, only the unfinished runs are lost.
+If one of Ansible's workers is killed, Ansible ends the play and all results are lost. If only this child process is
+killed, for example when memory runs out, only the unfinished runs are lost.
 """
 
 from __future__ import annotations

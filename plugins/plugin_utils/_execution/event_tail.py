@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Follows a loop's events file and prints each new event as a readable line."""
+"""Follows the events file of a reconciliation loop, and prints each new event as a readable line."""
 
 from __future__ import annotations
 
@@ -100,7 +100,7 @@ class EventTailer:
 
 
 def print_to_stderr(line: str) -> None:
-    """Print a line to standard error. Standard output is not flushed unless it is a terminal."""
+    """Print a line to standard error, which appears at once. Standard output is buffered unless it is a terminal."""
     Display().display(line, color=C.config.get_config_value("COLOR_CHANGED"), stderr=True)
 
 

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Passes a play's topologies to the runner, and identifies those that need tasks from the role ``converge``."""
+"""Runs all topologies of a play together in one process (the runner).
+
+It also identifies the topologies that still need ordinary tasks from the role ``converge``.
+"""
 
 from __future__ import annotations
 
@@ -52,7 +55,7 @@ class TopologyHost:
     def build_request(
         self, command: Command, added: Mapping[str, Any], check_mode: bool, directory: str
     ) -> CommandRequest:
-        """Build the request from the host's variables and the ``added`` arguments.
+        """Build the module's request from the host's variables and any extra arguments.
 
         :param directory: where relative paths start if the topology is not from a cluster file.
         :raises ValueError: a variable is misspelt or invalid.
@@ -98,10 +101,10 @@ class Fleet:
         self.pending: dict[str, str] = {}
 
     def run(self, directory: str, together: bool, node: str | None) -> None:
-        """Run every topology that suits the runner.
+        """Run all eligible topologies concurrently in one controller process.
 
-        :param together: False leaves every topology to an ordinary task.
-        :param node: the option of ``membership_info``.
+        :param together: if False, no topology runs here, and each is left to an ordinary Ansible task.
+        :param node: the node to explain, passed to ``membership_info`` as its option ``node``.
         """
         hosts = self._select_runner_hosts(together)
         with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as scratch:
@@ -127,7 +130,7 @@ class Fleet:
                 self.pending[host.name] = "hooks/run"
 
     def _select_runner_hosts(self, together: bool) -> list[tuple[TopologyHost, RoleOptions]]:
-        """Return the hosts that the runner can handle. Mark every other host as failed or pending."""
+        """Return the hosts whose topologies can run in one shared process. Mark the others as failed or pending."""
         for_runner: list[tuple[TopologyHost, RoleOptions]] = []
         for_role: list[tuple[TopologyHost, RoleOptions]] = []
         for host in self._topology_hosts():

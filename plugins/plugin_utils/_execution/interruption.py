@@ -4,8 +4,8 @@
 """Lets Ctrl-C and SIGTERM stop the active runs, while the play continues with its hooks, table and status page.
 
 Ansible's own handler ends the play at once and discards the workers' results. Our handler, in Ansible's main process,
-signals the runs to stop and raises the signal again when the playbook ends. Ansible's handler still gets a second
-signal, and any signal that arrives while no run is active.
+signals the runs to stop and raises the signal again when the playbook ends. A second signal goes straight to Ansible's
+handler, as does a signal that arrives while no run is active.
 """
 
 from __future__ import annotations
@@ -71,9 +71,10 @@ def is_interrupted() -> bool:
 
 @contextmanager
 def forward_interrupts_to_runner() -> Iterator[None]:
-    """Forward interruptions to the runner while a worker waits for it, and exit the worker if Ansible has exited.
+    """Forward Ctrl-C and SIGTERM from an Ansible worker to its child process, which runs the topologies.
 
-    The runner then notices that its parent is gone. An orphaned worker would block when it returns the results.
+    If Ansible has exited, the worker exits too, because it would block when returning its results. The child process
+    then notices that its parent is gone.
     """
     parent, was_sent = os.getppid(), False
 
@@ -99,8 +100,8 @@ def forward_interrupts_to_runner() -> Iterator[None]:
 def stop_module_on_interrupt() -> Iterator[None]:
     """Stop the module that a worker is waiting for if the play is interrupted or Ansible has exited.
 
-    Workers have their own sessions, so a loop would otherwise outlive a closed terminal by days. An interruption stops
-    only the module. Ansible's handler would also stop the worker, which would end the play and lose all results.
+    Ansible workers run in their own sessions, so a looping module would otherwise keep running after the terminal
+    closes. The worker itself is not stopped, because that would end the play and lose all results.
     """
     parent, was_sent, ansibles_handler = os.getppid(), False, signal.getsignal(signal.SIGTERM)
 
@@ -132,7 +133,7 @@ def stop_module_on_interrupt() -> Iterator[None]:
 
 @contextmanager
 def _track_active_run(poll: Callable[[], None]) -> Iterator[None]:
-    """Count a run as active, and call ``poll`` every second meanwhile."""
+    """Mark a run as active for the duration of the context, and call the given function every second."""
     finished = threading.Event()
 
     def keep_polling() -> None:
@@ -177,7 +178,7 @@ def _handle_signal(play: _SharedPlayState, ansibles_handler: Any, number: int, _
 
 
 def _exit_with_signal(number: int) -> None:
-    """End this process by the signal, so that its parent sees the interruption."""
+    """Terminate this process with the signal, so that its parent sees that it was interrupted."""
     sys.stdout.flush()
     sys.stderr.flush()
     shutil.rmtree(C.DEFAULT_LOCAL_TMP, ignore_errors=True)  # Ansible's own clean-up would come too late

@@ -1,9 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Restarts a topology's failed loop while the loops of other topologies are still running.
+"""Restarts a topology's failed reconciliation loop while the loops of other topologies are still running.
 
-Otherwise no scheduler would restart that loop, and its failure would not be shown for hours.
+A scheduler such as systemd acts only when the whole playbook exits. Without this module, the failed loop would stay
+down and unreported for hours.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ _ACCUMULATED_KEYS = ("connected", "pruned", "events")
 
 
 def loop_seconds(duration: Any) -> float:
-    """Return the option ``duration`` in seconds, or 0 if it is invalid, so that a single run reports the error."""
+    """Return the option ``duration`` in seconds. An invalid value gives 0, and the run itself reports the error."""
     try:
         return parse_duration("duration", duration)
     except ClusterError:
@@ -40,9 +41,9 @@ def loop_seconds(duration: Any) -> float:
 def supervise_loop(
     run: Callable[[CommandRequest], dict[str, Any]], request: CommandRequest, is_interrupted: Callable[[], bool]
 ) -> dict[str, Any]:
-    """Run a loop and return its result. Report a failure at once and retry, since a missing file may still appear.
+    """Run a topology's reconciliation loop and return its result. If the loop fails, report that and restart it.
 
-    A loop with an invalid option is not retried.
+    The cause may be temporary, such as a missing file. A loop with an invalid option is not restarted.
     """
     end = time.monotonic() + loop_seconds(request.params["duration"])
     retries, params = Backoff(), request.params
@@ -74,7 +75,7 @@ def _merge_results(earlier: Mapping[str, Any], result: Mapping[str, Any]) -> dic
 
 
 def report_failure(events_file: str, topology: str, message: str, is_final: bool) -> None:
-    """Write a failure, already masked, to the events file, so that it is printed at once."""
+    """Write a loop's failure to the events file, so that it is printed at once. Secrets must already be masked."""
     problem = message.removeprefix(f"topology {topology!r}: ")
     event, reason = ("ended", f"the loop failed: {problem}") if is_final else ("round_failed", f"{problem}; retrying")
     described = add_timestamp(build_event(event, None, reason))

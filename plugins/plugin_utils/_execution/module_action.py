@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The action plugin of the modules that work on one topology.
 
-It uses the runner when the module would run on the controller with the same user, Python and environment, which saves
-the second that Ansible needs to pack and start a module. Otherwise Ansible runs the ordinary module.
+If the module would run on the controller with the same user, Python and environment, the plugin runs the module's code
+directly. This saves about a second of packing and starting the module. Otherwise Ansible runs the ordinary module.
 """
 
 from __future__ import annotations
@@ -104,8 +104,8 @@ class ModuleAction(ActionBase):
     def _module_arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         """Merge the task's arguments with the host's ``topology_*`` variables.
 
-        A task argument replaces the whole variable. Inside the role the variable wins, because arguments there can only
-        come from the user's ``module_defaults``.
+        A task argument overrides the matching variable entirely. In the role ``converge`` the variable takes precedence
+        instead, because any task arguments there come from the user's ``module_defaults``.
         """
         task_args = dict(self._task.args)
 

@@ -24,8 +24,8 @@ def plan_member_order(
 ) -> tuple[list[Result], dict[str, str]]:
     """Return the nodes to work on, in order, and why each other node or member is left out.
 
-    A member in maintenance comes first, since it blocks the others. Members that are down follow, because the others
-    may stop only once they are back. The leader is last, so that it hands over once.
+    A member that is already in maintenance comes first, then members that are down, because no healthy member may stop
+    until these are back. The leader is last, so that leadership moves only once.
 
     :param info: the result of ``membership_info``.
     :param nodes: the nodes in the result of ``nodes_info``.
@@ -53,7 +53,11 @@ def plan_member_order(
 
 
 def find_delegate_host(node: Result, topology: str, hosts: Sequence[str]) -> str:
-    """Return the host for ``delegate_to``: the user's own host of that name, the discovered host, or the address."""
+    """Return the ``delegate_to`` host for a node.
+
+    The first choice is an inventory host with the node's name, host name or address. Next comes the host that the
+    inventory plugin created for the node, and last the node's address.
+    """
     name, address = node["name"], node.get("address")
     machine = name.rpartition("@")[2]
     candidates = (name, machine, address, host_name(topology, name))
@@ -64,7 +68,8 @@ def report_lines(plan: Result, visits: Sequence[Result], check_mode: bool) -> It
     """Yield the table of members, waits and outcomes.
 
     :param plan: the result of the step ``plan``.
-    :param visits: for each member so far, the results ``begin`` and ``end`` of ``maintenance``, and the ``failure``.
+    :param visits: one entry per member handled so far, with the results of starting and ending its maintenance
+        (``begin``, ``end``) and any ``failure``.
     """
     names = [node["name"] for node in plan["members"]]
     rows = [
@@ -84,7 +89,7 @@ def report_lines(plan: Result, visits: Sequence[Result], check_mode: bool) -> It
 
 
 def resume_option(plan: Result, done: int) -> str:
-    """Return the option that makes a new run skip the first ``done`` members, or an empty string."""
+    """Return the ``-e rolling_skip=...`` option that resumes after the finished members; empty if none is skipped."""
     names = [*plan["skip"], *(node["name"] for node in plan["members"][:done])]
     return f"-e {shlex.quote('rolling_skip=' + ','.join(names))}" if names else ""
 

@@ -50,7 +50,8 @@ def run_topologies(
     """Run the command for each request, and return what the module would have returned, under the request's key.
 
     :param directory: where relative paths start.
-    :param events: prints events during the runs. It is entered after the fork, since it starts a thread.
+    :param events: a context manager that prints events during the runs. It starts a thread, so it is entered after the
+        fork.
     :param restart_loops: whether a loop that fails is started again until its duration is over.
     """
     with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as scratch:
@@ -137,9 +138,9 @@ def print_debug_log(result: dict[str, Any]) -> None:
 
 @cache
 def is_equivalent_interpreter(interpreter: str) -> bool:
-    """Whether the runner behaves as a local module would under this Python interpreter.
+    """Whether the given Python interpreter is equivalent to the one that runs this process.
 
-    The directories are compared too, since two virtual environments can link to the same program.
+    Their directories must match too, because two virtual environments can link to the same executable.
     """
     resolved, own = shutil.which(interpreter) or "", sys.executable
     try:
@@ -183,7 +184,7 @@ def _share_kubernetes_watches(is_needed: bool) -> AbstractContextManager[None]:
 
 
 def _raise_open_files_limit() -> int:
-    """Raise the soft limit, which is often 1,024, and return it. Each member that is queried takes one file."""
+    """Raise the soft limit on open files (often 1,024) and return it. Each queried member needs one descriptor."""
     with suppress(OSError, ValueError):
         _soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, _MAX_OPEN_FILES) if hard > 0 else _MAX_OPEN_FILES, hard))

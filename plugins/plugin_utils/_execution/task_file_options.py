@@ -41,9 +41,9 @@ _OPTIONS_SPEC: dict[str, dict[str, Any]] = {
 def next_step_from_options(
     log: Any, strategy: Any, config: Any = None, topology: str = "default", is_reported: bool = False, **options: Any
 ) -> dict[str, Any]:
-    """Return the next step for the role's tasks; see :func:`next_step`.
+    """Validate the topology's options, and return the next step for the role's tasks; see :func:`next_step`.
 
-    :param is_reported: whether a playbook's report follows, which prints the findings in the result.
+    :param is_reported: whether the playbook prints a report afterwards that includes the result's problems.
     :raises AnsibleActionFail: an option is invalid, or the log does not fit the run.
     """
     try:

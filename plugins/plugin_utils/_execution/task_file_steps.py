@@ -4,9 +4,10 @@
 """Computes the next step for a topology whose members are read and changed by task files.
 
 Only a playbook can run tasks, and only the reconciler knows what comes next. The role therefore keeps a log of
-completed steps and calls :func:`next_step` after each one. That replays the run from its start, with the log in place
-of the source and the driver. The first call that has no log entry is the next step. This way the algorithm exists only
-once, in ``_reconcile/reconciler.py``. Reads and writes of the state directory are logged and replayed too.
+completed steps and calls :func:`next_step` after each one. That function replays the run from its start, answering each
+call to the source or the driver from the log. The first call that has no log entry is the next step. This way the
+algorithm exists only once, in ``_reconcile/reconciler.py``. Reads and writes of the state directory are logged and
+replayed too.
 """
 
 from __future__ import annotations
@@ -58,10 +59,11 @@ def next_step(
         per action.
     :param inspect: only read the cluster, as ``membership_info`` does.
     :param memory: the state directory.
-    :param learned: the state accesses that the previous step returned as ``learned``. Empty for the first step.
-    :returns: ``step`` and its details. These are ``attempt`` and ``pause`` for discover, ``nodes`` and ``pause`` for
-        list, and ``actions`` for connect and disconnect, each with ``learned``. End and fail have ``result`` and
-        warnings instead, and fail also has ``msg``.
+    :param learned: the recorded reads and writes of the state directory, as returned by the previous step. Empty for
+        the first step.
+    :returns: a dictionary with the step's name in ``step``. A discover step has ``attempt`` and ``pause``, a list step
+        has ``nodes`` and ``pause``, and a connect or disconnect step has ``actions``. All four have ``learned``. The
+        final steps, end and fail, have ``result`` and warnings, and fail also has ``msg``.
     :raises OptionError: ``max_rounds`` is less than 1, or a value of ``fail_on`` is not a verdict.
     """
     check_max_rounds(max_rounds)
@@ -105,11 +107,12 @@ class _NextStepRequired(Exception):
 
 
 class _LoggedTasks(TaskFileRunner):
-    """Replays the logged outcomes of task files in order, and keeps the node addresses for later steps.
+    """A task file runner that returns logged outcomes in order instead of running tasks.
 
-    :param record: lets error messages say whether anything was changed.
+    It keeps the node addresses for later steps.
 
-    :param replay: the replay of state accesses, which ends when the log does.
+    :param record: the record of the run, from which error messages state whether anything was changed.
+    :param replay: the replay of the state directory's reads and writes. It ends when the log is exhausted.
     """
 
     def __init__(self, log: Log, record: RunRecord, replay: Replay) -> None:
@@ -120,7 +123,7 @@ class _LoggedTasks(TaskFileRunner):
         self._addresses: dict[str, str | None] = {}
 
     def discover(self, attempt: int, pause: float) -> Any:
-        """Return the logged discovery. The role's tasks do the waiting for ``pause``."""
+        """Return the discovery result from the log. This method does not sleep: the role's tasks apply the pause."""
         return self._next_log_entry(DISCOVER, attempt=attempt, pause=pause)["listing"]
 
     def list_nodes(self, desired: Sequence[Node], pause: float) -> Observation:

@@ -123,7 +123,7 @@ def _may_be_dictionary(value: Any) -> bool:
 def _check_strategy_and_driver(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
     """Check the options that depend on the chosen strategy and driver.
 
-    :param known: the options as returned by :func:`_blank_templates_and_vault_values`.
+    :param known: the topology's options, with None in place of templates and Vault values.
 
     :raises OptionError: the strategy or the driver does not support an option.
     """
@@ -244,7 +244,7 @@ def host_name(topology: str, node: str) -> str:
 
 
 def load_host_vars(loader: Any, path: str, name: str) -> dict[str, Any]:
-    """Return the variables in ``host_vars`` for a name that is not a host, which Ansible would not load.
+    """Load ``host_vars`` files for a name that is not an inventory host. Ansible loads them only for hosts.
 
     :param path: the inventory file. The directories of the other inventories and of the playbooks are searched too.
     """
@@ -260,5 +260,5 @@ def load_host_vars(loader: Any, path: str, name: str) -> dict[str, Any]:
 
 
 def invalid_topology_vars(problem: str) -> dict[str, Any]:
-    """Return the variables of an invalid topology's host, which make any task that uses them fail with ``problem``."""
+    """Return host variables for an invalid topology. Any task that uses them fails with the topology's error."""
     return {**_LOCAL_CONNECTION, "topology_problem": problem, "topology_strategy": trust_as_template(_FAILING_TEMPLATE)}

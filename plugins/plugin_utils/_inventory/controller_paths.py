@@ -18,8 +18,8 @@ from ...module_utils._strategies import registry as strategies
 def with_controller_paths(params: Mapping[str, Any], directory: str) -> dict[str, Any]:
     """Return the options of a topology with defaults for ``directory``, ``ansible_directory`` and ``vault_ids``.
 
-    A module runs in the directory of the playbook, where ``ansible-inventory`` would find neither the ``ansible.cfg``
-    of this Ansible command nor the files that it names by relative paths.
+    The defaults are needed because a module runs in the playbook's directory. From there, ``ansible-inventory`` would
+    not find the current ``ansible.cfg`` or any files given by relative paths.
 
     :param params: ``strategy`` and ``config`` with their templates resolved. Invalid values are left for validation.
     :param directory: where the topology's relative paths start, such as the directory of its cluster file.
@@ -45,6 +45,6 @@ def with_controller_paths(params: Mapping[str, Any], directory: str) -> dict[str
 
 
 def _vault_ids() -> list[str]:
-    """Return the Vault password files and scripts on Ansible's command line. A prompt cannot be repeated."""
+    """Return the Vault password files and scripts on Ansible's command line. Password prompts are left out."""
     given = [*(context.CLIARGS.get("vault_ids") or ()), *(context.CLIARGS.get("vault_password_files") or ())]
     return [str(one) for one in given if str(one).rpartition("@")[2] not in ("prompt", "prompt_ask_vault_pass")]

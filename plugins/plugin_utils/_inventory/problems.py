@@ -47,7 +47,7 @@ class InventoryProblems:
     def add_error(self, text: str, reported_on_use: bool = False) -> None:
         """Record an error message.
 
-        :param reported_on_use: whether any task that uses the topology also reports this error.
+        :param reported_on_use: whether tasks that use the topology will report this error too.
         """
         self._texts.setdefault(text, reported_on_use)
 

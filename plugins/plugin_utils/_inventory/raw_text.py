@@ -15,7 +15,7 @@ PLUGIN = "selfheal.cluster.nodes"
 
 
 def is_cluster_file(path: str) -> bool:
-    """Whether the file is for our inventory plugin: by its name, or because it is YAML and names the plugin."""
+    """Whether the file is meant for this collection's inventory plugin, judging by its name or its ``plugin`` key."""
     stem, _dot, suffix = path.lower().rpartition(".")
     if suffix not in ("yml", "yaml"):
         return False

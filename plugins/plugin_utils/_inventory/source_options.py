@@ -76,7 +76,7 @@ def run_discovery(source: Source) -> Discovery:
 
 
 def export_nodes_and_show_warnings(topology: str, discovery: Discovery) -> list[dict[str, Any]]:
-    """Return the nodes as plain data. Show a warning for each note, and if the discovery is not complete."""
+    """Return the discovered nodes as plain data. Warn about each note of the discovery, and if it is incomplete."""
     for note in discovery.notes:
         Display().warning(f"topology {topology!r}: {note}")
     if discovery.status != COMPLETE:
@@ -128,7 +128,10 @@ def source_cache_digest(topology: str, params: Mapping[str, Any]) -> str:
 
 
 def _api_server_cache_key(config: Mapping[str, Any]) -> Any:
-    """Return the API server target from the kubeconfig or environment. If it is invalid, the discovery reports why."""
+    """Return a cache key for the Kubernetes API server that the kubeconfig or the environment selects.
+
+    An invalid kubeconfig is not reported here, because the discovery reports it.
+    """
     try:
         return api_server_key(defaultdict(lambda: None, config))
     except (ClusterError, TypeError, ValueError):

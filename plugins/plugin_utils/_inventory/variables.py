@@ -75,12 +75,13 @@ _NESTED_KEY = re.compile(rf"(?P<option>{_DICTIONARIES})(?P<joint>[._])(?P<key>.+
 def check_variables(subject: str, variables: Collection[str], own: Callable[[], Any] = list) -> str | None:
     """Check the variable names of a topology's host for typos, and call :func:`warn_of_typos`.
 
-    A near miss of a topology variable is an error, because ignoring ``topology_polcy`` could remove a member. Any other
-    ``topology_*`` variable is assumed to be the user's own.
+    A name that closely resembles a topology variable is an error, because ignoring ``topology_polcy`` could remove a
+    member. Any other ``topology_*`` variable is assumed to be the user's own.
 
     :param subject: the start of the message, such as ``topology 'chat'``.
     :param variables: the names of all variables of the host.
-    :param own: returns the value of ``topology_own_variables``. It is called only if a variable looks misspelt.
+    :param own: a function that returns ``topology_own_variables``, the user's list of names to accept. It is called
+        only if a variable looks misspelt.
     :returns: the error message, with one line per variable, or None.
     """
     warn_of_typos(variables, own)
@@ -127,9 +128,10 @@ def _suggest_role_variable(name: str) -> str | None:
 
 
 def _closest_known_word(part: str, known: Iterable[str], max_distance: int = MAX_TYPO_EDITS) -> str | None:
-    """Return the known word of which ``part`` is a typo.
+    """Return the known word that the given word is probably a typo of, or None.
 
-    In a short word, one replaced letter often makes another ordinary word, such as ``code`` from ``mode``.
+    In a short word, a replaced letter does not count as a typo, because it often makes another real word, such as
+    ``code`` from ``mode``.
     """
     limit = max(1, min(MAX_TYPO_EDITS, len(part) // 3))
     if limit == 1:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The output for monitors: a line and an exit code for each topology, and the same as JSON."""
+"""Formats results for monitoring systems: one line and one exit code per topology, as text or JSON."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _MAX_LINE_LENGTH = 500
 def topology_exit_code(result: TopologyResult, allow: Collection[str] = ()) -> int:
     """Return the exit code for one topology.
 
-    :param allow: the verdicts to accept in addition to ``whole``.
+    :param allow: the verdicts that count as success, besides the healthy verdict ``whole``.
     """
     if result.host_unreachable or not result.verdict:
         return UNDETERMINED

@@ -19,7 +19,10 @@ _MAX_DIFF_LENGTH = 100_000
 
 @dataclass(frozen=True)
 class ReportFile:
-    """A file to write. ``without_timestamps`` removes the parts of a text that differ in each run, such as times."""
+    """A report file to write.
+
+    ``without_timestamps``: a function that strips timestamps from the text, so that two versions can be compared.
+    """
 
     path: Path
     text: str

@@ -18,7 +18,11 @@ from .words import describe_reason
 
 
 class Finding(NamedTuple):
-    """One problem to report. An output that contains ``fact``, the key part of ``text``, has reported it."""
+    """One problem to report.
+
+    ``text``: the full message.
+    ``fact``: the key part of the message. If an output already contains this part, the problem counts as reported.
+    """
 
     text: str
     fact: str
@@ -31,7 +35,10 @@ def unreachable_findings(result: TopologyResult) -> Iterator[Finding]:
 
 
 def refusal_findings(result: TopologyResult) -> Iterator[Finding]:
-    """Yield one finding per refusal cause. Skip connects to unreachable nodes, which are reported separately."""
+    """Yield one message for each reason why actions were refused.
+
+    Refused connects to unreachable nodes are skipped, because those nodes are reported separately.
+    """
     changed = {(row.action, row.operation, row.node) for row in result.done}
     groups: dict[tuple[ActionRow, bool], set[str]] = {}
     for row in result.refused:
@@ -59,13 +66,13 @@ def explain_action(row: ActionRow, result: TopologyResult) -> str:
 
 
 def reason_findings(result: TopologyResult) -> Iterator[Finding]:
-    """Yield a finding for each entry of ``reasons`` that the run's error message does not already contain."""
+    """Yield a message for each discovery problem (``reasons``) that the run's error does not already mention."""
     for number, reason in enumerate(one for one in result.reasons if one not in result.failure):
         yield Finding(f"{PARTIAL_DISCOVERY}{reason}" if result.status == "partial" and not number else reason, reason)
 
 
 def omitted_findings(result: TopologyResult, shown: str) -> Iterator[str]:
-    """Yield a warning for each finding that the output ``shown`` omits or truncates."""
+    """Yield a warning for each problem that the printed output omits or truncates."""
     words = " ".join(shown.split())
 
     def missing_from_output(findings: Iterator[Finding]) -> list[str]:

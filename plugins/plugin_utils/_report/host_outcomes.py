@@ -33,7 +33,8 @@ def host_result(host: str, variables: Mapping[str, Any]) -> TopologyResult | Non
 def failed_task_result(one: TopologyResult, allow: Collection[str] | None) -> dict[str, Any]:
     """Return the task result that fails the topology's host, or an empty dictionary if the host should not fail.
 
-    :param allow: for a check, the verdicts to accept in addition to ``whole``. With None, only failed runs fail.
+    :param allow: the verdicts that pass a health check, besides the healthy verdict ``whole``. If None, the verdict is
+        ignored and the host fails only if its run failed.
     """
     status = topology_status(one)
     if allow is None:
@@ -49,7 +50,7 @@ def failed_task_result(one: TopologyResult, allow: Collection[str] | None) -> di
 def custom_stats(results: Sequence[TopologyResult]) -> dict[str, Any]:
     """Return the ``ansible_stats`` of a result, which AWX keeps as the job's artifacts.
 
-    AWX passes them to the next job of a workflow as variables, so no name in them may be a template.
+    AWX passes them to the next job of a workflow as variables, so the names in them must not contain Jinja templates.
     """
     topologies = {
         escape_templates(one.topology): {

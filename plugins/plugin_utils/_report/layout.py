@@ -1,7 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Computes the positions of the nodes in the status page's graph. The same island sizes give the same layout."""
+"""Computes the positions of the nodes in the status page's graph.
+
+The layout depends only on the sizes of the islands (the groups of connected nodes).
+"""
 
 from __future__ import annotations
 
@@ -30,7 +33,7 @@ class Point:
 
 @dataclass(frozen=True)
 class IslandShape:
-    """The geometry of one island: a ring of nodes inside a circle, with a label below."""
+    """The geometry of one island (a group of connected nodes): a ring of nodes in a circle, with a label below."""
 
     centre: Point
     radius: float
@@ -40,7 +43,11 @@ class IslandShape:
 
 @dataclass(frozen=True)
 class GraphLayout:
-    """The geometry of a graph. ``apart`` holds the nodes in no island, in a box from ``apart_top`` down."""
+    """The geometry of the status page's graph.
+
+    ``apart``: the positions of the nodes that belong to no island (group of connected nodes).
+    ``apart_top``: the top edge of the box in which these nodes are drawn.
+    """
 
     width: float
     height: float
@@ -50,7 +57,7 @@ class GraphLayout:
 
 
 def lay_out_graph(sizes: Sequence[int], apart: int) -> GraphLayout:
-    """Lay out the islands in rows, and the remaining nodes in a grid below them.
+    """Lay out the islands (groups of connected nodes) in rows, and the remaining nodes in a grid below them.
 
     :param sizes: the number of nodes in each island, at least one each.
     :param apart: the number of nodes that are in no island.

@@ -13,7 +13,7 @@ _INVISIBLE = frozenset({"Cc", "Cf", "Cs", "Co", "Cn", "Zl", "Zp"})
 
 
 def build_element(name: str, /, *children: object, **attributes: object) -> Markup:
-    """Return an element with escaped content, for example ``element("text", "a < b", class_="x")``.
+    """Return an element with escaped content, for example ``build_element("text", "a < b", class_="x")``.
 
     ``class_`` becomes ``class`` and ``aria_label`` becomes ``aria-label``. An attribute that is None is omitted. Plain
     text is escaped, and its invisible characters are shown as escape sequences.

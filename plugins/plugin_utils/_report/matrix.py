@@ -28,7 +28,7 @@ _CellRun = tuple[int, int, int, str]
 
 
 def draw_matrix(result: TopologyResult) -> Markup | None:
-    """Return the matrix as SVG, ordered by island, or None if it has too many nodes or cell runs to draw."""
+    """Draw the links as an SVG matrix, with connected nodes grouped. Return None if it would be too large."""
     names = result.ordered_nodes
     runs: list[_CellRun] = []
     if len(names) > MAX_NODES:
@@ -69,9 +69,11 @@ def _group_adjacent_cells(result: TopologyResult) -> Iterator[_CellRun]:
 
 
 def _row_link_states(result: TopologyResult, one: str, expected_peers: frozenset[str]) -> Iterator[str]:
-    """Yield the link states of one row. This inlines :meth:`TopologyResult.link_state`, to handle a million cells.
+    """Yield the link state for each cell in one node's row of the matrix.
 
-    :param missed: the peers whose link counts as missing if absent, namely the desired nodes of the same island.
+    This duplicates :meth:`TopologyResult.link_state` for speed, since a matrix can have a million cells.
+
+    :param expected_peers: the nodes that this node should be linked to. Only their links are shown as missing.
     """
     own, views = result.views.get(one), result.views
     for other in result.ordered_nodes:
@@ -140,7 +142,7 @@ def _draw_axis_numbers(names: tuple[str, ...], side: float) -> Iterator[Markup]:
 
 
 def _label_interval(side: float, label_size: float) -> int:
-    """Return the interval between numbered rows or columns at which no label overlaps, including the first one."""
+    """Return how many rows or columns apart the axis numbers must be, so that they do not overlap."""
     return next(step for step in _LABEL_INTERVALS if max(step - 1, 1) * side >= label_size)
 
 

@@ -57,12 +57,12 @@ def graph_alt_text(result: TopologyResult) -> str:
 
 
 def link_states_in_islands(result: TopologyResult) -> frozenset[str]:
-    """Return the link states that occur inside islands."""
+    """Return the link states that occur within the groups of connected nodes (islands)."""
     return frozenset(kind for kind, pairs in _links_by_state(result).items() if pairs)
 
 
 def can_draw_missing_links(result: TopologyResult) -> bool:
-    """Whether few enough links are missing inside islands to draw each one without hiding the graph."""
+    """Whether the missing links are few enough to draw individually without cluttering the graph."""
     return len(_links_by_state(result)[NONE]) <= _MAX_MISSING_LINKS
 
 
@@ -119,7 +119,7 @@ def _draw_links(result: TopologyResult, points: dict[str, Point]) -> Iterator[Ma
 
 
 def _line_width_class(lines: int) -> str:
-    """The class for thinner lines if there are many, so that hundreds of links do not hide a missing one."""
+    """Return the CSS class that thins the lines of a crowded graph, so that a missing link stays visible."""
     return " hair" if lines > 200 else " thin" if lines > 40 else ""
 
 
@@ -128,7 +128,7 @@ def _svg_line_path(one: Point, other: Point) -> str:
 
 
 def _draw_node(result: TopologyResult, number: int, name: str, point: Point) -> Markup:
-    """Draw a node as a disc if it is desired, or else as a diamond. The outline is dashed if it is unreachable."""
+    """Draw a node as a disc if the source lists it, or else as a diamond. An unreachable node is dashed."""
     x, y = _svg_number(point.x), _svg_number(point.y)
     place = next((at for at, island in enumerate(result.islands, start=1) if name in island), 0)
     classes = f"node {island_colour_class(place)}{' dark' if name in result.unreachable or not place else ''}"

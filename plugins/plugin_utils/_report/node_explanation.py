@@ -44,7 +44,7 @@ def node_explanations(query: str, results: Sequence[TopologyResult], width: int 
 
 
 def _unexplained_topologies(query: str, results: Sequence[TopologyResult]) -> Iterator[TableLine]:
-    """Yield a line for each topology that failed, or that contains the node but uses task files."""
+    """Yield a line for each topology that cannot explain the node, because its run failed or it uses task files."""
     for result in results:
         if result.failure:
             yield TableLine(make_printable(f"{result.topology}: {truncate(result.failure, _MAX_TEXT_LENGTH)}"), BAD)

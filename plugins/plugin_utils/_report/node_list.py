@@ -59,7 +59,7 @@ def node_groups(result: TopologyResult) -> Iterator[NodeGroup]:
 
 
 def _island_groups(result: TopologyResult) -> Iterator[tuple[str, Sequence[str]]]:
-    """Yield ``(title, nodes)`` for each island. Single-node islands come last and share one group."""
+    """Yield ``(title, nodes)`` for each group of connected nodes. Isolated nodes come last, in one group."""
     large = [island for island in result.islands if len(island) > 1]
     alone = [name for island in result.islands[len(large) :] for name in island]
     for number, island in enumerate(large, start=1):

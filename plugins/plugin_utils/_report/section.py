@@ -48,7 +48,10 @@ class HeadlineFigure(NamedTuple):
 
 
 class MeshDrawing(NamedTuple):
-    """The drawing of a cluster's links, with its legend and node list. ``picture`` is None if it is too large."""
+    """The drawing of a cluster's links, with its legend and node list.
+
+    ``picture``: the SVG image, or None if the cluster is too large to draw.
+    """
 
     size: str
     is_graph: bool
@@ -58,7 +61,7 @@ class MeshDrawing(NamedTuple):
 
 
 class SlotSegment(NamedTuple):
-    """One part of the bar of slots. ``colour`` is a CSS class, and ``title`` names the slots and their owner."""
+    """One segment of the bar that shows hash slots. ``colour`` is a CSS class; ``title`` names the slots and owner."""
 
     first: int
     size: int
@@ -68,7 +71,10 @@ class SlotSegment(NamedTuple):
 
 
 class MemberTableView(NamedTuple):
-    """A member table. ``votes`` is True for each running voter, and then False for each other voter."""
+    """The data for the status page's table of cluster members.
+
+    ``votes``: one flag per voting member, True if the member is running. Running members come first.
+    """
 
     headings: list[str]
     rows: list[MemberRow]
@@ -93,8 +99,8 @@ class ListRow(NamedTuple):
 class TitledList(NamedTuple):
     """A titled list in a section.
 
-    ``empty_text`` is shown if there are no rows, ``omitted`` counts the rows that are not shown, and ``command``
-    applies the planned actions.
+    ``empty_text`` is shown if there are no rows, ``omitted`` counts the rows that are not shown, and ``command`` is the
+    command line that applies the planned actions.
     """
 
     title: str

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Divides the hash slots of a sharded cluster into runs by owner, for the bars in the terminal and on the page."""
+"""Divides a cluster's hash slots into ranges by shard, to draw them as a bar in the terminal and status page."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _UNSERVED = "!"
 
 
 class SlotRange(NamedTuple):
-    """Consecutive slots. ``shard`` is the position of their shard in the table, or None if nothing serves them."""
+    """A range of hash slots. ``shard`` is the index of the shard that serves them, or None if no shard does."""
 
     first: int
     size: int
@@ -45,7 +45,10 @@ def shard_letter(number: int) -> str:
 
 
 def draw_text_bar(table: MemberList, width: int = 64) -> str:
-    """Draw the slots as the letters of their shards. A single unserved slot is enough to mark its part of the bar."""
+    """Draw the hash slots as a text bar, in which each character is the letter of the shard that owns those slots.
+
+    A character is marked as unserved if any one of its slots is unserved.
+    """
     unserved, size = unserved_slots(table), SLOT_COUNT // width
 
     def letter_for_slots(part: int) -> str:

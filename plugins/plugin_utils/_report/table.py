@@ -111,7 +111,10 @@ def diagram_lines(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
 
 
 def node_counts(result: TopologyResult) -> tuple[int, int] | None:
-    """Return the number of desired nodes in the largest island and in total, or None if the discovery failed."""
+    """Return how many desired nodes are in the largest connected group, and how many there are in total.
+
+    The result is None if the discovery failed.
+    """
     if not result.has_desired_nodes:
         return None
     largest = result.islands[0] if result.islands else ()
@@ -154,7 +157,7 @@ def _change_and_problem_lines(result: TopologyResult, would: bool, with_quorum: 
 
 
 def _describe_members_that_may_not_stop(result: TopologyResult) -> Iterator[str]:
-    """Yield the members that may not stop, grouped by their reason code."""
+    """Yield the members that are not safe to stop, grouped by reason code."""
     blocked = {name: answer.reason for name, answer in result.ok_to_stop.items() if not answer.ok}
     for reason in sorted(set(blocked.values())):
         yield f"{result.abbreviate_display_names(name for name in blocked if blocked[name] == reason)} ({reason})"

@@ -68,7 +68,7 @@ def show_check(topology_results: Sequence[TopologyResult], allow: Sequence[str],
 def show_diffs(results: Mapping[str, Mapping[str, Any]]) -> None:
     """Print the diff of each topology that changed.
 
-    Ansible prints a diff only for a changed task, and the recap would count that task for the first topology.
+    Ansible's own diff output needs a changed task, which the play recap would wrongly count for the first topology.
     """
     lines = []
     for name, result in results.items():
@@ -83,10 +83,10 @@ def show_diffs(results: Mapping[str, Mapping[str, Any]]) -> None:
 def _warn_of_omitted_findings(
     topology_results: Sequence[TopologyResult], shown: Callable[[TopologyResult], str]
 ) -> None:
-    """Warn about each finding that is missing from the topology's output, which ``shown`` returns.
+    """Warn about each problem that the printed output for a topology does not mention.
 
-    The runs leave these warnings to the report. ``Display.warning`` is not used, because it would attach them to the
-    task's result, which a callback may hide.
+    The modules do not warn about these problems when a report follows. ``Display.warning`` is not used, because it
+    would attach the warnings to the task's result, which a callback may hide.
     """
     for topology_result in topology_results:
         for warning in omitted_findings(topology_result, shown(topology_result)):

@@ -38,7 +38,11 @@ class ActionRow(NamedTuple):
 
 @dataclass(frozen=True)
 class EventRow:
-    """One event in a result. ``time`` is empty outside loops. ``run`` identifies the run of a stored event."""
+    """One event in a result.
+
+    ``time``: when the event happened; empty unless the run is a loop.
+    ``run``: for an event read from the state directory, the run that recorded it.
+    """
 
     event: str
     node: str
@@ -50,7 +54,7 @@ class EventRow:
 
 @dataclass(frozen=True)
 class ExplanationRow:
-    """One line of a node's explanation. ``good`` is None if the line is neutral."""
+    """One line of a node's explanation. ``good`` is True for good news, False for a problem, and None if neutral."""
 
     part: str
     text: str
@@ -77,7 +81,7 @@ class Member:
 
 
 class OkToStopEntry(NamedTuple):
-    """One member in ``ok_to_stop``. ``reason`` and ``detail`` describe the first obstacle, if there is one."""
+    """Whether one member is safe to stop (``ok_to_stop``). If not, ``reason`` and ``detail`` give the first cause."""
 
     ok: bool
     reason: str
@@ -87,7 +91,7 @@ class OkToStopEntry(NamedTuple):
 
 @dataclass(frozen=True)
 class Shard:
-    """One entry of ``table.shards`` in a result. ``slots`` is a set of slots, with one bit for each."""
+    """One shard from ``table.shards`` in a result. ``slots`` is a bit mask of the shard's hash slots."""
 
     primary: str
     replicas: tuple[str, ...]
@@ -97,7 +101,10 @@ class Shard:
 
 @dataclass(frozen=True)
 class MemberList:
-    """The ``table`` of a result. ``tolerance`` is how many more voters can fail, and is negative without quorum."""
+    """The cluster's member list (``table`` in a result).
+
+    ``tolerance``: how many more voting members can fail; negative if quorum is lost.
+    """
 
     system: str
     leader: str
@@ -128,15 +135,20 @@ class MemberList:
 class TopologyResult:
     """The parsed result of one run for one topology. Most fields mirror the result keys.
 
-    ``failure``: why the run failed, or empty. ``failed_on``: the values of ``fail_on`` that made it fail.
-    ``status``: empty if there is no result. ``verdict``: also empty if the run ended before it read the cluster.
-    ``plan``, ``connected``, ``pruned``: None if the result lacks the key.
+    ``failure``: the run's error message, or empty.
+    ``failed_on``: the values of the option ``fail_on`` that made the run fail.
+    ``status``: the status of the discovery; empty if there is no result.
+    ``verdict``: the cluster's health; empty if the run did not read the cluster.
+    ``plan``, ``connected``, ``pruned``: the result keys of these names; None if absent.
     ``done``: the changes that the run made, or would make in check mode.
-    ``keeps_table``: whether the cluster has a member table instead of links. ``table`` is None if it was not read.
+    ``keeps_table``: whether the cluster has a member list, as etcd does, instead of links between nodes.
+    ``table``: the member list; None if it was not read.
 
-    From the state directory:
-    ``missing_since``: when each member disappeared from the source. ``paused``: the current pause, None if unknown.
-    ``changed``: the time of the last change. ``changes``: the recent changes of all runs.
+    These fields come from the state directory:
+    ``missing_since``: when each member disappeared from the source.
+    ``paused``: the current pause; None if unknown.
+    ``changed``: the time of the last change.
+    ``changes``: the recent changes of all runs.
     ``changing``: the run that is changing the cluster now.
     """
 
@@ -186,29 +198,29 @@ class TopologyResult:
 
     @cached_property
     def desired_nodes_outside_cluster(self) -> tuple[str, ...]:
-        """The desired nodes that are not in the member table, or not in the largest island."""
+        """The nodes that the source lists but that are not in the member list or the largest connected group."""
         inside = self._display_names if self.table else self.islands[0] if self.islands else ()
         return natural_sorted(self.desired.difference(inside))
 
     @cached_property
     def nodes_in_no_island(self) -> tuple[str, ...]:
-        """The nodes that are in no island, because they did not respond and no responding member lists them."""
+        """The nodes that did not respond and that no responding member lists as a peer."""
         placed = frozenset(name for island in self.islands for name in island)
         return natural_sorted((self.desired | self.members) - placed)
 
     @cached_property
     def ordered_nodes(self) -> tuple[str, ...]:
-        """All nodes, island by island. A node's position, counted from 1, is its number on the page."""
+        """All nodes, with connected nodes grouped. A node's position, counted from 1, is its number on the page."""
         return (*(name for island in self.islands for name in island), *self.nodes_in_no_island)
 
     @cached_property
     def missing_peers(self) -> Mapping[str, frozenset[str]]:
-        """Map each responding desired node to the desired nodes that it does not list, if there are any."""
+        """Map each desired node that responded to the other desired nodes that it is not connected to, if any."""
         pairs = ((name, self.desired - self.views[name] - {name}) for name in self.desired if name in self.views)
         return {name: lacks for name, lacks in pairs if lacks}
 
     def link_state(self, one: str, other: str) -> str:
-        """Return the state of the link between two nodes: listed by all, some or none of the ends that responded."""
+        """Return the state of the link between two nodes: reported by all, some or none of the responding ends."""
         listed = [b in self.views[a] for a, b in ((one, other), (other, one)) if a in self.views]
         if not listed:
             return UNKNOWN
@@ -217,7 +229,10 @@ class TopologyResult:
         return ONE_END if any(listed) else NONE
 
     def iter_missing_links(self, among: Collection[str] | None = None) -> Iterator[tuple[str, str]]:
-        """Yield each link between desired nodes that a responding end does not list, optionally only ``among`` some."""
+        """Yield each pair of desired nodes in which a responding node reports no link to the other.
+
+        :param among: the nodes to consider; by default, all desired nodes.
+        """
         counted = self.desired if among is None else self.desired.intersection(among)
         for one in counted & self.missing_peers.keys():
             for other in self.missing_peers[one] & counted:
@@ -357,7 +372,7 @@ def _parse_refusals(raw: Mapping[str, Any]) -> Iterator[ActionRow]:
 
 
 def _parse_finished_actions(raw: Mapping[str, Any]) -> Iterator[ActionRow]:
-    """Yield the finished operations in their order, then the connects and prunes that have no such operation."""
+    """Yield the result's finished operations in order, then any connects and prunes that they do not cover."""
     changes = [*_action_rows(raw.get("connected"), "connect"), *_action_rows(raw.get("pruned"), "prune")]
     changed = {(row.action, row.node) for row in changes}
     finished: dict[ActionRow, None] = {}

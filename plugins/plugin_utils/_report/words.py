@@ -43,7 +43,10 @@ STATUSES: dict[str, Status] = {
 
 
 def topology_status(result: TopologyResult) -> Status:
-    """Return the status for the verdict, raised to BAD if the run failed for an unrelated reason."""
+    """Return the status to display for a topology's verdict.
+
+    The severity is raised to BAD if the run failed for a reason other than the verdict.
+    """
     if result.host_unreachable:
         return HOST_UNREACHABLE
     status = STATUSES.get(result.verdict, RUN_FAILED)
@@ -100,7 +103,7 @@ def describe_quorum(result: TopologyResult, table: MemberList) -> Status:
 
 
 def _describe_faults(result: TopologyResult) -> Iterator[tuple[str, Iterable[str]]]:
-    """Yield each kind of fault with its nodes, apart from unreachable ones."""
+    """Yield each kind of fault with the affected nodes. Unreachable nodes are described separately."""
     outsiders = set(result.desired_nodes_outside_cluster) - result.unreachable.keys()
     if result.table:
         members = result.table.members
@@ -122,7 +125,7 @@ def _describe_faults(result: TopologyResult) -> Iterator[tuple[str, Iterable[str
 
 
 def _describe_unreachable(result: TopologyResult, with_causes: bool) -> str:
-    """Name the unreachable nodes by cause."""
+    """List the unreachable nodes, grouped by cause."""
     problems = result.unreachable
     if not problems:
         return ""

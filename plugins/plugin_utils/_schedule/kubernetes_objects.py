@@ -106,8 +106,8 @@ def cron_expression(interval: float) -> str:
 def content_checksum(files: Mapping[str, str], secrets: Mapping[str, str], salt: str) -> str:
     """Return a checksum of the files and secrets, so that changing either changes the Kubernetes object.
 
-    Someone who can read the Deployment may not be allowed to read its Secret. The checksum is therefore slow to compute
-    and truncated, to prevent guessing a secret by brute force.
+    The checksum is visible to anyone who can read the Deployment. It is slow to compute and truncated, so that the
+    secrets cannot be guessed from it by brute force.
     """
     content = json.dumps([files, secrets], sort_keys=True).encode()
     return hashlib.pbkdf2_hmac("sha256", content, salt.encode(), _PBKDF2_ITERATIONS).hex()[:12]
@@ -191,7 +191,7 @@ def _required_permissions(
 
 
 def _may_watch_source(subject: str, for_all: bool | str, own: Any) -> bool:
-    """Whether a topology may watch its source, given the schedule's setting ``for_all`` and its ``own``."""
+    """Whether a topology may watch its source. The schedule's ``watch`` option overrides the topology's."""
     try:
         watch = parse_watch_option(for_all)
         if watch is None and own is not None and not _is_template(own):

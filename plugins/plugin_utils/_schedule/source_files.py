@@ -4,8 +4,8 @@
 """Finds the files that the strategies ``inventory`` and ``command`` need where a schedule runs.
 
 A schedule keeps its cluster files in one flat directory, without execute permission: systemd credentials and ConfigMaps
-allow nothing else. A file beside a cluster file is installed there too. Any other relative path is refused, because it
-would be missing when the schedule runs.
+allow nothing else. A needed file in the same directory as a cluster file is installed along with it. Any other relative
+path is rejected, because the file would be missing when the schedule runs.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ def source_files(cluster_files: Mapping[str, str], secret_names: Collection[str]
     """Return the files that the topologies need.
 
     :param cluster_files: the text of each cluster file, by its path on the controller.
-    :param secret_names: the keys of ``schedule_secrets``, which share the directory under systemd.
+    :param secret_names: the keys of ``schedule_secrets``. Under systemd, these are file names in the same directory.
     :raises PluginError: a topology needs a file that cannot be installed.
     """
     found = SourceFiles({}, [])
@@ -77,7 +77,7 @@ def check_no_plain_secret(name: str, text: str) -> None:
 
 
 def _topologies_with_files(text: str) -> Iterator[tuple[str, str, Mapping[str, Any]]]:
-    """Yield the name, strategy and config of each topology that reads files. The run reports invalid topologies."""
+    """Yield the name, strategy and config of each topology that reads files. Topologies are not validated here."""
     content = parse_inventory_text(text)
     topologies = content.get("topologies") if isinstance(content, Mapping) else None
     for name, options in topologies.items() if isinstance(topologies, Mapping) else ():

@@ -27,7 +27,7 @@ EpmdAnswer = Union[Sequence[Tuple[str, int]], str]
 def discover_with_pattern(config: Mapping[str, Any], discover: Callable[[Mapping[str, Any]], Discovery]) -> Discovery:
     """Discover the addresses with a strategy, and return a node for each matching name at each address.
 
-    An address without a matching name makes the discovery partial: a member may still run there under an unknown name.
+    If no name matches at an address, the discovery is partial, because a member with an unknown name may run there.
     """
     pattern = config["node_basename"]
     found = discover({**config, "node_basename": _PLACEHOLDER})
@@ -65,7 +65,7 @@ async def query_epmds(hosts: Sequence[str], epmd_port: int, timeout: float) -> l
 def _resolve_node_names(
     nodes: Sequence[Node], pattern: str, answers: Mapping[str, EpmdAnswer]
 ) -> tuple[list[Node], list[str]]:
-    """Return the nodes under their real names, and a reason for each node whose name is unknown."""
+    """Return the nodes with the names that epmd reports, and a reason for each node whose name is unknown."""
     named: list[Node] = []
     problems: list[str] = []
     for node in nodes:

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Turns entries in the form of the strategy ``static``, as a program lists them, into a discovery.
+"""Builds a discovery from the node entries that a program lists. Entries have the format of the strategy ``static``.
 
-Unlike a mistake in a static list, an invalid entry is not an option error, because the next poll may be right. It makes
-the discovery partial, since it may stand for a running member.
+An invalid entry makes the discovery partial, because it may describe a running member. It is not an option error,
+because the program's next output may be valid.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ _MAX_REASONS = 10
 def discovery_from_entries(
     entries: Iterable[tuple[str, Any]], config: Mapping[str, Any], doubts: Sequence[str]
 ) -> Discovery:
-    """Parse the entries.
+    """Parse a program's node entries into a discovery.
 
     :param entries: pairs of an entry's label in messages, and the entry.
     :param doubts: the reasons that already make the discovery partial.

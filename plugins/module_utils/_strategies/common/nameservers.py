@@ -59,7 +59,7 @@ def require_dnspython() -> None:
 
 
 def choose_nameservers(config: Mapping[str, Any], attempt: int) -> list[Nameserver]:
-    """Return the configured nameservers, or those in resolv.conf. Each attempt starts with the next server.
+    """Return the configured nameservers, or those in resolv.conf, rotated so that each poll starts with another.
 
     :raises OptionError: an entry is not ``ip``, ``ip:port`` or ``[ipv6]:port``.
     :raises DiscoveryError: none is configured, and resolv.conf has none either.
@@ -121,7 +121,9 @@ def _parse_nameserver(option: str, entry: str, default_port: int) -> Nameserver:
 
 
 def query_nameserver(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: bool) -> Message:
-    """Return the nameserver's complete response, whatever its rcode, with each record in an RRset of its own.
+    """Send a DNS query to one nameserver and return the complete response, even if it has an error code.
+
+    Each record is returned in a separate RRset.
 
     A server that rejects EDNS is queried again without it (RFC 6891 section 6.2.2), within the same deadline.
 
@@ -168,9 +170,10 @@ def _query_with_edns_fallback(
     queries: Sequence[Message],
     deadline: float,
 ) -> tuple[Message, Message]:
-    """Send the query, without EDNS if the server rejects EDNS, and return the response with the query it answers.
+    """Send the query, and retry without EDNS if the server rejects EDNS. Return the response and its query.
 
-    :param queries: the query with EDNS, unless the server is known to reject it, and then the plain query.
+    :param queries: the forms of the query to try in order: with EDNS, then without. The first is omitted if the server
+        is known to reject EDNS.
     """
     import dns.rcode
 
@@ -184,8 +187,8 @@ def _query_with_edns_fallback(
 def _query_over_udp(server: Nameserver, queries: Sequence[Message], deadline: float) -> tuple[Message, Message]:
     """Send the query over UDP until a valid response arrives. Other packets are skipped: any host can send them.
 
-    Both such a packet and a timeout may mean that the server rejects EDNS. A timeout is more often a lost datagram, so
-    the first query is repeated once before the queries alternate.
+    An invalid packet or a timeout may mean that the server rejects EDNS, so retries alternate between the query with
+    and without EDNS. The first timeout only repeats the query, because a lost datagram is more likely.
     """
     skipped = ""
     schedule: Iterator[Message] = itertools.chain(queries[:1], itertools.cycle(queries))
@@ -230,7 +233,7 @@ def _receive_datagram(sock: socket.socket, queries: Sequence[Message], timeout: 
 
 
 def _query_over_tcp(server: Nameserver, queries: Sequence[Message], deadline: float) -> tuple[Message, Message]:
-    """Send the first query, and the next if the server closes the connection or its response is unreadable."""
+    """Send the query over TCP. Try its next form if the server disconnects or its response is unreadable."""
     import dns.query
 
     query, *fallback = queries

@@ -28,7 +28,7 @@ def parse_node(option: str, entry: Any, verbatim: bool) -> Node:
 
 
 def _parse_node_from_name(option: str, text: Any, verbatim: bool) -> Node:
-    """Parse a node from its name. The port stays in a name without ``@``, to distinguish nodes on one host."""
+    """Parse a node from its name. A ``host:port`` name keeps its port, to distinguish nodes on one host."""
     if not isinstance(text, str):
         check_name(option, text)
     if has_credentials(text):
@@ -110,9 +110,10 @@ def _parse_port_key(option: str, given: Mapping[str, Any], key: str) -> Optional
 
 
 def name_comparison_key(name: str) -> str:
-    """Return a key that is equal for all spellings of the host after an ``@``, of an IP address, or of ``host:port``.
+    """Return a key for comparing node names, so that different spellings of one host or IP address are equal.
 
-    Any other name is its own key, since the case of its letters may matter.
+    This applies to ``name@host``, IP addresses and ``host:port``. Any other name is returned unchanged, because it may
+    be case-sensitive.
     """
     base, at, host = name.rpartition("@")
     if at:

@@ -7,8 +7,8 @@ A query to a nameserver either returns records, possibly none (NOERROR without d
 which case the next nameserver is queried. NXDOMAIN is a failure: otherwise a zone that is not loaded yet, or a mistyped
 name, would look like a cluster without members.
 
-dnspython's own resolver is not used with a search list: it stops at the first domain in which the name exists, even
-without an address, so that one wildcard record in an earlier domain would hide all members.
+dnspython's search list handling is avoided: it stops at the first search domain in which the name exists, even without
+an address, so that one wildcard record in an earlier domain would hide all members.
 """
 
 from __future__ import annotations
@@ -68,9 +68,10 @@ class SrvRecord(NamedTuple):
 class RecordsAnswer:
     """The distinct DNS records of one type for a name. Names end with a dot, as in a zone file.
 
-    ``addresses``: the addresses in the additional section by lower-case name, IPv4 first. ``ttl``: the lowest TTL in
-    seconds, aliases included. ``cache_ttl``: the lowest TTL of the records alone; a cache may repeat them for that
-    long, even if it refreshes an alias to them.
+    ``addresses``: the IP addresses from the response's additional section, by lower-case host name, IPv4 first.
+    ``ttl``: the lowest TTL in seconds among the records and the CNAMEs that lead to them.
+    ``cache_ttl``: the lowest TTL without the CNAMEs. A cache may serve the records for this long, even if a CNAME
+    expires sooner.
     """
 
     records: tuple[Any, ...]
@@ -80,7 +81,10 @@ class RecordsAnswer:
 
 
 class CnameTarget(NamedTuple):
-    """The target of a CNAME chain in a response that has no records for it, and the chain's lowest TTL in seconds."""
+    """The name that a CNAME chain ends at, when the response has no records for that name.
+
+    It also holds the chain's lowest TTL in seconds.
+    """
 
     target: str
     ttl: int
@@ -120,9 +124,9 @@ class QueryResult:
     deadline: float = 0.0
 
     def build_discovery(self, nodes: Sequence[Node], left_out: Sequence[str] = ()) -> Discovery:
-        """Build the discovery from the nodes.
+        """Build a discovery from the nodes found in DNS.
 
-        If a query failed or a record was skipped, it is partial, or failed if there are no nodes.
+        If a query failed or a record was skipped, the discovery is partial. If there are also no nodes, it is failed.
 
         :param nodes: the nodes built from the records.
         :param left_out: the reasons why records were skipped.
@@ -137,8 +141,9 @@ class QueryResult:
         )
 
     def send_extra_query(self, answered: str, query: str, rdtype: str, tcp: bool) -> tuple[Any, ...]:
-        """Send an extra query to the nameserver that answered the record type ``answered``.
+        """Send a follow-up query to a nameserver that has already answered in this discovery.
 
+        :param answered: the record type of the earlier answer, which selects the nameserver.
         :returns: the record data; empty if there is no answer within a second or by the discovery's deadline.
         """
         import dns.name
@@ -151,11 +156,11 @@ class QueryResult:
         return received.answer.records
 
     def _cacheable_answers(self) -> tuple[SourceAnswer, ...]:
-        """List the answers that a DNS cache may repeat, with their TTLs.
+        """List the answers that a DNS cache may keep serving, with their TTLs.
 
-        An empty answer is included only if all answers are empty: caches remember for hours that a name with A records
-        has no AAAA records, which proves nothing about nodes that left. An empty answer gets its own question key,
-        because its TTL differs from the TTL of the records.
+        Empty answers are left out unless all answers are empty. For example, a cache may keep "no AAAA records" for
+        hours, which is irrelevant if the nodes have A records. An empty answer is listed under a separate key, because
+        its TTL differs from the TTL of the records.
         """
         holds_records = any(reply.answer.records for reply in self.received.values())
         what = "" if holds_records else ", no records"
@@ -222,7 +227,10 @@ def query_records(
 
 
 def _describe_failure(rdtype: str, failure: NameserverFailure, received: Mapping[str, ReceivedAnswer]) -> str:
-    """Describe a nameserver's failure, with advice if it returned NXDOMAIN for only one type (violating RFC 8020)."""
+    """Describe a nameserver's failure.
+
+    Advice is added if the server returned NXDOMAIN for only one record type of a name, which violates RFC 8020.
+    """
     other = next((one for one, reply in received.items() if reply.answer.records), None)
     if not isinstance(failure.error, NoSuchName) or other is None:
         return f"nameserver {failure.server}: {failure.error}"
@@ -344,14 +352,18 @@ def _is_referral(response: Message) -> bool:
 
 
 def _is_authoritative(response: Message) -> bool:
-    """Return True if the zone's own nameserver responded. CoreDNS sets AA on cached responses too, but keeps RA."""
+    """Return True if the response comes from the zone's own nameserver and not from a cache.
+
+    The AA (authoritative) flag is not enough: CoreDNS also sets it on cached responses, along with the RA (recursion
+    available) flag.
+    """
     import dns.flags
 
     return response.flags & (dns.flags.AA | dns.flags.RA) == dns.flags.AA
 
 
 def _additional_addresses(response: Message) -> dict[str, list[str]]:
-    """Return the distinct addresses in the additional section, by owner. A server may repeat them for each record."""
+    """Return the IP addresses in a DNS response's additional section, by host name and without duplicates."""
     addresses: dict[str, list[str]] = {}
     for rdtype in ("A", "AAAA"):
         rrsets = _select_rrsets(response.additional, rdtype)

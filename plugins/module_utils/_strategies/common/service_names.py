@@ -3,9 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Recognizes Kubernetes Service names in DNS, and detects Services that are not headless.
 
-https://github.com/kubernetes/dns/blob/master/docs/specification.md: the SRV and PTR records of a headless Service lead
-to ``<endpoint>.<service>.<namespace>.svc.<zone>`` (sections 2.4.2 and 2.4.3), those of a ClusterIP Service to the name
-of the Service itself (2.3.2 and 2.3.3).
+The SRV and PTR records of a headless Service point to ``<endpoint>.<service>.<namespace>.svc.<zone>`` names. The
+records of a ClusterIP Service point to the Service's own name. See sections 2.3 and 2.4 of
+https://github.com/kubernetes/dns/blob/master/docs/specification.md
 """
 
 from __future__ import annotations

@@ -32,8 +32,9 @@ _MEMINFO_DROPS = 8
 class GossipChannel:
     """The multicast group or broadcast address, and the port, to which nodes send heartbeats.
 
-    ``interface``: the address of the interface on which to join the group; None for the default interface and for
-    broadcast. ``interface_option``: the option that set the interface.
+    ``interface``: the IP address of the network interface on which to join the multicast group. It is None for the
+    default interface and for broadcast.
+    ``interface_option``: the name of the option that set the interface.
     """
 
     address: str
@@ -140,8 +141,8 @@ def _is_linux() -> bool:
 def _share_port(sock: socket.socket) -> None:
     """Let the socket share its port with libcluster nodes, using the same socket options as libcluster.
 
-    On Linux SO_REUSEADDR is enough. The BSDs and macOS also need SO_REUSEPORT, and libcluster sets that option by their
-    numeric value, which has no effect on Linux.
+    On Linux SO_REUSEADDR is enough. The BSDs and macOS also need SO_REUSEPORT, which libcluster sets using the BSD
+    option number. That number has no effect on Linux.
     """
     sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     if not _is_linux():

@@ -3,9 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Extracts the sending node's name from a gossip datagram.
 
-A heartbeat of libcluster is ``heartbeat::`` and the external term format of ``#{node => Name}``. With a secret it is 16
-random bytes and then the same, padded (PKCS #7) and encrypted with AES-256-CBC under the SHA-256 of the secret. It is
-not authenticated and has no timestamp.
+A heartbeat of libcluster is ``heartbeat::`` and the external term format of ``#{node => Name}``. If a secret is set,
+the packet is a 16-byte random IV followed by the heartbeat, padded (PKCS #7) and encrypted with AES-256-CBC. The key is
+the SHA-256 of the secret. Heartbeats are not authenticated and have no timestamp.
 """
 
 from __future__ import annotations

@@ -70,7 +70,7 @@ class HostListing(NamedTuple):
 
 
 def list_hosts(config: Mapping[str, Any]) -> HostListing:
-    """Read the sources, bypassing their cache.
+    """List the hosts of the inventory sources, bypassing the inventory cache.
 
     :raises DiscoveryError: a source is missing or cannot be parsed, the pattern matches nothing, or the time ran out.
     """
@@ -150,16 +150,16 @@ def _parse_hosts(document: str) -> dict[str, Mapping[str, Any]]:
 
 
 def _problems_from_ansible_warnings(messages: str) -> Iterator[str]:
-    """Yield a reason for each warning. Only its first line is shown, since the others may quote secrets in a file."""
+    """Yield a problem for each Ansible warning. Only the first line is used, since the rest may quote secrets."""
     for line in dict.fromkeys(_MESSAGE.findall(messages) or messages.splitlines()[:1]):
         yield f"{_PROGRAM} printed a warning, so hosts may be missing: {sanitize_program_message(line)}"
 
 
 def _source_file_problems(path: str, plugin: str) -> Iterator[str]:
-    """Yield the doubts about a source file that Ansible parsed without a warning.
+    """Yield the reasons why an inventory file's hosts may be incomplete, although Ansible gave no warning.
 
-    :raises DiscoveryError: the file's own plugin failed. Ansible hides that if a later plugin accepts the file, as
-        ``ini`` does with any file that has one word on each line.
+    :raises DiscoveryError: the inventory plugin meant for the file failed. Ansible hides this failure if a later plugin
+        accepts the file, as ``ini`` does with any file that has one word on each line.
     """
     try:
         with open(path, "rb", opener=lambda name, flags: os.open(name, flags | os.O_NONBLOCK)) as file:

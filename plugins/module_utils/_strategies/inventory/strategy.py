@@ -82,7 +82,7 @@ def discovery_from_hosts(
 
 
 class _Host:
-    """One inventory host. Only the variables that are read become attributes, since the others may be secrets."""
+    """One inventory host. Only the variables in use become node attributes, since the others may be secrets."""
 
     def __init__(self, name: str, variables: Mapping[str, Any]) -> None:
         self._name = name
@@ -93,7 +93,7 @@ class _Host:
         """Return the host in the form that the strategy ``static`` takes, without its state.
 
         :param any_has_address: whether any selected host has ``ansible_host``.
-        :raises ValueError: a chosen variable is missing or invalid.
+        :raises ValueError: a host variable that the options name is missing or invalid.
         """
         variable = config["address_variable"] or self._default_address_variable(any_has_address)
         address = self._variable_as_text(variable)
@@ -110,7 +110,7 @@ class _Host:
         return {"name": name or endpoint.authority, "address": address, "port": port, "attributes": self._attributes}
 
     def state(self, variable: Optional[str]) -> Optional[str]:
-        """Return the node's state, or None if no variable is chosen.
+        """Return the node's state from the configured host variable, or None if no variable is configured.
 
         :raises ValueError: the variable is missing, or its value is not a state.
         """

@@ -24,8 +24,8 @@ SEVERAL_BASENAMES = "one pod is listed with several basenames (config.node_basen
 class Endpoint(NamedTuple):
     """One address listed in an EndpointSlice, Endpoints object or pod.
 
-    ``instance`` identifies its owner as ``<namespace>/<id>``: the pod, another ``targetRef`` object, or else the
-    address itself.
+    ``instance``: the owner of the address, as ``<namespace>/<id>``. The ID identifies the pod or other ``targetRef``
+    object. If there is no such object, the ID is the address.
     """
 
     instance: str
@@ -50,7 +50,11 @@ class UnnamedEndpoint(NamedTuple):
 
 
 class FqdnSlice(NamedTuple):
-    """An EndpointSlice of addressType FQDN. ``service``: its owner. ``selected``: the topology selects that Service."""
+    """An EndpointSlice that lists DNS names (addressType FQDN) instead of IP addresses.
+
+    ``service``: the Service that owns the slice.
+    ``selected``: whether the topology selects that Service.
+    """
 
     service: tuple[str, str]
     selected: bool
@@ -77,7 +81,7 @@ class PageContent:
 
 
 def merge_services(page_contents: Iterable[PageContent]) -> dict[tuple[str, str], bool]:
-    """Combine ``PageContent.services`` of all pages."""
+    """Merge the Services of all pages, recording for each Service whether it has any IP address."""
     services: dict[tuple[str, str], bool] = {}
     for page_content in page_contents:
         for service, has_addresses in page_content.services.items():
@@ -123,8 +127,8 @@ def _split_unique_and_duplicate_endpoints(
 def _merge_pod_endpoints(endpoints: Sequence[Endpoint], merged: PageContent) -> Sequence[Endpoint]:
     """Reduce the endpoints of one pod to one endpoint per address, preferring IPv4.
 
-    Several addresses remain only if the pod's address has just changed and some slices lag behind. The current address
-    is unknown, so all are kept and the discovery is partial.
+    Normally one address remains. Just after a pod's address changes, EndpointSlices may list both the old and the new
+    address. Both are then kept and the discovery is partial, because either could be current.
     """
     if len({endpoint.node.name.partition("@")[0] for endpoint in endpoints if "@" in endpoint.node.name}) > 1:
         merged.add_problem(SEVERAL_BASENAMES, min(map(_endpoint_location, endpoints)))
@@ -153,8 +157,8 @@ def _merge_same_address_endpoints(endpoints: Sequence[Endpoint]) -> Endpoint:
 def _merge_same_name_endpoints(endpoints: Sequence[Endpoint], merged: PageContent) -> Endpoint:
     """Choose among endpoints with the same node name: ready first, then not ready, then terminating.
 
-    This order lets an address pass from an old pod to a new pod. Several instances in the same state are reported as a
-    problem, because all but one of them would be omitted.
+    This order lets an address pass from an old pod to a new pod. If several pods with the same name have the same
+    state, a problem is reported, because only one can be listed.
     """
     winner = _preferred_endpoint(endpoints)
     state = winner.node.state
@@ -165,7 +169,7 @@ def _merge_same_name_endpoints(endpoints: Sequence[Endpoint], merged: PageConten
 
 
 def _count_instances(endpoints: Sequence[Endpoint]) -> int:
-    """Count the distinct instances behind these endpoints.
+    """Count the distinct pods or other servers behind these endpoints.
 
     An address without a ``targetRef`` may belong to a known pod, or be one of the two addresses of a dual-stack
     instance.

@@ -34,11 +34,13 @@ class NamingError(Exception):
 
 @dataclass(frozen=True)
 class NodeNamingRules:
-    """The rules for naming nodes, compatible with libcluster.
+    """The rules for building node names from Kubernetes objects, compatible with libcluster.
 
-    ``service_name``: None to use each object's own Service. ``selects``: the topology selects specific Services.
-    ``label``: the label that holds the basename. ``label_problem``: set if that label is missing or invalid.
-    ``port_name``: the name of the nodes' port.
+    ``service_name``: the Service name to use in node names, or None to use the Service that owns each object.
+    ``selects``: whether the topology selects specific Services.
+    ``label``: the label that holds the basename (the part of a node name before the ``@``).
+    ``label_problem``: the error message if that label is missing or invalid.
+    ``port_name``: the name of the port that the nodes listen on.
     """
 
     basename: Optional[str]
@@ -61,7 +63,10 @@ class NodeNamingRules:
         return replace(self, label_problem=f"label {self.label!r} (config.node_basename_label) {what}"[:200])
 
     def select_port(self, ports: Any, key: str = "port") -> Optional[int]:
-        """Return the TCP port with the configured name, or else the only TCP port. ``key`` holds the number."""
+        """Return the number of the TCP port with the configured name, or else of the only TCP port.
+
+        :param key: the field of a port entry that holds the port number.
+        """
         if not isinstance(ports, list):
             return None
         numbers = {
@@ -76,8 +81,8 @@ class NodeNamingRules:
     def needs_ip(self) -> bool:
         """Whether node names are built from the pod's IP address.
 
-        If not, a pod keeps its name when its address changes, and a pod without an address may be a member that is
-        waiting for its Node, volume or image.
+        In the other naming modes, a pod keeps its node name when its address changes. A pod that has no address yet may
+        then be an existing member that is waiting for its Kubernetes Node, volume or image.
         """
         return self.mode != "hostname"
 
@@ -295,7 +300,7 @@ def _add_endpoint(
 ) -> None:
     """Name an endpoint and add it to the page's content.
 
-    :param address: empty for a pod that has no address yet.
+    :param address: the IP address; empty for a pod that has none yet.
     :param target: the pod's metadata or ``targetRef``. Its ``uid``, or else ``name``, links the addresses of one pod.
     """
     namespace = attributes["namespace"]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Queries Services and their pods, to find running pods that slices omit and to suggest the intended Service.
+"""Queries Services and pods, to find running pods missing from EndpointSlices and to suggest a Service in errors.
 
 This needs RBAC permission to list Services and pods. Without it both features are skipped; nothing else depends on
 them.
@@ -83,10 +83,10 @@ def unlisted_live_pods(
     The EndpointSlice controller can remove running pods from the slices, for example when their Node object is gone.
 
     :param services: the namespace and name of each Service whose slices or Endpoints were listed.
-    :returns: the unlisted pods that still match such a Service's selector and are not terminating. They are either
-        running and ready, or waiting for an address that their name does not need (slices never list those). A
-        namespace in which RBAC forbids the requests is skipped.
-    :raises DiscoveryError: a request failed for any other reason.
+    :returns: the node names of unlisted live pods. A live pod matches the selector of one of the Services, is not
+        terminating, and is running and ready. A pod that is still waiting for an IP address also counts, if its node
+        name does not depend on the address. Namespaces in which RBAC forbids the requests are skipped.
+    :raises DiscoveryError: a request failed for a reason other than RBAC.
     """
     names: set[str] = set()
     for namespace in sorted({namespace for namespace, _name in services}):
@@ -104,10 +104,10 @@ def unlisted_live_pods(
 
 
 def _live_pod_node_names(naming: NodeNamingRules, service: Service, pods: Iterable[Any]) -> Iterator[str]:
-    """Yield the node names that this Service's slices would give its live pods.
+    """Yield the node names of a Service's live pods, as they would be built from its EndpointSlices.
 
-    Pods that are already listed are included: a pod listed under one of its addresses may be a member under the name of
-    its other address.
+    Pods that were already discovered are included, because a dual-stack pod may be discovered under one address but be
+    a cluster member under the other.
 
     :raises DiscoveryError: a pod is malformed.
     """
@@ -131,7 +131,7 @@ def _live_pod_node_names(naming: NodeNamingRules, service: Service, pods: Iterab
 
 
 def _pod_addresses(status: Mapping[str, Any]) -> list[str]:
-    """Return the pod's IP addresses, IPv4 first, which is the preference used for slices."""
+    """Return the pod's IP addresses, IPv4 first, in the same order of preference as for EndpointSlices."""
     pod_ips = [one["ip"] for one in status.get("podIPs") or ()] or [status.get("podIP")]
     return sorted(filter(None, map(canonical_ip, pod_ips)), key=_ip_family)
 

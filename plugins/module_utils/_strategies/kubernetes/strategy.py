@@ -101,7 +101,8 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     matching EndpointSlice or Endpoints counts as unread, because a misspelt namespace or a selector for pod labels
     gives the same result.
 
-    :param attempt: above 0, this poll confirms a prune, and the Services' pods are cross-checked too.
+    :param attempt: the number of this poll, from 0. Later polls confirm a member's removal, so they also check the
+        result against the Services' pods.
     :raises DiscoveryError: nothing could be read, or the result is doubtful.
     :raises OptionError: an option is wrong: the kubeconfig, its context, a selector, a name, a certificate file.
     :raises MissingLibraryError: the kubernetes client is not installed.
@@ -184,7 +185,10 @@ def _read_namespace(reader: ApiReader, namespace: str) -> list[PageContent]:
 
 
 def _empty_namespace_reason(reader: ApiReader, namespace: str, plural: str) -> str:
-    """Explain why no object matches in a namespace. Even a Service without pods has an (empty) object."""
+    """Explain why nothing matches in a namespace.
+
+    A lack of pods is not the cause: a Service without pods still has an empty EndpointSlice or Endpoints object.
+    """
     service, selector = reader.config["service_name"], reader.config["selector"]
     if service:
         return (
@@ -217,7 +221,10 @@ def _join_selectors(first: str, second: Optional[str]) -> str:
 
 
 async def watch(config: Mapping[str, Any], changed: Callable[[], None], on_message: Callable[[str], None]) -> None:
-    """Watch what :func:`discover` lists, in each namespace, until cancelled. See :func:`registry.watch`."""
+    """Watch the topology's EndpointSlices, Endpoints or pods in each namespace, until cancelled.
+
+    See :func:`registry.watch` for the callbacks.
+    """
     _check_names(config)
     reporter = WatchErrorReporter(on_message)
     connection = await _connect_with_retries(config, reporter)
