@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builds an ApiConnection (API server address and credentials) from the options and the environment.
 
-The options and the K8S_AUTH_* variables match kubernetes.core. The first of these that is set supplies the settings,
-and each option then overrides the corresponding setting:
+The options and the K8S_AUTH_* variables match kubernetes.core. The settings come from the first available source below,
+and individual options then override them:
 
 1. ``host`` with ``api_key``
 2. a kubeconfig, or a context of the default kubeconfig
@@ -13,8 +13,8 @@ and each option then overrides the corresponding setting:
 5. the service account of the pod that this process runs in
 6. ~/.kube/config
 
-Variables never redirect a topology to another API server. If the topology sets ``host``, only the variables for
-credentials apply. If it sets ``kubeconfig``, none apply.
+Environment variables never redirect a topology to another API server. If the topology sets ``host``, only the variables
+for credentials apply. If it sets ``kubeconfig``, none apply.
 """
 
 from __future__ import annotations
