@@ -49,6 +49,15 @@ _BASELINES = {
     "Watch a fleet: connect a new node": None,
     "Watch a fleet: memory": None,
     "Watch a fleet: idle CPU": None,
+    "Read etcd's members": "as many bare requests, side by side",
+    "Replace a dead member of etcd": "etcdctl: remove, add, start, promote",
+    "Restart etcd: longest gap between writes": "serial: 1 and wait_for",
+    "Restart etcd: time in the gate for one member": None,
+    "Read the nodes of a Redis Cluster": "as many bare commands, side by side",
+    "Drain 5,461 slots of Redis": "redis-cli --cluster rebalance",
+    "A client's p99 latency during that drain": "redis-cli --cluster rebalance",
+    "Memory that a Redis drain allocates": None,
+    "Drain 5,461 slots of Valkey 9": "CLUSTER MIGRATESLOTS by hand",
 }
 """The operations in the table, each with its baseline. The table shows the largest size."""
 
@@ -65,6 +74,7 @@ def table(works: dict[str, list[Finding]], benchmark_of: dict[str, str], old: st
     rows.writerows(
         (*_row(works[work], rival), benchmark_of[work]) if work in works else kept[work]
         for work, rival in _BASELINES.items()
+        if work in works or work in kept
     )
     options = (f"   :header: {', '.join(_COLUMNS)}", f"   :widths: {', '.join(map(str, _WIDTHS))}")
     return "\n".join([".. csv-table::", *options, "", *(f"   {line}" for line in written.getvalue().splitlines())])
@@ -86,6 +96,7 @@ def _row(findings: Sequence[Finding], rival: str | None) -> tuple[str, ...]:
 
 
 def _goal(found: Finding, rival: str | None) -> str:
+    rival = rival if rival in found.goals else None
     reached = found.reached(rival)
     if reached is None:
         return ""

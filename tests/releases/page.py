@@ -147,8 +147,8 @@ def _by_software_and_version(cells: Sequence[str]) -> tuple[int, list[int]]:
 
 
 def _archive_note(report: Report) -> str:
-    expired = ". Its expiry date was not checked" if report.expired else ""
-    return f"The package list of {SUITES[report.suite].title} is dated {report.archive}{expired}."
+    expired = " That package list may have been out of date." if report.expired else ""
+    return f"The packages of {SUITES[report.suite].title} were those available on {report.archive}.{expired}"
 
 
 def format_verdict(verdict: Verdict) -> str:
