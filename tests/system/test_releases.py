@@ -337,7 +337,7 @@ def test_release_page_shows_passed_only_for_suites_that_ran_with_their_date_and_
     assert "   Serf,0.10.1,Debian 13,passed (3 tests),2026-12-01 at 0123abcd\n" in shown
     assert "   etcd,3.5,Debian 13,not tested: the \\* mirror is off,2026-12-01 at 0123abcd\n" in shown
     assert "2026-11-21" in shown
-    assert "expired" not in shown
+    assert "out of date" not in shown
     assert shown.count("passed (") == 1
     without_report = [suite for name, suite in SUITES.items() if name != "trixie"]
     assert shown.count("no recorded run") == sum(len(suite.series) for suite in without_report)
@@ -347,7 +347,7 @@ def test_page_shows_a_missing_commit_and_an_expired_package_list() -> None:
     row = Row("Serf", "0.10.1", Verdict(PASSED, passed=3))
     shown = page({"forky": Report("forky", "2026-12-01", "2026-10-30", True, (row,))})
     assert "2026-12-01 (commit not recorded)" in shown
-    assert "expired" in shown
+    assert "out of date" in shown
 
 
 def test_release_report_records_the_tested_commit(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -208,7 +208,7 @@ REASONS: dict[str, str] = {
     Reason.STILL_RUNNING: "the source does not list the node, but its pod is running or pending",
     Reason.UNIDENTIFIED: "the member may be one of the desired nodes that are unreachable",
     Reason.UNKNOWN: "an earlier change has an unknown outcome and may still take effect",
-    Reason.UNSEEN: "another listed node is unreachable, and may belong to the cluster that should be joined",
+    Reason.UNSEEN: "it is unclear which cluster to join, because another discovered node is unreachable",
     Reason.UNSTARTED: "the member was added but has never started",
     Reason.UNCONFIRMED: "more discoveries must confirm that the node is gone; a converge run performs them",
     Reason.UNSTEADY: "links keep breaking, or a member is stuck in transition; members may be rejecting each other",

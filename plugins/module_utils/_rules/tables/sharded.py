@@ -319,7 +319,10 @@ class ShardedRules(VotingRules):
             return self._why_replica_must_stay(name, str(primary), shards)
         tolerance = len(shards.slot_counts_by_primary) - 1 - quorum_size(len(shards.slot_counts_by_primary) - 1)
         if name in shards.slot_counts_by_primary and tolerance < min(self.min_tolerance, table.tolerance):
-            detail = f"without it {tolerance} primaries could fail, and policy.min_tolerance is {self.min_tolerance}"
+            detail = (
+                f"without it the cluster would tolerate {tolerance} failures, "
+                f"but policy.min_tolerance requires {self.min_tolerance}"
+            )
             return Obstacle(Reason.MIN_TOLERANCE, f"{detail}: add a primary first, or lower the option")
         return None
 

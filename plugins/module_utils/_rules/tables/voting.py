@@ -174,7 +174,10 @@ class VotingRules(Rules):
             detail = f"without it only {running} of {voters} voters would run, which is not a quorum"
             return Obstacle(Reason.NO_QUORUM, f"{detail}: start or remove the unreachable voters first")
         if tolerance < min(self.min_tolerance, table.tolerance):
-            detail = f"without it {tolerance} more voters could fail, and policy.min_tolerance is {self.min_tolerance}"
+            detail = (
+                f"without it the cluster would tolerate {tolerance} failures, "
+                f"but policy.min_tolerance requires {self.min_tolerance}"
+            )
             return Obstacle(Reason.MIN_TOLERANCE, f"{detail}: add a member first, or lower the option")
         return None
 
