@@ -43,19 +43,19 @@ class CommandRequest(NamedTuple):
         return mask(value, self.secrets)
 
     def format_failure(self, problem: str) -> str:
-        """Prefix a problem with the topology's name and mask the whole message, since the name may contain a secret."""
+        """Prefix an error message with the topology's name, then mask secrets, including any in that name."""
         return str(self.masked(f"topology {self.topology!r}: {problem}"))
 
 
 class Command(NamedTuple):
-    """A module's argument spec and the function that implements it. An action plugin can also run a command."""
+    """The definition of a module: its argument spec and the function that implements it. Action plugins run it too."""
 
     spec: Mapping[str, Any]
     run: Callable[[CommandRequest], ModuleResult]
 
 
 class CommandResult(NamedTuple):
-    """The unmasked result of a command. ``problem`` is the error message if the command failed."""
+    """The result of a command, before secrets are masked. ``problem`` is the error message if the command failed."""
 
     returned: ModuleResult
     problem: Optional[str] = None
@@ -63,7 +63,7 @@ class CommandResult(NamedTuple):
 
 
 def execute_command(command: Command, request: CommandRequest) -> CommandResult:
-    """Run the command. It never raises: a failure is in the result."""
+    """Run the command and return its result. A failure is reported in the result and never raised."""
     if request.verbosity < DEBUG_VERBOSITY:
         return _run_catching_errors(command, request)
     with capture_log(request.topology, request.masked) as captured:
@@ -88,12 +88,12 @@ def _run_catching_errors(command: Command, request: CommandRequest) -> CommandRe
 
 
 def unknown_option_hints(spec: Mapping[str, Any], arguments: Mapping[str, Any]) -> str:
-    """Return the "did you mean" hints for all options that the spec lacks, as a suffix for a message."""
+    """Return "did you mean" hints for all unknown options, as text to append to an error message."""
     return "".join(hint for _option, hint in unknown_options(spec, arguments))
 
 
 def _without_credentials(value: Any) -> Any:
-    """Return the arguments with a mask for each endpoint that has a user name or a password."""
+    """Return the module's arguments, masking each endpoint that contains a user name or a password."""
     if isinstance(value, Mapping):
         cleaned = {key: _without_credentials(value[key]) for key in _ENDPOINT_KEYS if key in value}
         by_node = value.get("peer_addresses")

@@ -10,25 +10,25 @@ from typing import Any
 
 
 def module_verbosity(module: Any) -> int:
-    """Return the number of ``-v`` options that an AnsibleModule was run with. Fallback: 0, and so no debug log."""
+    """Return the number of ``-v`` options of the Ansible run, or 0 if ansible-core does not expose it."""
     return int(getattr(module, "_verbosity", 0))
 
 
 def inventory_host(hostvars: Any, name: str) -> Any:
-    """Return the inventory's Host object. Fallback: None, and the topology runs as an ordinary task."""
+    """Return the inventory's Host object, or None if it is unavailable. The topology then runs as an ordinary task."""
     inventory = getattr(hostvars, "_inventory", None)
     return inventory.get_host(name) if inventory else None
 
 
 def hide_task_source(task: Any) -> None:
-    """Keep Ansible from quoting the lines of a failed task. Fallback: the lines are printed."""
+    """Stop Ansible from printing the playbook lines of a failed task, if this ansible-core release allows it."""
     task._ds = None
 
 
 def print_only_warnings(callback: Any, result: Any) -> bool:
-    """Print only the warnings of a result, unless its task prints something itself, as ``debug`` does.
+    """Print only the warnings of a task's result, unless the task prints its own output, as ``debug`` does.
 
-    :returns: False if the caller has to print the result in the normal way, which is also the fallback.
+    :returns: False if the caller must print the result normally, for example if the private API is missing.
     """
     with suppress(AttributeError):
         if not callback._run_is_verbose(result):

@@ -60,11 +60,13 @@ def parse_policy(
 ) -> Policy:
     """Validate the policy and fill in its defaults.
 
-    The default ``scope`` is all members if the cluster keeps a member table. Otherwise it follows the discovered nodes
-    with ``node_basename_label``, is ``<node_basename>@*`` with a basename, and is empty without either.
+    The default ``scope`` (the members that may be pruned) is the first of these that applies: all members, if the
+    cluster keeps a member table; the discovered basenames, if ``node_basename_label`` is set; ``<node_basename>@*``, if
+    ``node_basename`` is set; otherwise no members.
 
     :param config: the strategy's config, for the basename options and ``include_not_ready``.
-    :param may_omit_live_members: if true, ``absent_for`` has a default for live members.
+    :param may_omit_live_members: whether the source may omit running members. If so, they must by default be absent for
+        some time before they are pruned.
     :param keeps_table: whether the cluster keeps a member table.
     :raises OptionError: a value is out of range.
     """

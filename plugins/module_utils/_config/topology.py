@@ -45,8 +45,8 @@ _OPTIONAL_FEATURES = {**{call: call for call in CALLS}, FENCE: f"policy.{FENCE}"
 def source_params(options: Mapping[str, Any]) -> dict[str, Any]:
     """Return ``strategy`` and ``config`` of a topology, with the defaults that follow from its driver.
 
-    Commands and task files use names and addresses as they are written, such as ``system@10.0.0.1:2552``, so they turn
-    ``verbatim`` on. A ``node_basename`` pattern queries the same epmd port as the driver.
+    Drivers that run commands or task files enable ``verbatim``, because they need names such as
+    ``system@10.0.0.1:2552`` unchanged. Wildcards in ``node_basename`` are resolved on the driver's epmd port.
     """
     params = {key: options[key] for key in ("strategy", "config") if options.get(key) is not None}
     config, driver_config = params.get("config"), options.get("driver_config")
@@ -81,8 +81,8 @@ def parse_source(params: Mapping[str, Any]) -> Source:
 def parse_topology(params: Mapping[str, Any]) -> Topology:
     """Validate all options of a topology.
 
-    :param params: what the argument spec returns.
-    :raises OptionError: see :func:`parse_source`.
+    :param params: the module's parameters, after Ansible has checked their types.
+    :raises OptionError: an option is unknown, missing or invalid.
     """
 
     source = parse_source({**params, **source_params(params)})
@@ -124,7 +124,7 @@ def parse_topology(params: Mapping[str, Any]) -> Topology:
 def parse_watch_option(value: Any) -> Optional[bool]:
     """Parse the option ``watch``.
 
-    :returns: None for ``auto``, which watches where the source can be watched.
+    :returns: the boolean value, or None for ``auto`` (watch if the source supports it).
     :raises OptionError: the value is neither ``auto`` nor a boolean that Ansible accepts.
     """
     if str(value).strip().lower() == AUTO:
@@ -138,7 +138,7 @@ def parse_watch_option(value: Any) -> Optional[bool]:
 def parse_fail_on(requested: Collection[str]) -> list[str]:
     """Parse the option ``fail_on``.
 
-    :raises OptionError: a word is neither a verdict nor ``busy``.
+    :raises OptionError: an entry is neither a verdict nor ``busy``.
     """
     words = split_list_items(requested)
     known = (*VERDICTS, BUSY)
@@ -203,7 +203,7 @@ def _check_ranges(path: str, options: Options, values: Mapping[str, Any]) -> Non
 
 
 def _validate_source_nodes(driver: str, options: DriverOptions, source: Source) -> Sequence[Node]:
-    """Check that the source yields nodes of the form that the driver needs, and return those of a static list."""
+    """Check that the source's node names have the form that the driver needs. Return the nodes of a static source."""
     config = source.config
     has_basename = config.get("node_basename") or config.get("node_basename_label")
     has_full_names = strategies.get_declared_options(source.strategy).lists_full_names(config)
@@ -278,5 +278,5 @@ def _feature_option_path(word: str) -> str:
 
 
 def _drop_builtin_default(options: DriverOptions, key: str, value: Any) -> Any:
-    """Return the value, or None if it only spells out the driver's built-in behaviour."""
+    """Return an option's value, or None if the value equals the driver's default behaviour."""
     return None if key in options.builtin_calls and value == options.builtin_calls[key] else value

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Parsers of typed option values: durations, points in time, and lists. Every option of a type uses the same one."""
+"""Parsers for option values: durations, points in time, and lists."""
 
 from __future__ import annotations
 

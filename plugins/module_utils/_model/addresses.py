@@ -23,7 +23,7 @@ class IpAddress(NamedTuple):
 
 
 class Ipv6Prefix(NamedTuple):
-    """An IPv6 prefix: the value of its bits, and their number."""
+    """An IPv6 network prefix: its bits as an integer, and its length."""
 
     bits: int
     length: int
@@ -88,9 +88,9 @@ def _is_plain_ipv4(text: str) -> bool:
 
 
 def _is_plain_ipv6(text: str) -> bool:
-    """Return True if the text is obviously canonical. Parsing thousands of addresses costs more than fetching them.
+    """Return True if a quick check shows that the IPv6 address is in canonical form, so slow parsing can be skipped.
 
-    A zero group would have to be compared with the other groups, and a leading ``::`` may be IPv4-mapped.
+    Addresses with a zero group or a leading ``::`` always need full parsing.
     """
     if len(text) > 45 or not _WITHOUT_ZEROS.fullmatch(text):
         return False
@@ -99,12 +99,12 @@ def _is_plain_ipv6(text: str) -> bool:
 
 
 def normalize_host(host: str) -> str:
-    """Normalise a host: RFC 5952 for an address, and lower case (RFC 4343) without a final dot for a name."""
+    """Normalise an IP address (RFC 5952) or a host name (lower case, no trailing dot)."""
     return normalize_address(host.lower().rstrip("."))
 
 
 def normalize_address(text: str) -> str:
-    """Normalise an address, and return any other text unchanged."""
+    """Normalise an IP address, and return any other text unchanged."""
     if not _MAY_BE_ADDRESS(text):
         return text
     address, percent, zone = text.partition("%")
@@ -136,9 +136,7 @@ def usable_addresses(texts: Sequence[str]) -> Sequence[str]:
 
 
 def embedded_ipv4(number: int, prefixes: Sequence[Ipv6Prefix] = ()) -> Iterator[int]:
-    """Yield the IPv4 addresses that an IPv6 address may represent.
-
-    IPv4-mapped addresses (RFC 4291 section 2.5.5.2) and addresses in a NAT64 prefix (RFC 6052) belong to no host.
+    """Yield the IPv4 addresses that may be embedded in an IPv4-mapped (RFC 4291) or NAT64 (RFC 6052) IPv6 address.
 
     :param prefixes: the network's own NAT64 prefixes, in addition to the well-known ones.
     """
@@ -157,7 +155,8 @@ def possible_embedded_ipv4(number: int) -> Sequence[int]:
 def nat64_prefixes(synthesized: Iterable[str]) -> list[Ipv6Prefix]:
     """Determine the network's NAT64 prefixes.
 
-    :param synthesized: the AAAA records of ``ipv4only.arpa``, which has none of its own (RFC 7050 section 3).
+    :param synthesized: the AAAA records that DNS64 synthesised for the IPv4-only name ``ipv4only.arpa`` (RFC 7050
+        section 3).
     """
     numbers = [parse_ip(text).number for text in synthesized]
     prefixes = {

@@ -19,7 +19,7 @@ _ZONE = re.compile(r"[A-Za-z0-9_.-]*")
 
 
 class Endpoint(NamedTuple):
-    """A host, with the port and the scheme that were given. An IPv6 ``host`` has no brackets."""
+    """A host with an optional port and URL scheme. An IPv6 ``host`` is stored without brackets."""
 
     host: str
     port: Optional[int] = None
@@ -27,7 +27,7 @@ class Endpoint(NamedTuple):
 
     @property
     def authority(self) -> str:
-        """``host``, ``host:port`` or ``[v6]:port``."""
+        """The endpoint formatted as ``host``, ``host:port`` or ``[v6]:port``."""
         if self.port is None:
             return self.host
         return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
@@ -79,9 +79,9 @@ def has_credentials(text: str) -> bool:
 
 
 def rejoin_split_passwords(entries: Sequence[Any]) -> list[Any]:
-    """Rejoin the parts of each URL that was split at a comma in its password, so that has_credentials finds it.
+    """Repair URLs that were split into list items at a comma in the password, so that the password is still detected.
 
-    A part such as ``https://kv1.example.net:2379`` is a URL of its own, and ``https://root:12`` is not.
+    ``https://root:12`` is treated as the start of a split URL, and ``https://kv1.example.net:2379`` as a complete URL.
     """
     joined: list[Any] = []
     start = None
@@ -102,7 +102,7 @@ def _is_url(text: str) -> bool:
 
 
 def parse_port(value: Any) -> Optional[int]:
-    """Return a number or its digits as a port, or None if the value is not a port."""
+    """Convert an integer or a string of digits to a port number. Return None if the value is not a valid port."""
     if isinstance(value, str) and re.fullmatch(r"[0-9]{1,5}", value):
         value = int(value)
     return int(value) if isinstance(value, int) and not isinstance(value, bool) and 0 < value < 65536 else None

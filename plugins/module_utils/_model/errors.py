@@ -36,7 +36,7 @@ class MissingLibraryError(ClusterError):
 
 
 class DiscoveryError(ClusterError):
-    """The source could not be read. This results in a failed discovery, which never removes a member."""
+    """The discovery source could not be read. No member is ever removed after a failed discovery."""
 
 
 class UnreachableError(ClusterError):
@@ -45,7 +45,7 @@ class UnreachableError(ClusterError):
     ``silent``: the member accepted the connection but did not respond.
     ``answers_as``: the name of a different node that answered at the member's address.
     ``is_down``: the other members cannot reach the member either.
-    ``phase``: the driver phase that failed. Empty means the last phase.
+    ``phase``: the step of connecting to the member that failed. Empty means the driver's last step.
     ``refused``: the member's host refused the connection.
     ``lacks_quorum``: the member is running, and cannot be queried because it has no quorum.
     """
@@ -82,8 +82,8 @@ class FailedWithResult(ClusterError):
 
 
 class RoundAborted(ClusterError):
-    """The current round cannot continue. Callers outside the core receive this as a :class:`RoundError`."""
+    """An internal error that ends the current reconcile round. Plugins receive it as a :class:`RoundError`."""
 
 
 class RoundError(FailedWithResult):
-    """A round was aborted or interrupted."""
+    """A reconcile round was aborted or interrupted."""

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Graph algorithms on the members' views. Results are sorted, so the order of the input does not matter."""
+"""Graph algorithms on the links that members report. Results are sorted, so the input order does not matter."""
 
 from __future__ import annotations
 
@@ -11,10 +11,11 @@ from .observation import View
 
 
 def find_islands(views: Mapping[str, View], among: Collection[str]) -> tuple[tuple[str, ...], ...]:
-    """Return the connected components, largest first and then by name. A link counts even if only one end lists it.
+    """Return the islands (groups of connected nodes), largest first and then by name.
 
-    :param among: the nodes to consider. A node belongs to no island unless it responded or is linked to a node that
-    did.
+    A link counts even if only one end reports it.
+
+    :param among: the nodes to group. Only those that responded, or are linked to a node that responded, are included.
     """
     counted = frozenset(among)
     island_of: dict[str, set[str]] = {}
@@ -30,7 +31,7 @@ def find_islands(views: Mapping[str, View], among: Collection[str]) -> tuple[tup
 
 
 def _nodes_reachable_from(start: str, views: Mapping[str, View], counted: frozenset[str]) -> set[str]:
-    """Return the nodes reachable from ``start`` through the views. In a full mesh this takes a single step."""
+    """Return the nodes that can be reached from ``start`` by following the reported links."""
     reached = {start}
     frontier = {start}
     while frontier and len(reached) < len(counted):
@@ -41,9 +42,10 @@ def _nodes_reachable_from(start: str, views: Mapping[str, View], counted: frozen
 
 
 def missing_links(views: Mapping[str, View], among: Collection[str]) -> dict[str, set[str]]:
-    """Map each responding node to the responding peers with which its link is missing, one-sided or unsynchronised.
+    """Map each responding node to the responding peers to which it lacks a working link.
 
-    Each link appears in both directions. Nodes with no missing links are omitted.
+    A working link is reported by both ends and is synchronised. A missing link is listed under both of its nodes. Nodes
+    that lack no link are omitted.
     """
     answering = frozenset(among) & frozenset(views)
     missing: dict[str, set[str]] = {}
@@ -57,7 +59,7 @@ def missing_links(views: Mapping[str, View], among: Collection[str]) -> dict[str
 
 
 def missing_links_inside_islands(views: Mapping[str, View], among: Collection[str]) -> dict[str, set[str]]:
-    """Return the missing links within each island, ignoring links between islands."""
+    """Return the missing links between nodes of the same island (group of connected nodes)."""
     missing: dict[str, set[str]] = {}
     for island in find_islands(views, among):
         missing.update(missing_links(views, island))
@@ -65,7 +67,7 @@ def missing_links_inside_islands(views: Mapping[str, View], among: Collection[st
 
 
 def vertex_cover(missing: Mapping[str, Collection[str]]) -> tuple[str, ...]:
-    """Return a greedy vertex cover of the missing links, starting with the node that lacks the most."""
+    """Return a small set of nodes that includes one end of every missing link (a greedy vertex cover)."""
     left = {name: set(peers) for name, peers in missing.items()}
     chosen = []
     while left:

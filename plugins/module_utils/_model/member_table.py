@@ -16,10 +16,11 @@ RUNS, SILENT, DEAD, UNSTARTED = "runs", "silent", "dead", "unstarted"
 
 
 class TableSystem(NamedTuple):
-    """A system with its own member table that a link driver detected on its nodes, with advice for users.
+    """A system with its own member table, such as a database, that was detected on the nodes of a mesh.
 
-    ``allows_connects``: whether a new link is harmless to the system. The ``to_*`` fields are message fragments that
-    explain how to remove a member, add a node, configure the topology, and end a partition.
+    ``allows_connects``: whether linking two nodes is harmless to the system.
+    The ``to_*`` fields hold advice for messages: how to remove a member, add a node, configure the topology, and end a
+    partition.
     """
 
     name: str
@@ -31,9 +32,9 @@ class TableSystem(NamedTuple):
 
 
 class TableReport(NamedTuple):
-    """A linked member's report that it has its own member table, so links alone do not determine membership.
+    """A mesh node's report that it runs a system with its own member table, so links do not determine membership.
 
-    ``partitions``: the members from which the system reports it is partitioned, or None if that query timed out.
+    ``partitions``: the members from which the node is partitioned. None if the query timed out.
     """
 
     system: TableSystem
@@ -45,19 +46,19 @@ class MemberEntry(NamedTuple):
 
     ``name``: the name used in plans.
     ``id``: the system's own member ID.
-    ``state``: RUNS if the member responded and is not cut off, UNSTARTED if it has never run, DEAD if a majority of
-    voters also reports it lost, and otherwise SILENT.
+    ``state``: the member's health. RUNS: responding and not cut off. UNSTARTED: has never run. DEAD: unreachable, as a
+    majority of voters confirms. SILENT: any other case.
     ``names``: all of the member's names. ``scope`` and ``protect`` match any of them.
     ``voter``: whether the member has a vote.
-    ``may_be``: an unreachable desired node that could be this member.
-    ``start_instructions``: how to start an UNSTARTED or DEAD member. ``start`` has its start options as
-    environment variables.
+    ``may_be``: a node in the source that is unreachable and could be this member under another name.
+    ``start_instructions``: how to start an UNSTARTED or DEAD member.
+    ``start``: the environment variables with which to start the member.
     ``added_by_run``: whether an earlier run added the member.
     ``why``: why a SILENT member is not known to be dead.
     ``sole_replicas``: the data that no other member holds, such as ``queue:shop/orders``.
     ``lost``: whether the user has declared that the member's data is gone.
     ``to_remove``: a sentence on how the user can remove the member.
-    ``peer_problem``: set if the member responds but the other members cannot reach it, with advice.
+    ``peer_problem``: a message with advice, for a member that responds but that the other members cannot reach.
     ``new_peers``: the peer URLs that a run may register to fix ``peer_problem``.
     """
 
@@ -103,8 +104,8 @@ class MemberTable:
     """The member table of one cluster.
 
     ``leader``: the leader's name, or None if there is no leader.
-    ``blocker``: why the table may be wrong or must not be changed now. Empty if a request has passed through the
-    replicated log and all members report the same table.
+    ``blocker``: why the table may be wrong or must not be changed now. Empty once the cluster has committed a request
+    and all members report the same table.
     ``missing``: the desired nodes that are not members yet.
     ``foreign_nodes``: the missing nodes that belong to another cluster, each with a description and advice.
     ``needs_leader``: whether the system needs a leader.
@@ -112,12 +113,13 @@ class MemberTable:
     ``needs_replicas``: the members that still need replicas.
     ``joinable``: the responding nodes that would lose nothing by joining.
     ``unjoinable``: the nodes that cannot be brought into the cluster, each with a reason and an explanation.
-    ``faults``: why the cluster tolerates fewer failures than its size suggests. They block no change.
-    ``in_progress``: describes a change that the members report as unfinished, whether or not a run began it.
-    ``shards``: set if the members are the primaries and replicas of shards. The primaries with slots are the voters.
-    ``cluster_id``: set by a driver whose joins can create a cluster, so that the known cluster is not replaced without
-    ``policy.allow_new_cluster``. If it is empty, clusters are compared by their member IDs.
-    ``established``: False if this is not clearly a cluster yet, such as a lone node without data.
+    ``faults``: problems that reduce the cluster's fault tolerance but do not block changes.
+    ``in_progress``: a description of an unfinished membership change, even one started by hand.
+    ``shards``: the shard layout of a sharded cluster. Its voters are the primaries that own slots.
+    ``cluster_id``: the cluster's ID, used to detect that a new cluster has replaced the known one (see
+    ``policy.allow_new_cluster``). Only drivers that can create a cluster set it. If it is empty, member IDs are
+    compared instead.
+    ``established``: whether this is clearly an existing cluster, unlike a lone node without data.
     ``note``: a warning for users, independent of the plan.
     ``details``: display information by member name. It changes with every write, so comparisons ignore it.
     """

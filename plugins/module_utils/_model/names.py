@@ -39,7 +39,7 @@ def has_port(text: str) -> bool:
 
 
 def why_host_is_invalid(text: str) -> Optional[str]:
-    """Return why the text is neither an IP address nor a host name, for mistakes that look like one of them."""
+    """Return why text that resembles an IP address or a host name is not a valid one."""
     if ":" in text or _DOTTED_NUMBERS.fullmatch(text):
         return None if canonical_ip(text.partition("%")[0]) else "is not a valid IP address"
     return "is not a valid host name" if ".." in text or text.startswith(".") else None
@@ -67,7 +67,7 @@ def is_basename(text: Any) -> bool:
 
 
 def is_basename_pattern(text: Any) -> bool:
-    """Return True if the text has a wildcard, and so stands for basenames that epmd has to list."""
+    """Return True if a basename (the part of a node name before the ``@``) has a wildcard to be resolved by epmd."""
     return isinstance(text, str) and _WILDCARD.search(text) is not None
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes, and what a source reports about them."""
+"""Data types for nodes and for the result of discovering them from a source."""
 
 from __future__ import annotations
 
@@ -30,11 +30,12 @@ class Node(NamedTuple):
 
     ``name``: the node's name in the cluster.
     ``address``, ``port``: where the controller connects to the node.
-    ``state``: one of NODE_STATES.
-    ``port_is_hint``: the source does not state the port's protocol, so a driver tries its usual port first.
+    ``state``: whether the node is ready, not ready or terminating.
+    ``port_is_hint``: whether the port may belong to another protocol, so that the driver tries its default port first.
     ``scheme``: ``http`` or ``https``, if the node was given as a URL.
-    ``peer_port``: the port for other members, in systems that have a separate one.
-    ``peer_address``: the address for other members, if they use another network. Commas separate several addresses.
+    ``peer_port``: the port to which other members connect, in systems that have a separate one.
+    ``peer_address``: the address to which other members connect, if they use another network. Commas separate several
+    addresses.
     """
 
     name: str
@@ -49,11 +50,11 @@ class Node(NamedTuple):
 
     @property
     def known_port(self) -> Optional[int]:
-        """The port, unless it is only a hint."""
+        """The node's port, or None if the source does not say which protocol the port serves."""
         return None if self.port_is_hint else self.port
 
     def as_dict(self) -> dict[str, Any]:
-        """Return the node as users see it. The details of its port are left out unless they are set."""
+        """Return the node as a dictionary for module results, omitting optional port fields that are unset."""
         fields = {**self._asdict(), "attributes": dict(self.attributes)}
         return {key: value for key, value in fields.items() if value or key not in PORT_DETAILS}
 
@@ -63,8 +64,8 @@ class SourceAnswer(NamedTuple):
 
     ``question``, ``server``: the query, and the server that answered it.
     ``asked``: the time of the query, in seconds on the querying host's monotonic clock.
-    ``ttl``: the seconds from then on for which the answer may be cached.
-    ``from_source``: the server claims to be authoritative and does not forward queries.
+    ``ttl``: how many seconds after the query the answer may stay cached.
+    ``from_source``: whether the server claims to be authoritative and does not forward queries.
     """
 
     question: str
@@ -76,15 +77,15 @@ class SourceAnswer(NamedTuple):
 
 @dataclass(frozen=True)
 class Discovery:
-    """The result of querying a source. Use the three constructors below, so that each status has its reasons.
+    """The result of querying a source. Build it with ``complete``, ``partial`` or ``failed``.
 
     If several nodes have the same name, the first is kept.
 
     ``ttl``: the time to live in seconds, if the source gives one.
-    ``answers``: the underlying answers, if they may be cached.
-    ``still_running``: unlisted names that the source's cross-check still finds. Only a confirming discovery queries the
-    cross-check.
-    ``samples``: the discovery is the union of answers that each omitted a node listed by another.
+    ``answers``: the raw answers of a source that may be cached, such as DNS.
+    ``still_running``: nodes that the source omits but that a second query (the cross-check) finds running. That query
+    is made only when a removal is being confirmed.
+    ``samples``: whether the nodes were merged from several answers that each listed only some of them.
     ``notes``: messages for users that do not make the discovery partial.
     """
 
@@ -105,7 +106,7 @@ class Discovery:
 
     @classmethod
     def partial(cls, nodes: Sequence[Node], reasons: Sequence[str], authoritative: bool = True) -> Discovery:
-        """Build a discovery that is known to lack nodes. It allows connects but never prunes."""
+        """Build a discovery with an incomplete node list. It allows adding members, but never removing them."""
         if not reasons:
             raise ValueError("a partial discovery needs at least one reason")
         return cls(_first_of_each_name(nodes), PARTIAL, tuple(reasons), authoritative)

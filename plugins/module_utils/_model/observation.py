@@ -22,12 +22,12 @@ class View:
     ``synced``: the peers with which the observer has finished synchronising, or None if the system has no such step.
     ``down``: the peers that the observer reports as unreachable. ``linked`` has all other peers.
     ``stopping``: the observer reports that it is stopping.
-    ``hidden``: the observer is not part of the transitive mesh, so each of its links must be made separately.
+    ``hidden``: the observer does not connect to its peers' peers automatically, so each link must be made separately.
     ``rejoined``: another run recently made the observer leave and rejoin.
     ``holds``: the names of the observer's data that a connect would delete.
     ``partly_replicated``: ``(member, data name)`` pairs for data that is not replicated to all members.
-    ``table``: the observer's own member table, or None if links determine membership.
-    ``busy``: the name of the observer's membership process if it does not respond. ``synced`` is then empty.
+    ``table``: a report of a system on the observer that keeps its own member table, if there is one.
+    ``busy``: the name of an unresponsive membership process on the observer, if any. ``synced`` is then empty.
     """
 
     observer: str
@@ -49,12 +49,12 @@ class View:
 
 @dataclass(frozen=True)
 class Unreachable:
-    """The reason why a node's view could not be read.
+    """The reason why a node could not be queried.
 
     ``silent``: the node accepted the connection but never responded, so it would not respond to a member either.
     ``answers_as``: the name of a different node that answered at this address.
     ``is_down``: no member can reach the node either, for example because it is not running.
-    ``phase``: the driver phase that failed. Empty means the last phase.
+    ``phase``: the step of connecting to the node that failed. Empty means the driver's last step.
     ``refused``: the node's host refused the connection.
     ``lacks_quorum``: the node is running, and cannot be queried because it has no quorum.
     """
@@ -70,9 +70,9 @@ class Unreachable:
 
 @dataclass(frozen=True)
 class Observation:
-    """The views of all nodes that responded, and the reasons why the others did not.
+    """A snapshot of a cluster: the peers that each responding node reports, and why the other nodes did not respond.
 
-    ``member_table`` is set for a cluster whose membership is a table instead of links.
+    ``member_table``: the cluster's member table, for systems that keep one.
     """
 
     views: Mapping[str, View]
@@ -111,7 +111,7 @@ class Observation:
 
     @cached_property
     def unsettled(self) -> Mapping[str, str]:
-        """Maps each node whose link is not synchronised yet to the first member, by name, that reports this."""
+        """Map each node that is still synchronising with a peer to the first member (by name) that reports so."""
         reported_by: dict[str, str] = {}
         for name, view in sorted(self.views.items()):
             if view.synced is not None:
@@ -121,10 +121,10 @@ class Observation:
 
     @cached_property
     def disagreeing_members(self) -> Mapping[str, str]:
-        """Maps each member to the first other member, by name, that disagrees with it on which members exist and run.
+        """Map each member to the first member (by name) that disagrees with it about which members exist and run.
 
-        This applies to systems in which each member lists all others. A member with an empty list is ignored, because
-        it has no list yet or has lost it. Two members that do not list each other have never met and do not disagree.
+        This is for systems in which each member lists all others. Members with an empty list are ignored, because they
+        are new or have lost the list. Two members that do not list each other have never met, so they are not compared.
         """
         disagreements: dict[str, str] = {}
         listing = sorted(name for name, view in self.views.items() if view.peers and not view.stopping)
@@ -136,7 +136,7 @@ class Observation:
 
     @cached_property
     def disagreement(self) -> Optional[str]:
-        """A message that names the first two members that disagree, or None."""
+        """A message naming the first two members whose member lists differ, or None if all agree."""
         return (
             " and ".join(min(self.disagreeing_members.items())) + f" {DISAGREEMENT_TEXT}"
             if self.disagreeing_members
@@ -159,5 +159,5 @@ class Observation:
 
     @cached_property
     def tables(self) -> Mapping[str, TableReport]:
-        """The table report of each observer that has one, ordered by observer name."""
+        """The reports of the nodes that run a system with its own member table, sorted by node name."""
         return {name: view.table for name, view in sorted(self.views.items()) if view.table}

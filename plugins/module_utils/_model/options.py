@@ -83,7 +83,7 @@ BASENAME_OPTIONS = {"node_basename": Option(check=check_basename), "epmd_port": 
 
 @dataclass(frozen=True)
 class Options:
-    """The options of one strategy or driver, in the order in which their values are checked."""
+    """The options of one strategy or driver, in validation order."""
 
     options: Mapping[str, Option] = field(default_factory=dict)
 
@@ -101,7 +101,7 @@ class Options:
 
 
 def unchanged_config(config: dict[str, Any]) -> dict[str, Any]:
-    """Return the config unchanged. This is the default for a strategy without cross-option checks."""
+    """Return the config unchanged. This is the default for a strategy that has no checks across several options."""
     return config
 
 
@@ -115,7 +115,7 @@ def accept_any_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> Sequen
 
 
 def overridden_port_warnings(option: str, port: Optional[int], listed: Mapping[str, Optional[int]]) -> list[str]:
-    """Return a warning if a port in ``driver_config`` overrides the ports in ``listed`` (keyed by node name)."""
+    """Return a warning if the port in ``driver_config`` overrides ports that the source lists for individual nodes."""
     names = [name for name, own in listed.items() if port and own not in (None, port)]
     if not names:
         return []
@@ -141,8 +141,8 @@ class StrategyOptions(Options):
     ``has_ttl``: answers have a time to live.
     ``samples``: a complete answer may be a random subset of the nodes.
     ``lacks_not_ready``: a complete answer omits members that are running but not ready.
-    ``has_cross_check``: returns whether a confirming discovery queries a cross-check; see ``Discovery.still_running``.
-    ``lists_full_names``: returns whether the source can give the part before the ``@`` without ``node_basename``.
+    ``has_cross_check``: returns whether the source has a second query that checks if an unlisted node still runs.
+    ``lists_full_names``: returns whether the source can supply full ``name@host`` node names by itself.
     ``uses_kubernetes_api``: ``config`` describes a Kubernetes API server, which can forward ports to the nodes.
     """
 
@@ -159,7 +159,7 @@ class StrategyOptions(Options):
 
     @property
     def may_omit_live_members(self) -> bool:
-        """Whether a complete answer may omit a live member, which then must be absent for minutes before a prune."""
+        """Whether the source may omit running members, so that a prune requires minutes of absence."""
         return self.samples or self.lacks_not_ready
 
 
@@ -168,11 +168,12 @@ class DriverOptions(Options):
     """The options and capabilities of a driver.
 
     ``erlang_names``: every node name must have the form ``<base>@<host>``.
-    ``supported``: the entries of CALLS and FENCE that the driver supports. Setting any other is an error.
+    ``supported``: which of ``connect``, ``disconnect``, ``list_nodes`` and ``fence`` the user may set.
     ``policy``: the driver-specific policy keys that the driver uses. Setting any other causes a warning.
-    ``conflicts``: maps an option to the options, including those in ``supported``, that cannot be combined with it.
+    ``conflicts``: maps each option to the options that cannot be combined with it.
     ``other_driver``: a legacy option whose value selects a different driver.
-    ``builtin_calls``: values of CALLS that spell out the built-in behaviour, and are treated as unset.
+    ``builtin_calls``: values of ``connect``, ``disconnect`` and ``list_nodes`` that equal the driver's default
+    behaviour. They are treated as unset.
     ``keeps_table``: the cluster keeps a member table, which determines membership.
     ``check_source``: receives ``driver_config`` and the strategy's name and options, and raises :class:`OptionError` if
     they are incompatible.
@@ -201,7 +202,7 @@ def check_known_choice(option: str, value: Any, known: Collection[str]) -> None:
 def check_option_names(option: str, chosen: str, options: Options, supplied: Iterable[str]) -> None:
     """Raise :class:`OptionError` if a given key is not an option of the chosen strategy or driver.
 
-    :param option: ``config`` or ``driver_config``, whose keys are ``supplied``.
+    :param option: the name of the dictionary being checked, ``config`` or ``driver_config``.
     """
     for key in sorted(supplied):
         if key not in options.names:

@@ -26,7 +26,7 @@ class Pending:
     """The members report that the action is still in progress.
 
     ``progress``: a description of the progress. ``is_change``: whether this call changed the member list.
-    ``is_partial``: one part of a long action is done, and the driver goes on with the next unless it is interrupted.
+    ``is_partial``: whether this reports one finished part of a longer action that the driver is continuing.
     """
 
     reason: str

@@ -20,11 +20,11 @@ REFUSE = "refuse"
 class Action(NamedTuple):
     """One decision in a plan: connect, prune, keep or refuse a node.
 
-    ``observer``: the member on which the call is made, which may be the node itself. None for KEEP and REFUSE.
-    ``refused``: the kind of action that a REFUSE replaces.
+    ``observer``: the member that performs the connect or prune, possibly the node itself. None for other actions.
+    ``refused``: for a refusal, the kind of action that was refused.
     ``detail``: the explanation of ``reason`` for users.
     ``rejoin``: the node must drop all its links before it is connected.
-    ``operation``: the operation on the member table, or None for links.
+    ``operation``: the operation on the member table, if the cluster has one.
     """
 
     kind: str
@@ -54,7 +54,7 @@ def _no_stages(_actions: Sequence[Action]) -> tuple[Stage, ...]:
 class Plan:
     """The planner's decisions for one topology.
 
-    ``blockers``: messages that explain why the cluster is not whole even if no action is outstanding.
+    ``blockers``: messages that describe problems which leave the cluster unhealthy even if no action remains.
     ``order``: the function that groups the actions into stages.
     """
 
@@ -65,9 +65,9 @@ class Plan:
 
     @cached_property
     def stages(self) -> tuple[Stage, ...]:
-        """The connects and prunes in execution order.
+        """The connects and prunes, grouped into stages in execution order.
 
-        This is computed lazily, because most plans are never applied and some have half a million actions.
+        They are computed on demand, because most plans are never applied and some have half a million actions.
         """
         return self.order(self.actions)
 
@@ -88,5 +88,5 @@ class Plan:
 
     @property
     def converged(self) -> bool:
-        """Whether the plan only keeps nodes: it has no connect, prune, refusal or doubt."""
+        """Whether nothing is left to do: the plan has no connect, prune, refusal or blocker."""
         return not self.blockers and all(action.kind == KEEP for action in self.actions)

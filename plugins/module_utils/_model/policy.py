@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The limits that a topology sets for its plans."""
+"""The policy: the safety limits on changes to a cluster, such as which members may be pruned and how many."""
 
 from __future__ import annotations
 
@@ -28,15 +28,15 @@ def format_minutes(seconds: int) -> str:
 
 @dataclass(frozen=True)
 class AbsenceEvidence:
-    """The evidence about unlisted members that the planner receives from earlier polls and other topologies.
+    """Evidence, from earlier polls and other topologies, about the members that the source no longer lists.
 
-    ``missing``: for each member that the last poll omitted, the seconds that count towards ``absent_for``.
-    ``samples``: why the source cannot prove an absence, or empty if it can.
-    ``elapsed``: for the same members, the elapsed seconds since the first poll that omitted them.
-    ``claimed``: maps a node to another topology of the same cluster that lists it, or to "" if that is unknown.
-    ``known``: maps member IDs to the names under which the source listed them.
-    ``clock``: formats "this many seconds ago" as a time. None if the polls are not stored for later runs.
-    ``state_problem``: why the polls are not stored, if the state directory is unusable.
+    ``missing``: for each unlisted member, the seconds of absence that count towards ``policy.absent_for``.
+    ``samples``: a message set if the source returns only some of its nodes, so that an absence proves nothing.
+    ``elapsed``: for each unlisted member, the seconds since the first poll that omitted it.
+    ``claimed``: maps a node to another topology that lists it ("" if that topology is unknown).
+    ``known``: maps member IDs to their names in the source.
+    ``clock``: a function that formats an age in seconds as a time. None if polls are not stored between runs.
+    ``state_problem``: why the state directory is unusable, if it is.
     """
 
     missing: Mapping[str, float] = field(default_factory=dict)
@@ -56,13 +56,12 @@ class AbsenceEvidence:
 class Policy:
     """The parsed option ``policy``. Most fields are the keys of the same name.
 
-    ``prune_live``: None lets the rules decide.
-    ``absent_for``, ``absent_for_live``: the required absence of dead and of running members. The option sets both.
-    Their defaults differ for sources that may return samples.
+    ``prune_live``: whether running members may be pruned. With None, the driver's rules decide.
+    ``absent_for``, ``absent_for_live``: how long a dead or a running member must be unlisted before it is pruned. The
+    option sets both. Their defaults differ if the source may list only some of its nodes.
     ``include_not_ready``: whether nodes that are not ready are connected. It comes from the strategy's config.
-    ``scope_of_nodes``: the scope is derived from the basenames of the discovered nodes; see
-    :meth:`with_resolved_scope`.
-    ``written_scope``: the scope before splitting and stripping. It is part of the state directory's name.
+    ``scope_of_nodes``: whether the scope is derived from the discovered nodes' basenames (the part before the ``@``).
+    ``written_scope``: the scope exactly as the user wrote it. It is part of the state directory's name.
     """
 
     prune: bool = True
@@ -89,10 +88,10 @@ class Policy:
     written_scope: tuple[str, ...] = field(default=(), compare=False)
 
     def with_resolved_scope(self, discovery: Discovery) -> Policy:
-        """Return the policy with its scope resolved for a discovery.
+        """Return the policy with its scope derived from the discovered nodes, if ``scope_of_nodes`` is set.
 
-        With ``scope_of_nodes``, the scope covers every discovered basename. A member whose basename is no longer
-        discovered is therefore out of scope and stays.
+        The scope then covers each discovered basename (the part of a name before the ``@``). Members with any other
+        basename are not pruned.
         """
         if not self.scope_of_nodes:
             return self
@@ -104,7 +103,7 @@ class Policy:
         return any(fnmatchcase(name, pattern) for name in names for pattern in self.scope)
 
     def prune_limit(self, members: int) -> int:
-        """Return how many members ``max_prune`` allows to prune. A non-zero percentage rounds down, to at least 1."""
+        """Return how many members ``max_prune`` lets a plan prune. A non-zero percentage rounds down, to at least 1."""
         if not self.max_prune.endswith("%"):
             return int(self.max_prune)
         percentage = int(self.max_prune[:-1])

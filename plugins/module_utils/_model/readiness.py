@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a driver reports, beyond the membership, so that the rules can decide whether a member may stop."""
+"""The state of a cluster's replicas and leaders, which is used to decide whether a member may be stopped."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ from typing import NamedTuple
 class ReplicaGroup(NamedTuple):
     """The replicas of one piece of data, such as a queue or a shard.
 
-    ``name``: for messages, such as ``queue:shop/orders``.
-    ``replicas``: the members that are listed with a replica, running or not.
+    ``name``: the data's name in messages, such as ``queue:shop/orders``.
+    ``replicas``: the members that hold a replica, whether or not they are running.
     ``current``: the members whose replica has just responded and has caught up.
-    ``needs_majority``: False if one current replica keeps the data available.
+    ``needs_majority``: whether the data needs a majority of its replicas to stay available, rather than just one.
     ``is_optional``: an outage of this data causes a warning and does not block a stop.
     """
 
@@ -28,12 +28,12 @@ class ReplicaGroup(NamedTuple):
 
 @dataclass(frozen=True)
 class Readiness:
-    """The state of a cluster's data, read just now. Members have their names from the observation.
+    """The current state of a cluster's data, used to decide whether a member may be stopped.
 
-    ``groups``: the data that has its own replicas. Data that every voter holds needs no group.
-    ``active``: the members that have work to hand over before they stop, such as a leader.
-    ``drained``: the members that do not serve until their hand-over is undone.
-    ``problem``: why the state could not be read. No running member may stop then.
+    ``groups``: the replica group of each piece of data, except data that every voter holds.
+    ``active``: the members that must hand over work, such as leadership, before they stop.
+    ``drained``: the members that have handed over their work and serve nothing until they are resumed.
+    ``problem``: why the state could not be read. If it is set, no running member may be stopped.
     """
 
     groups: tuple[ReplicaGroup, ...] = ()

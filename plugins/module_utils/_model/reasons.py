@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reasons, operations, roles and verdicts. The values are public; the manual and the module docs explain each.
+"""Enums for reason codes, operations, roles and verdicts. Their values are public and explained in the manual.
 
-Results, events, state files and filters hold ``member.value``: ansible-core accepts only plain strings there.
+Results, events, state files and filters use the enums' string values, because ansible-core accepts only plain strings.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from enum import Enum
 
 
 class _StringEnum(str, Enum):
-    """An enum whose members print as their value on every Python, like ``enum.StrEnum`` of Python 3.11."""
+    """A string enum that prints as its value on every Python version, like ``enum.StrEnum`` in Python 3.11."""
 
     def __str__(self) -> str:
         return str(self.value)
@@ -111,7 +111,7 @@ class Role(_StringEnum):
 
 
 class Verdict(_StringEnum):
-    """The state of a topology in one word. If several apply, the first in this order is the verdict."""
+    """A topology's health in one word. If several verdicts apply, the one defined first is reported."""
 
     DISCOVERY_FAILED = "discovery_failed"
     NO_NODE_ANSWERS = "no_node_answers"

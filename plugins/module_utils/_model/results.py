@@ -30,7 +30,7 @@ class Refusal(TypedDict):
 
 
 class RefusalCause(TypedDict):
-    """The explanation that the refusals of ``nodes`` share."""
+    """A group of nodes whose actions were refused for the same cause, and the explanation of that cause."""
 
     action: Optional[str]
     reason: str
@@ -47,10 +47,10 @@ class PlannedAction(TypedDict):
 
 
 class Step(TypedDict):
-    """One call that a run made or planned.
+    """One action that a run performed or planned, as shown in the result.
 
-    ``stage``: counted from 1 across all rounds.
-    ``operation``: the value of an ``Operation``, or None for links. The other result types use it in the same way.
+    ``stage``: the number of the step's stage, counted from 1 across all rounds.
+    ``operation``: the name of the operation on the member table, if the cluster has one.
     ``state``: done, failed, pending or unknown, or planned in check mode.
     ``progress``: the progress of a pending step.
     """
@@ -106,13 +106,13 @@ class StateSummary(TypedDict):
 
 
 class MemberResult(TypedDict):
-    """One member in the result key ``table``. See ``Details`` for the keys that are not described here.
+    """One member in the result key ``table``. ``MemberDetails`` describes the remaining keys.
 
     ``name``: the name used in steps and events.
     ``state``: runs, silent, dead or unstarted.
     ``voter``: whether the member has a vote yet.
     ``start``: the environment variables that an unstarted member needs in order to join.
-    ``role``: the value of a ``Role``.
+    ``role``: the member's role, such as leader or learner.
     """
 
     name: str
@@ -182,7 +182,7 @@ class SharedResultKeys(TypedDict):
 
 
 class ExplanationLine(TypedDict):
-    """One line of a node explanation. ``part`` is its label, and ``good`` is None for a neutral line."""
+    """One line of a node's explanation. ``part`` is the label. ``good`` marks it as good, bad or neutral (None)."""
 
     part: str
     text: str
@@ -190,9 +190,9 @@ class ExplanationLine(TypedDict):
 
 
 class NodeExplanation(TypedDict):
-    """The result key ``story``, which explains one node.
+    """The result key ``story``: an explanation of one node's state.
 
-    ``nodes``: the names that match the request. The node is explained only if there is exactly one.
+    ``nodes``: the node names that match the user's query. An explanation is given only if exactly one matches.
     """
 
     nodes: List[str]
@@ -205,7 +205,10 @@ class StopReason(TypedDict):
 
 
 class OkToStop(TypedDict):
-    """One member in the result key ``ok_to_stop``. ``maintenance_until``: when its record expires, if it has one."""
+    """Whether one member may be stopped: an entry of the result key ``ok_to_stop``.
+
+    ``maintenance_until``: when the member's maintenance expires, if it is in maintenance.
+    """
 
     ok: bool
     reasons: List[StopReason]

@@ -60,10 +60,10 @@ def describe_slots(slots: int) -> str:
 
 
 class ShardMember(NamedTuple):
-    """One member's place in the shards. Other members are referred to by their names in plans.
+    """One member's role in a sharded cluster.
 
     ``host``: its machine, so that a primary and its replicas can be kept apart.
-    ``slots``: the slots that it claims. For a member that does not respond, those that any other member gives it.
+    ``slots``: the hash slots that it owns, according to the member itself or, if it does not respond, any other member.
     ``primary``: the member that it replicates, or None for a primary.
     ``is_synced``: it is a replica whose link to its primary is up.
     ``heir``: for a primary, the running replica that has its data and is best placed to take over.
@@ -82,7 +82,7 @@ class ShardMember(NamedTuple):
 
 
 class Migration(NamedTuple):
-    """The slots that an interrupted run left open. ``target`` may no longer be a running primary."""
+    """A slot migration that an interrupted run left unfinished. Its ``target`` may no longer be a running primary."""
 
     source: str
     target: str
@@ -95,10 +95,11 @@ class ShardMap:
 
     ``desired``: the nodes that the source lists, in any state.
     ``hosts``: the machine of each node that may join.
-    ``uncovered``: the slots that no running primary claims. ``unassigned``: those of them that have no owner at all.
-    ``cut_off``: the running members that another running member does not reach, and that a new introduction may help.
-    ``resharding``: describes a slot migration that something else is performing.
-    ``unsettled``: describes what the members have yet to agree on by gossip.
+    ``uncovered``: the slots that no running primary claims.
+    ``unassigned``: the slots that have no owner at all.
+    ``cut_off``: the running members that another running member cannot reach, and that may need to be introduced again.
+    ``resharding``: a description of a slot migration that another tool is performing.
+    ``unsettled``: a description of any disagreement between members that gossip has not resolved yet.
     """
 
     members: Mapping[str, ShardMember]

@@ -54,7 +54,7 @@ def did_you_mean(name: str, known: Iterable[str], prefix: str = "") -> str:
 def unknown_options(
     spec: Mapping[str, Mapping[str, Any]], supplied: Mapping[str, Any], prefix: str = ""
 ) -> Iterator[tuple[str, str]]:
-    """Yield each given option that the argument spec lacks, with its :func:`did_you_mean` hint."""
+    """Yield each supplied option that is not in the argument spec, with a "did you mean" hint."""
     for key, value in supplied.items():
         if key not in spec:
             yield f"{prefix}{key}", did_you_mean(str(key), spec, prefix)

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tracks how long members have been absent from the discovery source (pure: the caller passes the time).
 
-A poll is a complete discovery that is not cached, and not empty unless the policy allows that. This module counts how
-long polls have omitted each member, and detects sources that return only a sample of their nodes.
+Only reliable discoveries, called polls, are counted: they must be complete, fresh and (by default) not empty. The
+module also detects sources that list only some of their nodes in each answer.
 """
 
 from __future__ import annotations
@@ -24,12 +24,15 @@ _MAX_RETURNS = 100
 
 
 def seconds_counted_as_absent(passed: float, period: float) -> float:
-    """Return how much of the time between two polls counts towards a required absence of ``period`` seconds."""
+    """Return how many seconds of the gap between two polls count towards a member's absence.
+
+    :param period: the seconds for which a member must be absent before it is pruned.
+    """
     return min(max(0.0, passed), period / _MIN_INTERVALS)
 
 
 class ListedNodes(NamedTuple):
-    """The nodes that every poll listed from the time ``at`` until the next entry."""
+    """An entry in the poll history: the nodes that the source listed from the time ``at`` until the next entry."""
 
     at: float
     names: frozenset[str]
@@ -38,10 +41,9 @@ class ListedNodes(NamedTuple):
 class MissingMember(NamedTuple):
     """A member that the source does not list.
 
-    ``counted_from``: the value of the poll history's ``counted`` when the absence began.
+    ``counted_from``: the poll history's running total of counted seconds when the absence began.
     ``since``: the time of the first poll that omitted the member.
-    ``ran``: whether the member was listed earlier and has been running at each observation since. None before the first
-    observation.
+    ``ran``: whether the member has kept running since the source last listed it. None until the cluster is observed.
     """
 
     counted_from: float
@@ -50,7 +52,7 @@ class MissingMember(NamedTuple):
 
 
 class Reappearance(NamedTuple):
-    """A member that was unlisted from ``since`` until ``back``, although it was running the whole time."""
+    """A period (``since`` to ``back``) in which the source omitted a member that was running the whole time."""
 
     name: str
     since: float
@@ -61,10 +63,11 @@ class Reappearance(NamedTuple):
 class PollHistory:
     """The history of a topology's polls. Times are seconds on a monotonic clock.
 
-    ``counted``: the total seconds since the first poll that count towards absences.
+    ``counted``: a running total of the seconds covered by polls, against which absences are measured.
     ``last``, ``answers``: the time of the last poll, and the answers that it was built from.
     ``lists``: the node lists of the last hour, oldest first.
-    ``proof``: the message that explains why the source is not trusted until ``sampled_until``.
+    ``proof``: a message with the evidence that the source lists only some of its nodes in each answer.
+    ``sampled_until``: the time until which the source is distrusted because of that evidence.
     """
 
     counted: float = 0.0
@@ -86,7 +89,7 @@ class AbsenceCounter:
     """Updates the poll history, and computes from it how long each member has been absent.
 
     :param period: the seconds for which a member must be absent before it is pruned.
-    :param caches: the cache detector, which must have seen every answer.
+    :param caches: the detector of cached answers. The caller must pass every answer to it.
     :param samples: whether the source may return only a sample of its nodes.
     :param polls: the history of earlier polls.
     :param may_be_empty: whether an empty list counts as a poll.
@@ -107,7 +110,7 @@ class AbsenceCounter:
         self.polls = polls or PollHistory()
 
     def record_poll(self, discovery: Discovery, now: float) -> None:
-        """Add a discovery to the history if it counts as a poll. ``now`` must never decrease between calls."""
+        """Add a discovery to the poll history if it is reliable enough. ``now`` must never decrease between calls."""
         if discovery.status != COMPLETE or not (discovery.nodes or self._may_be_empty):
             return
         polls = self.polls
@@ -143,8 +146,8 @@ class AbsenceCounter:
         name of a member that left.
 
         :param alive: the running members. An unlisted member that is not running may be restarting, so its return to
-        the list is not evidence of sampling.
-        :param was_poll: whether that discovery counted as a poll.
+            the list does not show that the source omits running nodes.
+        :param was_poll: whether the discovery was reliable enough to be added to the poll history.
         """
         polls = self.polls
         if polls.last is None or not (members or was_poll):
@@ -159,7 +162,7 @@ class AbsenceCounter:
                 polls.missing[name] = MissingMember(polls.counted, polls.last, False)
 
     def absence(self, now: float) -> AbsenceEvidence:
-        """Return the absences that the polls so far prove."""
+        """Return how long each unlisted member has been absent from the source, according to the recorded polls."""
         polls = self.polls
         return AbsenceEvidence(
             {name: polls.counted - absent.counted_from for name, absent in polls.missing.items()},
@@ -198,9 +201,8 @@ class AbsenceCounter:
         return self._was_listed_during_absence(one, other.name) and self._was_listed_during_absence(other, one.name)
 
     def _was_listed_during_absence(self, one: Reappearance, other: str) -> bool:
-        """Return True if any poll listed the node ``other`` during the absence ``one``.
+        """Return True if the source listed the node ``other`` at any time during another member's absence (``one``).
 
-        Only node lists that began during the absence are checked, because the start of an absence always begins a new
-        list.
+        Older node lists need no check, because a new list is recorded whenever an absence begins.
         """
         return any(one.since <= listed.at < one.back and other in listed.names for listed in self.polls.lists)

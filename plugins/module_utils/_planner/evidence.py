@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Detects cached and sampled answers by comparing several discoveries (pure).
+"""Detects cached and incomplete answers by comparing several discoveries (pure).
 
 Some sources return samples: each answer looks complete but lists only some members (Route 53 multivalue answers, Cloud
 Map, Consul over UDP). A cache may return the same answer twice. Neither case proves that a member is gone.
@@ -49,9 +49,9 @@ class CacheDetector:
             self.longest[one.question] = older if counts else newer
 
     def may_predate_earlier_answers(self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]) -> bool:
-        """Return True if one of the ``later`` answers may have left the source before the ``before`` queries were sent.
+        """Return True if a ``later`` answer may have been cached before the ``before`` queries were sent.
 
-        Such an answer proves nothing new. Both sets of answers must have been recorded with :meth:`record_answers`.
+        Such an answer cannot confirm the earlier ones. Pass both sets of answers to :meth:`record_answers` first.
         """
         return any(
             self._may_predate_answer(one, other) for one in later for other in before if one.question == other.question
@@ -90,7 +90,7 @@ class CacheDetector:
 
 
 def delay_until_fresh(later: Discovery, before: Discovery) -> float:
-    """Return the seconds to wait until a query bypasses the cache that may have answered ``later``."""
+    """Return the seconds to wait until cached copies of the ``later`` answers have expired."""
     since = max(one.asked for one in later.answers) - min(one.asked for one in before.answers)
     if since < _MIN_QUERY_GAP:
         # Too early to distinguish a cached answer from a fresh one with the same TTL.
@@ -99,9 +99,11 @@ def delay_until_fresh(later: Discovery, before: Discovery) -> float:
 
 
 def merge_if_partial_answers(discoveries: Sequence[Discovery]) -> Optional[Discovery]:
-    """Detect sampling: two complete discoveries that each list a node which the other omits.
+    """Merge discoveries if they show that the source lists only some of its nodes in each answer.
 
-    :returns: the union of all the discoveries, marked as partial, or None if there is no such pair.
+    The evidence is two complete discoveries that each list a node which the other omits.
+
+    :returns: the union of all the discoveries, marked as partial, or None if there is no such evidence.
     """
     for index, one in enumerate(discoveries):
         for other in discoveries[:index]:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The gates that each planned change must pass: a pause, a pending change, a new cluster, and repeated connects."""
+"""The checks that can block a planned change: a pause, a pending change, a new cluster, and too many reconnects."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ class ChangeBlockers:
 
     ``paused``: why the topology is paused.
     ``pending_change``: the description of an earlier change that may still take effect.
-    ``recent_connects``: how often each node was connected within REJOIN_WINDOW.
+    ``recent_connects``: how often each node was connected recently (within REJOIN_WINDOW).
     ``new_cluster``: why the observed cluster must not replace the cluster that earlier runs saw.
     ``maintenance``: a message for each member in maintenance. Such a member is never pruned.
-    ``table_maintenance``: the message of a maintenance that blocks all changes to a member table.
+    ``table_maintenance``: a message about a member whose maintenance blocks all changes to the member table.
     """
 
     paused: Optional[str] = None
@@ -38,7 +38,7 @@ class ChangeBlockers:
     table_maintenance: Optional[str] = None
 
     def check(self, action: Action) -> Action:
-        """Return the action, or its refusal if a gate is closed."""
+        """Return the action unchanged, or a refusal if one of the blocking conditions applies to it."""
         if action.kind not in (CONNECT, PRUNE):
             return action
         if self.paused:

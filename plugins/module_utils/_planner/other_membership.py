@@ -1,9 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Refusals for a link driver whose nodes run a system with its own member table, where links are not membership.
+"""Refuses to change links between nodes if that would harm a system on them that keeps its own member table.
 
-One member with such a table affects the whole mesh. The driver supplies the system's name and the advice.
+One node that runs such a system is enough to restrict the whole mesh. The driver supplies the system's name and the
+advice for users.
 """
 
 from __future__ import annotations
@@ -26,9 +27,9 @@ def why_disconnect_is_unsafe(observation: Observation, rules: Rules) -> Optional
 
 
 def refuse_harmful_connects(actions: Iterable[Action], observation: Observation, rules: Rules) -> Iterator[Action]:
-    """Yield the actions, replacing each connect that would harm the member table with a refusal.
+    """Yield the actions, replacing each connect that would harm the nodes' own member table with a refusal.
 
-    If the system allows connects, only rejoins are refused.
+    If the system that keeps the table tolerates new links, only connects that first disconnect the node are refused.
     """
     if not observation.tables or "connect" not in rules.by_link:
         yield from actions
@@ -47,7 +48,7 @@ def refuse_harmful_connects(actions: Iterable[Action], observation: Observation,
 
 
 def describe_member_table_faults(observation: Observation, rules: Rules) -> Iterator[str]:
-    """Yield the reasons why a fully linked cluster with its own member table is not whole, such as partitions."""
+    """Yield the problems, such as partitions, in the member table of a system that runs on fully linked nodes."""
     if observation.tables and "list_nodes" in rules.by_link:
         yield (
             f"links do not show whether this cluster is whole: {_describe_table_owners(observation)}; "
@@ -66,7 +67,7 @@ def _strictest_system(observation: Observation) -> TableSystem:
 
 
 def _describe_table_owners(observation: Observation) -> str:
-    """Return a clause that names the strictest system and the members that hold its table."""
+    """Return message text that names the most restrictive system with a member table, and the nodes that run it."""
     system = _strictest_system(observation)
     names = [name for name, table in observation.tables.items() if table.system == system]
     return f"{system.name} keeps its own member table on {abbreviate_names(names)}"

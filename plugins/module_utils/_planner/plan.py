@@ -31,10 +31,10 @@ def plan(
 ) -> Plan:
     """Return the plan that would heal this cluster.
 
-    :param earlier: the discoveries directly before this one, oldest first; they can confirm that a node is gone.
+    :param earlier: the preceding discoveries, oldest first, used to confirm that a node has left the source.
     :param recently_pruned: the nodes pruned within PRUNE_WINDOW; they count towards ``max_prune``.
-    :param absence: what the polls of the source prove, and which nodes other topologies claim.
-    :param gates: the conditions that refuse an otherwise valid change.
+    :param absence: how long each member has been missing from the source, and which nodes other topologies list.
+    :param gates: the conditions that block an otherwise valid change, such as a pause.
     :raises ValueError: the discovery failed. Nothing is ever planned from a failed discovery.
     """
     if discovery.status == FAILED:
@@ -63,7 +63,7 @@ def _plan_connects(
 ) -> Iterator[Action]:
     """Decide which nodes belong in the cluster now, and let the rules choose the calls that connect them.
 
-    :param staying: the relevant nodes that this plan does not prune. They can link two nodes into one island.
+    :param staying: the managed nodes that the plan does not prune. Two nodes linked through them count as connected.
     """
     wanted: set[str] = set()
     for node in sorted(discovery.nodes, key=lambda node: node.name):
@@ -104,9 +104,9 @@ def _find_prune_blockers(discovery: Discovery, observation: Observation, policy:
 
 
 def _desired_and_in_scope_nodes(discovery: Discovery, observation: Observation, policy: Policy) -> frozenset[str]:
-    """Return the desired nodes and the undesired members in scope, or all undesired members if there is no scope.
+    """Return the nodes that the plan manages: those in the source, plus other members that match ``policy.scope``.
 
-    The plan ignores any other node that is linked to the cluster.
+    If no scope is set, all members are included.
 
     :param policy: the policy, with its scope already resolved for this discovery.
     """

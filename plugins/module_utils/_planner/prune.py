@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Decides for each undesired member whether it is pruned, kept or refused, and gives the reason."""
+"""Decides whether to prune each undesired member (one that the source does not list), and gives the reason."""
 
 from __future__ import annotations
 
@@ -78,9 +78,9 @@ def prune_actions(
 
 
 def undesired_members(discovery: Discovery, observation: Observation) -> frozenset[str]:
-    """Return the undesired members that are linked to a desired node, or all members if no node is desired.
+    """Return the members that the source does not list but that are linked to a listed node.
 
-    A link counts even if only one end lists it.
+    If the source lists no nodes, all members are returned. A link counts even if only one end reports it.
     """
     if not discovery.nodes:
         return observation.members
@@ -314,11 +314,11 @@ def _refuse_if_over_prune_limits(
 def _refuse_if_source_lists_minority(
     candidates: Sequence[str], discovery: Discovery, table: Optional[MemberTable]
 ) -> Mapping[str, str]:
-    """Return the reason for each member that stays because the source lists at most half of the voters.
+    """Return the reason for keeping each unlisted member when the source lists at most half of the voters.
 
-    A dead member may still go if it is declared lost, or if the source evidently replaces it: it lists a running voter,
-    no node of another cluster, and enough new nodes to make up a majority. Otherwise the dead member would block the
-    additions that give the source its majority.
+    A dead member can still be removed in two cases. Either the user has declared it lost, or the source clearly
+    replaces it: the source lists a running voter, no node of another cluster, and enough new nodes for a majority.
+    Without this exception, the dead member would block adding those new nodes.
     """
     listed = [entry for entry in table.voters if entry.name in discovery.names] if table else []
     if not table or 2 * len(listed) > len(table.voters):
@@ -343,9 +343,9 @@ def _refuse_if_source_lists_minority(
 
 
 def _names_reported_by_desired_nodes(discovery: Discovery, observation: Observation) -> frozenset[str]:
-    """Return the names under which desired nodes answered instead of their listed names.
+    """Return the names that nodes report for themselves, where these differ from their names in the source.
 
-    An example is another spelling of the same IP address.
+    For example, a node may write its IP address in another notation.
     """
     failures = (observation.unreachable.get(node.name) for node in discovery.nodes)
     return frozenset(why.answers_as for why in failures if why and why.answers_as)
@@ -354,7 +354,7 @@ def _names_reported_by_desired_nodes(discovery: Discovery, observation: Observat
 def _find_other_listed_spelling(names: Sequence[str], unmatched: Mapping[str, str]) -> Optional[str]:
     """Return a listed name that is another spelling of one of a member's names.
 
-    :param unmatched: the listed names that no member has, by their :func:`spelling_insensitive_key`.
+    :param unmatched: the names in the source that match no member exactly, keyed by their normalised spelling.
     """
     for name in names:
         listed = unmatched.get(spelling_insensitive_key(name))

@@ -27,7 +27,7 @@ log = logging.getLogger(__name__)
 
 
 class CapturedLog:
-    """The newest lines of one run. A loop can run for days, so their number and length are limited."""
+    """The most recent debug log lines of one run. Their number and length are limited, as a loop can run for days."""
 
     def __init__(self, topology: str, mask: Callable[[str], str]) -> None:
         self._topology = topology
@@ -139,7 +139,7 @@ def log_plan(plan: Plan) -> None:
 
 
 def log_outcome(action: Action, outcome: Outcome, seconds: float) -> None:
-    """Log the outcome of a driver operation, which came ``seconds`` after the start of its stage."""
+    """Log the outcome of a driver operation, and the ``seconds`` that have passed since its stage started."""
     reason = "" if isinstance(outcome, Done) else f": {outcome.reason}"
     log.debug("%s: %s after %.3f s%s", _describe_action(action), type(outcome).__name__.lower(), seconds, reason)
 

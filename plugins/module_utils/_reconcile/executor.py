@@ -35,7 +35,7 @@ class PlanExecutor:
         return Counter(node for _at, node in self._connects)
 
     def trim_connect_history(self, nodes: AbstractSet[str]) -> None:
-        """Keep the recent connects of ``nodes`` only. The others have stayed connected, so their count restarts."""
+        """Forget the recent connects of all nodes except ``nodes``, because the other nodes have stayed connected."""
         self._connects = [(at, node) for at, node in self._connects if node in nodes]
 
     async def apply(
@@ -69,7 +69,10 @@ class PlanExecutor:
         return tuple(action for action in stage if action not in held_back)
 
     def _store_pending_change(self, stage: Stage, record: RunRecord) -> bool:
-        """Store what the stage is about to change. Return False if it must not run; the next plan has the reason."""
+        """Store the change that a stage is about to make, and return whether the stage may run.
+
+        If the stage may not run, the next plan reports why.
+        """
         state = self._state
         leaving = frozenset(action.node for action in stage if action.kind == PRUNE)
         others = state.prune_budget.reserve_prunes(leaving) if leaving else ()
@@ -111,9 +114,10 @@ class PlanExecutor:
         return outcomes
 
     def _record_outcomes(self, outcomes: Outcomes, now: float) -> None:
-        """Update the prune budget, the recent connects and the stored intent from the outcomes of a stage.
+        """Update the counts of recent prunes and connects, and the stored pending change, after a stage has run.
 
-        A prune that may still happen stays in the budget. A rejoin counts as a connect even if it failed.
+        A prune that may still take effect keeps counting towards ``max_prune``. A rejoin counts as a connect even if it
+        failed.
         """
         prunes = {action: outcome for action, outcome in outcomes.items() if action.kind == PRUNE}
         removed = {action.node for action, outcome in prunes.items() if not isinstance(outcome, Failed)}

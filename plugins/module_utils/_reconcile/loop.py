@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The loop: repeated runs over open connections, at an interval and whenever a watched source changes."""
+"""The reconcile loop, which runs at an interval and whenever a watched source changes, reusing its connections."""
 
 from __future__ import annotations
 

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Puts one member into maintenance, or takes it out. Both poll the cluster until it is safe, and can be repeated.
+"""Puts one member into maintenance or takes it out, waiting until that is safe. Both operations are idempotent.
 
-The record is written before the hand-over, and deleted after the member is back. So after an interruption at any point,
-the record covers whatever was changed, and the next call continues.
+The maintenance record is written before the member hands over its work, and deleted only after the member has
+recovered. An interrupted call therefore always leaves a record, from which the next call continues.
 """
 
 from __future__ import annotations
@@ -71,7 +71,11 @@ class MaintenanceRequest(NamedTuple):
 
 
 class _ClusterPoll(NamedTuple):
-    """One reading of the cluster. ``name``: the member's name in it. ``record``: the member's record, if it has one."""
+    """One observation of the cluster during maintenance.
+
+    ``name``: the current name of the member being maintained.
+    ``record``: that member's maintenance record, if it has one.
+    """
 
     name: str
     discovery: Discovery
@@ -264,9 +268,9 @@ class MaintenanceRun:
         return self._discovery
 
     def _member_name(self, discovery: Discovery, observation: Observation, rules: StopRules) -> str:
-        """Return the current name of the member that ``node`` means.
+        """Return the current name of the member that the option ``node`` specifies.
 
-        :raises OptionError: at the first poll, ``node`` does not match exactly one member.
+        :raises OptionError: ``node`` does not match exactly one member when the cluster is first observed.
         """
         table, query = observation.member_table, self._request.node
         if self._last:
@@ -319,7 +323,7 @@ class MaintenanceRun:
         return poll, self._find_obstacles_to_stopping(poll)
 
     def _store_maintenance_record(self, poll: _ClusterPoll) -> None:
-        """Store the record, or renew the one that exists."""
+        """Store the member's maintenance record, or renew the existing one."""
         request = self._request
         if not request.check_mode:
             until = self._state.store.clock().wall + request.expires_after

@@ -42,7 +42,7 @@ class RunMode(Enum):
 
 
 class PlanWithInputs(NamedTuple):
-    """A plan and its inputs. ``earlier`` holds the discoveries that confirm ``discovery``."""
+    """A plan and its inputs. ``earlier`` holds the preceding discoveries, which are used to confirm removals."""
 
     discovery: Discovery
     earlier: Sequence[Discovery]
@@ -51,14 +51,15 @@ class PlanWithInputs(NamedTuple):
 
 
 class Reconciler:
-    """Runs the rounds of one topology with a driver whose connections stay open, and fills in ``record``.
+    """Reconciles one topology in rounds, reusing the driver's connections, and writes the outcome to ``record``.
 
-    ``ttl``: the TTL of the last discovery in seconds, if the source gave one; less while a prune waits for a cached
-    answer to expire. ``state_problems``: the problems with the state directory in the last run.
+    ``ttl``: the TTL of the last discovery in seconds, if the source gave one. It is shortened while a prune waits for a
+    cached answer to expire.
+    ``state_problems``: the problems with the state directory in the last run.
 
-    :param poll: queries the source. It takes the attempt (0 for the first in a round, then the confirmations) and the
-        seconds to wait first.
-    :param state: shared with the topology's other runs; None for a state that ends with the reconciler.
+    :param poll: queries the source. Its arguments are the attempt number within the round, from 0, and the seconds to
+        wait before the query.
+    :param state: the state shared with the topology's other runs. With None, the state is kept only in memory.
     """
 
     def __init__(
@@ -309,7 +310,7 @@ class Reconciler:
     def _make_final_plan(
         self, discovery: Discovery, earlier: Sequence[Discovery], observation: Observation
     ) -> PlanWithInputs:
-        """Make a final plan, and record and log it."""
+        """Make the plan that will be applied or reported, and record and log it."""
         final = self._plan(discovery, earlier, observation, is_final=True)
         self.record.record_plan(discovery, final.observation, final.plan, self.driver.rules)
         log_plan(final.plan)
@@ -355,9 +356,9 @@ class Reconciler:
 
 
 def _is_settled(draft: Plan) -> bool:
-    """Return True if waiting cannot improve the plan: no link is missing inside an island, and all members agree.
+    """Return True if the cluster has settled: all members agree, and each connected group of nodes is a full mesh.
 
-    Separate islands do not count, because time alone does not join them.
+    Links between separate groups are ignored, because waiting would not create them.
     """
     return not any(action.rejoin or action.reason in (Reason.UNSTEADY, Reason.PARTITIONED) for action in draft.actions)
 
@@ -375,9 +376,10 @@ def _has_unknown_outcome(outcomes: Outcomes) -> bool:
 
 
 def _may_make_progress(remaining: Plan, outcomes: Outcomes) -> bool:
-    """Return True if another round is worthwhile.
+    """Return True if another reconcile round could make progress.
 
-    A pending action is planned again, a failed action is not, and after an unknown outcome nothing more is changed.
+    Pending actions are planned again, but failed actions are not. If any action has an unknown outcome, the run makes
+    no more changes.
     """
     if _has_unknown_outcome(outcomes):
         return False

@@ -31,7 +31,7 @@ _RESOLVER_TIMEOUT = 2.0
 def inspect_cluster(
     topology: Topology, full: bool = False, state: Optional[TopologyState] = None, node: Optional[str] = None
 ) -> ModuleResult:
-    """Discover, observe and plan, without changes or confirmations. Return the result of ``membership_info``.
+    """Query the source once, observe the cluster and plan, changing nothing. Return the ``membership_info`` result.
 
     :param node: the node to explain in the result key ``story``: its name, host or address, or its name in the source.
     :raises RoundError: discovery failed, or no desired node answered.
@@ -82,7 +82,7 @@ def converge(
     state: Optional[TopologyState] = None,
     emit: Optional[Emit] = None,
 ) -> ModuleResult:
-    """Run rounds until the cluster is whole, nothing more can be done, or ``max_rounds`` is reached.
+    """Run rounds until the membership is correct, nothing more can be done, or ``max_rounds`` is reached.
 
     :param emit: receives an event when the run has been waiting for a long time.
     :returns: the result of ``membership``.
@@ -136,11 +136,11 @@ def run_reconciler(
     result: Callable[[], ModuleResult],
     state: Optional[TopologyState],
 ) -> ModuleResult:
-    """Run the rounds with the topology's own source and driver, and close the driver's connections at the end.
+    """Create a reconciler with the topology's source and driver, run it, and close the driver's connections.
 
     :param rounds: runs one or many rounds with the reconciler.
     :param result: builds the result, even if the run is aborted.
-    :raises RoundError: see :func:`run_in_new_event_loop`; SIGTERM, SIGINT and SIGHUP interrupt the run.
+    :raises RoundError: a round was aborted, or was interrupted by SIGTERM, SIGINT or SIGHUP.
     """
 
     async def poll_source(attempt: int, delay: float) -> Discovery:
@@ -164,7 +164,7 @@ def run_in_new_event_loop(
 ) -> ModuleResult:
     """Run ``main`` in a new event loop, and turn its outcome into a result or an error.
 
-    :raises RoundError: a round was aborted or interrupted. The error has the result up to then.
+    :raises RoundError: a round was aborted or interrupted. The error carries the partial result.
     """
     problem = None
     try:

@@ -64,7 +64,7 @@ class Backoff:
         self._attempts = 0
 
     def pause(self, worked: bool, longest: float) -> float:
-        """Return the seconds between the starts of the last attempt and the next.
+        """Return the seconds from the start of the last attempt to the start of the next one.
 
         :param worked: whether the last attempt succeeded. If so, the delay is ``longest``.
         :param longest: the maximum delay.

@@ -3,8 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The events of a run, computed as the difference between the cluster before and after it.
 
-A node therefore has at most one event of each type across all rounds and observers, and a change that was undone has no
-event.
+A run therefore reports at most one event of each type per node, and a change that was undone has no event.
 """
 
 from __future__ import annotations
@@ -42,7 +41,8 @@ class EventCollector:
     ``returned``: a message for each undesired node that left earlier and came back. Pruning such a node gives the event
     ``came_back`` instead of a second ``left``.
 
-    :param before: the islands at the end of an earlier run. A node that was linked since then also counts as joined.
+    :param before: the groups of connected nodes at the end of an earlier run, so that nodes which connected between the
+        runs are also reported as joined.
     """
 
     def __init__(self, before: Optional[Islands] = None) -> None:
@@ -70,7 +70,7 @@ class EventCollector:
         self._left = frozenset(node for node in self._pruned if self._has_node_left(node, observation))
 
     def record_outcomes(self, outcomes: Mapping[Action, Outcome]) -> None:
-        """Record the outcomes of a stage. An unknown outcome, or one that changed nothing yet, causes no event."""
+        """Record the outcomes of a stage's actions. Those with an unknown outcome or no effect yet cause no event."""
         self._record_prunes({action: outcome for action, outcome in outcomes.items() if action.kind == PRUNE})
         self._record_connects({action: outcome for action, outcome in outcomes.items() if action.kind == CONNECT})
 
@@ -98,13 +98,13 @@ class EventCollector:
 
     @property
     def islands(self) -> Optional[Islands]:
-        """The most recently observed islands, or those from before the run if nothing was observed."""
+        """The groups of connected nodes as last observed, or as they were before the run if nothing was observed."""
         return self._before if self._first is None else self._plan.islands
 
     def _has_node_left(self, node: str, observation: Observation) -> bool:
         """Return True if the node and the remaining members no longer list each other.
 
-        Every member on which the prune did not succeed must have responded.
+        Return False if a member neither completed the prune nor responded afterwards, since it may still list the node.
         """
         staying = observation.views.keys() - self._pruned.keys()
         own = observation.views.get(node)
@@ -155,7 +155,7 @@ class EventCollector:
 
 
 def joined_nodes(before: Islands, after: Islands) -> frozenset[str]:
-    """Return the nodes that joined the largest island: all except the largest group that was already connected."""
+    """Return the nodes that are new in the largest connected group, compared with its largest part before the run."""
     largest = frozenset(after[0]) if after else frozenset()
     parts = [largest & frozenset(island) for island in before]
     return largest - max(parts, key=len, default=frozenset())

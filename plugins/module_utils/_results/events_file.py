@@ -18,7 +18,7 @@ class EventsFile:
 
     ``problems``: the warnings for the user. A full disk does not end a loop.
 
-    :param path: None for no file.
+    :param path: the file's path, or None to write no file.
     :param mask: masks the secrets in an event.
     :raises OptionError: the file cannot be opened.
     """

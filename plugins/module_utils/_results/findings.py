@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The warnings that repeat facts from the result. Playbooks suppress them, because their report shows each once."""
+"""Warnings that repeat facts from a module's result. The playbooks hide them, since their report has those facts."""
 
 from __future__ import annotations
 

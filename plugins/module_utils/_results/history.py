@@ -26,9 +26,11 @@ _Key = Tuple[str, Optional[str], str]
 class LoopHistory:
     """Accumulates the runs of a loop, and emits each event when it happens.
 
-    A loop has the events of a run, ``lost`` and ``back`` (see :class:`ResponseTracker`), and these without a node:
-    ``round_failed`` for an aborted run, ``recovered`` for the next run that is not aborted, ``watch`` for a message of
-    the watch, ``memory`` when a problem with the state directory begins or ends, and those of :meth:`emit_loop_event`.
+    Besides the events of each run and events about the loop itself, it emits:
+    ``lost``, ``back``: a node stopped responding, or responds again.
+    ``round_failed``, ``recovered``: a run was aborted, or a later run completed.
+    ``watch``: the watch on the source reported a message.
+    ``memory``: a problem with the state directory began or ended.
 
     :param verdict: the verdict of the run before the loop, if known.
     """
@@ -55,12 +57,12 @@ class LoopHistory:
         self._last_warnings: Sequence[str] = ()
 
     def start_next_run(self) -> RunRecord:
-        """Begin a new record, which is compared with the end of the last run."""
+        """Start recording the next run. Its events are the differences from the end of the previous run."""
         self.record = RunRecord(self._topology, self._full, earlier=self.record.baseline_for_next_run)
         return self.record
 
     def record_run_end(self, problem: Optional[str], state_problems: Sequence[str] = ()) -> None:
-        """Add the current run. ``problem`` is why it was aborted, if it was."""
+        """Add the finished run to the history. ``problem`` is the error message if the run was aborted."""
         done = self.record.membership_result()
         # A run that was interrupted before its first discovery must not replace the previous result.
         if self.record.discovery or not self._last:
@@ -86,7 +88,7 @@ class LoopHistory:
         self._add_event(build_event("watch", None, text))
 
     def emit_loop_event(self, event: str, text: str) -> None:
-        """Emit an event about the loop itself. The result omits it, because it would displace other events."""
+        """Emit an event about the loop itself, without adding it to the result's size-limited list of events."""
         self._emit(add_timestamp(build_event(event, None, text)))
 
     @property
@@ -101,7 +103,7 @@ class LoopHistory:
 
     @property
     def change_totals_text(self) -> str:
-        """The changes since the start of the loop, in a few words."""
+        """A short summary of the changes made since the loop started."""
         return f"connected {self._counts[CONNECT]}, pruned {self._counts[PRUNE]} in {self._rounds} rounds"
 
     def result(self) -> MembershipResult:
@@ -126,7 +128,7 @@ class LoopHistory:
         return self._last_warnings if self._last else self.record.warnings
 
     def _emit_new_events(self, events: Sequence[RunEvent]) -> None:
-        """Emit the events of a run, except for lasting conditions that were emitted when they began."""
+        """Emit a run's events, without repeating those for ongoing conditions that an earlier run reported."""
         lasting = frozenset(
             (event["event"], event["node"], event["reason"])
             for event in events

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Explains one node: which source and members list it, whether it is reachable, the plan, and the next step (pure).
 
-Strategies describe a node through its attributes, and drivers describe their checks through their phases, so this
-module needs no knowledge of any particular strategy or driver.
+The module works with any strategy and driver, because it only shows the node attributes and the connection steps that
+they supply.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ Advice = Tuple[str, Optional[str]]
 
 
 class RunSnapshot(NamedTuple):
-    """Everything that one run observed about a topology, with the phases of its driver."""
+    """Everything that one run observed about a topology, and the steps in which its driver connects to a node."""
 
     strategy: str
     phases: Sequence[ConnectionPhase]
@@ -54,8 +54,8 @@ class RunSnapshot(NamedTuple):
 def matching_nodes(query: str, discovery: Discovery, observation: Observation) -> tuple[str, ...]:
     """Return the names of the nodes that match a user's query.
 
-    The first kind of match that finds a node is used: the node's name; its host or an address; its basename or an
-    attribute such as the pod name; the name under which the node answers.
+    These are tried in order until one matches: the node's name; its host or an address; its basename or an attribute
+    such as the pod name; the name under which the node answers.
     """
     key = normalize_host(query)
     names = natural_sorted({*discovery.names, *observation.members, *observation.unreachable})
@@ -84,7 +84,7 @@ def unknown_node_message(query: str, names: Iterable[str]) -> str:
 def explain_node(query: str, snapshot: RunSnapshot, resolved: Mapping[str, str]) -> NodeExplanation:
     """Build the explanation of one node, which is the result key ``story``.
 
-    :param query: see :func:`matching_nodes`.
+    :param query: the node's name, host, address, basename or an attribute such as the pod name.
     :param resolved: the addresses of each node for which the source gives a host name.
     """
     names = matching_nodes(query, snapshot.discovery, snapshot.observation)
@@ -148,7 +148,7 @@ def _discovery_line(name: str, node: Optional[Node], snapshot: RunSnapshot) -> E
 def _connection_phase_lines(
     name: str, phases: Sequence[ConnectionPhase], observed: Observation
 ) -> Iterator[ExplanationLine]:
-    """Yield a line for each driver phase, up to and including the phase that failed."""
+    """Yield a line for each step of connecting to the node, up to and including the step that failed."""
     why = observed.unreachable.get(name)
     if name not in observed.views and not why:
         is_member = observed.member_table and name in observed.member_table.by_name
@@ -166,7 +166,7 @@ def _connection_phase_lines(
 def _failed_connection_phase(
     why: Optional[Unreachable], phases: Sequence[ConnectionPhase]
 ) -> Optional[ConnectionPhase]:
-    """Return the phase that failed, or None if none did, for example because the node was not queried."""
+    """Return the step at which connecting to the node failed, or None if it succeeded or was not tried."""
     if not why:
         return None
     return next((phase for phase in phases if phase.name == why.phase), None) if why.phase else phases[-1]

@@ -12,7 +12,7 @@ from .._model.reasons import Operation
 
 
 class Verb(NamedTuple):
-    """Two forms of a verb. The name of a node follows either."""
+    """The infinitive and the past tense of a verb that describes an action. Messages append a node's name."""
 
     infinitive: str
     past: str
@@ -39,7 +39,7 @@ _VERBS: dict[str, Verb] = {
 
 
 def event_display_name(event: str, operation: Optional[str]) -> str:
-    """Return the name of an event, or the operation that it reports as done."""
+    """Return an event's label for display: the operation that it reports as done, or else the event's name."""
     return verb_for_action(event, operation).past if operation and event in ("added", "joined", "left") else event
 
 

@@ -60,7 +60,7 @@ _NOT_QUERIED = Discovery.failed(["the source was not queried"])
 
 
 class EarlierRun(NamedTuple):
-    """The last islands and the last verdict of an earlier run, each None if unknown."""
+    """The groups of connected nodes and the verdict at the end of an earlier run. Each is None if unknown."""
 
     islands: Optional[Sequence[Sequence[str]]] = None
     verdict: Optional[str] = None
@@ -74,7 +74,8 @@ log = logging.getLogger(__name__)
 class RunRecord:
     """What one run saw and did. The reconciler fills it in, and it is read at the end, even if the run ends early.
 
-    ``discovery``, ``observation``: the newest ones. ``lock_holder``: the other run that is changing the cluster.
+    ``discovery``, ``observation``: the latest results from the source and from the cluster.
+    ``lock_holder``: the other run that is changing the cluster.
 
     :param earlier: the baseline for this run's events. The default is the run's own first observation.
     :param emit: receives an event when the run has been waiting for a long time.
@@ -134,7 +135,7 @@ class RunRecord:
             self._verdict_before = self.verdict
 
     def record_ok_to_stop(self, decisions: Mapping[str, StopDecision], expiries: Mapping[str, str]) -> None:
-        """Record whether each member may stop. ``expiries``: when the record of each member in maintenance expires."""
+        """Record whether each member may be stopped. ``expiries`` holds the time at which each maintenance expires."""
         self._ok_to_stop = {
             name: {
                 "ok": not decision.obstacles,
@@ -173,7 +174,7 @@ class RunRecord:
         self._under_way = False  # the new round plans it again
 
     def record_progress(self, progress: str) -> None:
-        """Record that a part of a long action is done. That is a change, even if the action does not finish."""
+        """Record that part of a long action is done. The run reports a change even if the action never finishes."""
         self._progress, self._has_partial_change = progress, True
 
     def record_outcomes(self, outcomes: Mapping[Action, Outcome]) -> None:
@@ -198,7 +199,7 @@ class RunRecord:
 
     @property
     def baseline_for_next_run(self) -> EarlierRun:
-        """The baseline for the next run. What this run did not observe is carried over."""
+        """The cluster state with which the next run is compared. Values not observed in this run are carried over."""
         return EarlierRun(self.events.islands, self._stable_verdict or self._verdict_before)
 
     @property
@@ -209,7 +210,7 @@ class RunRecord:
 
     @property
     def has_feasible_connect(self) -> bool:
-        """Whether a connect is outstanding that may still work."""
+        """Whether the plan still has a connect that could succeed."""
         return bool(self._plan and self._plan.connects)
 
     @property
@@ -226,7 +227,7 @@ class RunRecord:
         return without_impossible_connects(self._plan, self.observation) if self._plan else None
 
     def has_unreachable(self, state: str) -> bool:
-        """Return True if a desired node in this state is unreachable."""
+        """Return True if any listed node with the given state, such as ready, is unreachable."""
         nodes = self.discovery.nodes if self.discovery else ()
         return any(node.name in self.observation.unreachable for node in nodes if node.state == state)
 
@@ -306,9 +307,9 @@ class RunRecord:
 
     @property
     def _stable_verdict(self) -> Optional[str]:
-        """The verdict, or None if it is ``not_whole`` only for reasons that come and go with the source's answers.
+        """The verdict, or None if it is ``not_whole`` only because the source's answers vary between queries.
 
-        Reporting such a verdict would cause a ``verdict_changed`` event on every change of the answer.
+        Reporting that verdict would emit a ``verdict_changed`` event each time the answer varies.
         """
         outstanding = [action for action in self._plan.actions if action.kind != KEEP] if self._plan else []
         flaps = outstanding and all(action.reason in FLAPPING_REASONS for action in outstanding)
@@ -330,7 +331,7 @@ class RunRecord:
 
     @property
     def _lock_held_message(self) -> Optional[str]:
-        """The message for a run that changed nothing because another run held the lock. None for an inspection."""
+        """The message that a run changed nothing because another run held the lock. Read-only runs have none."""
         if not (self.rounds and self.lock_holder):
             return None
         return f"busy: {self.lock_holder} is changing this cluster, so nothing was changed. The next run will try again"
@@ -400,7 +401,7 @@ class RunRecord:
 
 
 def without_impossible_connects(plan: Plan, observation: Observation) -> Plan:
-    """Return the plan without the connects that no member can make, for example of a node that is down.
+    """Return the plan without the connects that no member can make, for example to a node that is down.
 
     A run still tries those connects, because the node may have started since.
     """

@@ -8,12 +8,12 @@ refusals.
 
 The planner and the executor use the rules like this::
 
-    rules = driver.rules                                       # such as Transitive(reversible=True)
-    rules.additions(discovery, observation, wanted, staying)   # connects and their refusals
-    rules.removals("app@10.0.0.3", leaving, observation, why)  # the calls that remove one member
-    rules.stages(actions)                                      # the actions in execution order
-    rules.guard(stage, observation)                            # the actions to cancel just before a stage
-    rules.predict_observation(plan, observation)                           # the views after the plan
+    rules = driver.rules                                              # such as TransitiveRules(reversible=True)
+    rules.plan_additions(discovery, observation, wanted, staying)     # connects and their refusals
+    rules.plan_removals("app@10.0.0.3", leaving, observation, why)    # the calls that remove one member
+    rules.stages(actions)                                             # the actions in execution order
+    rules.find_actions_to_cancel(stage, observation)                  # the actions to cancel just before a stage
+    rules.predict_observation(plan, observation)                      # the members' links after the plan
 """
 
 from __future__ import annotations
@@ -54,7 +54,7 @@ def unresponsive_member_message(view: View) -> str:
 def last_replica_obstacle(only: Iterable[str], accept_loss: Iterable[str]) -> Optional[Obstacle]:
     """Return an obstacle if removing a member would lose data that ``policy.accept_loss`` does not cover.
 
-    :param only: the names of the data that cannot survive without this member.
+    :param only: the names of the data that would be lost with this member.
     """
     lost = [what for what in only if not is_loss_accepted(what, accept_loss)]
     if not lost:
@@ -72,10 +72,10 @@ class Rules:
 
     ``reversible``: a pruned live member can be restored by connecting it again.
     ``leaves_itself``: a member can leave safely only through a call on that member.
-    ``spreads``: removing a node on one member removes it from that member's whole island.
+    ``spreads``: when one member removes a node, all members connected to that member drop the node too.
     ``comes_back``: a pruned node that restarts with its old data becomes a member again.
-    ``by_link``: the calls that the driver performs using links alone. User-supplied functions are excluded, because
-    their effect is unknown.
+    ``by_link``: which of ``connect``, ``disconnect`` and ``list_nodes`` are known to act only on links. User-supplied
+    functions are not included, because their effect is unknown.
     """
 
     guarded: ClassVar[bool] = False
@@ -94,7 +94,7 @@ class Rules:
     """Whether the cluster keeps a member table, where a request that got no response may still take effect later."""
 
     def is_settled(self, called_member: str, observation: Observation) -> bool:
-        """Return True if an unanswered change that was sent to ``called_member`` can no longer happen."""
+        """Return True if a change request that ``called_member`` never answered can no longer take effect."""
         return True
 
     def plan_additions(
@@ -103,7 +103,8 @@ class Rules:
         """Yield the actions that connect missing nodes, and a refusal for each node that cannot be connected.
 
         :param wanted: the desired nodes that should be in the cluster now.
-        :param staying: the relevant nodes that the plan does not prune. They can link two nodes into one island.
+        :param staying: the managed nodes that the plan does not prune. Two nodes linked through them count as
+            connected.
         """
         raise NotImplementedError
 
@@ -144,7 +145,7 @@ class Rules:
             yield Action(PRUNE, name, Reason.NOT_DESIRED, observer, detail=detail)
 
     def assign_operations(self, actions: Iterable[Action], observation: Observation) -> Iterable[Action]:
-        """Return the actions, each with its operation on the member table. Links have no operations."""
+        """Return the actions, each labelled with its member table operation. In a mesh they are returned unchanged."""
         return actions
 
     def stages(self, actions: Sequence[Action]) -> tuple[Stage, ...]:
@@ -156,14 +157,16 @@ class Rules:
         return tuple(filter(None, stages))
 
     def find_actions_to_cancel(self, stage: Stage, observation: Observation) -> Mapping[Action, Obstacle]:
-        """Return the actions of a stage that must be cancelled, each with its obstacle. Only called if ``guarded``.
+        """Return the actions of the next stage that are no longer safe, each with the reason.
+
+        This is called only for rules that set ``guarded``.
 
         :param observation: the cluster as observed after the previous stage.
         """
         return {}
 
     def predict_observation(self, plan: Plan, observation: Observation) -> Observation:
-        """Return the views of the remaining members as they would be if the whole plan succeeded."""
+        """Predict the links that each remaining member would report if the whole plan succeeded."""
         gone = frozenset(action.node for action in plan.prunes)
         staying = {name: view for name, view in observation.views.items() if name not in gone}
         linked = {name: set(view.linked - gone) for name, view in staying.items()}
@@ -175,7 +178,7 @@ class Rules:
         return Observation(self._views_after_auto_connect(views, gone), observation.unreachable)
 
     def _views_after_auto_connect(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
-        """Return the views after each island has become a full mesh, which most systems do by themselves."""
+        """Predict each member's links once every connected group has become a full mesh, as most systems do unaided."""
         predicted = dict(views)
         for island in find_islands(views, Observation(views).members):
             for name in views.keys() & frozenset(island):
@@ -184,7 +187,7 @@ class Rules:
 
 
 def _view_with_links(view: View, linked: AbstractSet[str], gone: frozenset[str]) -> View:
-    """Return a copy of the view that has exactly these links, all synchronised."""
+    """Return a copy of a member's view (its list of peers) with exactly these links, all marked as synchronised."""
     peers = frozenset(linked)
     down = view.down - peers - gone
     return replace(view, peers=peers | down, synced=None if view.synced is None else peers, down=down)

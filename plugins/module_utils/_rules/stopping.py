@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rules of maintenance: whether a member may stop now, and whether it is back after a stop.
+"""The rules of maintenance: whether a member may stop now, and whether it has recovered after a stop.
 
 Only members that have just responded count as running. A member counts as down only with evidence, because a member
 that the controller cannot reach may still be part of the quorum.
@@ -26,17 +26,17 @@ _NEVER_SAFE = "With so few, every stop causes an outage. Add more, or set force:
 
 
 class StopDecision(NamedTuple):
-    """Whether a member may stop. It may if there are no ``obstacles``. ``warnings`` name the outages of a stop."""
+    """Whether a member may be stopped: only if there are no ``obstacles``. ``warnings`` list the outages to expect."""
 
     obstacles: tuple[Obstacle, ...] = ()
     warnings: tuple[str, ...] = ()
 
 
 class StopRules:
-    """The decisions about the members of one observation.
+    """Decides, from one observation of the cluster, which members may be stopped and which have recovered.
 
     :param desired: the nodes that the source lists.
-    :param in_maintenance: a description of the maintenance of each member that has a record.
+    :param in_maintenance: a description for each member that is in maintenance.
     :param pending_change: a description of an earlier change to the table that may still take effect.
     """
 
@@ -59,7 +59,7 @@ class StopRules:
 
     @cached_property
     def members(self) -> frozenset[str]:
-        """The members of the table, or the desired and in-scope nodes of a mesh."""
+        """The cluster's members. For a mesh, these are the nodes that the source lists or ``policy.scope`` matches."""
         if self._table:
             return frozenset(self._table.by_name)
         return self._desired.union(filter(self._policy.in_scope, self._observation.members - self._desired))
@@ -122,8 +122,8 @@ class StopRules:
     def _other_maintenance_obstacles(self, name: str) -> Iterator[Obstacle]:
         """Yield an obstacle for each other member of a member table that is in maintenance or drained.
 
-        Only one member may be in maintenance at a time. A drained member without a record may be in the maintenance of
-        a controller that uses another state directory.
+        Only one member may be in maintenance at a time. A drained member counts even without a maintenance record,
+        because a controller with another state directory may have drained it.
         """
         if not self._table:
             return
@@ -134,7 +134,9 @@ class StopRules:
             yield Obstacle(Reason.MAINTENANCE, f"{other} is drained. {advice}")
 
     def _shard_obstacles(self, name: str, shards: ShardMap) -> Iterator[Obstacle]:
-        """Yield an obstacle if stopping the member would leave its shard below ``policy.min_tolerance``.
+        """Yield an obstacle if stopping the member would leave its shard with too few replicas.
+
+        The limit is ``policy.min_tolerance``.
 
         Only the shard is checked: a primary fails over to a replica before it stops, so the number of voters stays the
         same.
@@ -193,7 +195,7 @@ class StopRules:
         return frozenset(name for name in serving if len(serving - views[name].linked) <= 1)
 
     def _count_islands_without_node(self, name: str) -> int:
-        """Return the number of islands that the serving nodes would form if the node ``name`` stopped.
+        """Return the number of disconnected groups that the serving nodes would form if the node ``name`` stopped.
 
         The common cases are answered without a graph search, which would otherwise run once for every node.
         """

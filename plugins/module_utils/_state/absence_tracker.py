@@ -23,7 +23,7 @@ from .store import StateStore
 
 
 class AbsenceTracker:
-    """Records the topology's polls in the state file. ``caches`` tracks the TTL of every answer from the source."""
+    """Stores the topology's poll history in the state file. ``caches`` detects cached answers from their TTLs."""
 
     def __init__(self, store: StateStore, topology: Topology) -> None:
         self.caches = CacheDetector()
@@ -35,9 +35,9 @@ class AbsenceTracker:
         self._last_discovery_counted = False
 
     def record_discovery(self, discovery: Discovery, attempt: int = 0) -> None:
-        """Record a discovery, successful or not, and update the topology's claims in the same write.
+        """Record a discovery, even a failed one, and update the stored list of nodes that this topology claims.
 
-        :param attempt: 0 for a round's first discovery. Later attempts also query the source's cross-check, if any.
+        :param attempt: 0 for a round's first discovery, and higher for the repeated discoveries that confirm a removal.
         """
         self.caches.record_answers(discovery.answers)
         now = self._store.clock()
@@ -58,7 +58,7 @@ class AbsenceTracker:
         self._last_discovery_counted = self._store.state.polls.last == now.seconds
 
     def _count_poll(self, discovery: Discovery, state: State, now: float) -> bool:
-        """Count a complete discovery as a poll. Return False if it may be cached, unexpectedly empty, or a sample."""
+        """Add a discovery to the poll history. Return False if it may be cached, wrongly empty or incomplete."""
         self.caches.record_answers(state.longest.values())
         state.longest = dict(self.caches.longest)
         absences = self._absence_counter(state)
@@ -81,7 +81,7 @@ class AbsenceTracker:
             )
 
     def absence_evidence(self, claimed: Mapping[str, str]) -> AbsenceEvidence:
-        """Return what the polls so far prove, together with the claims of other topologies, for the planner."""
+        """Return how long each member has been missing from the source, and which nodes other topologies claim."""
         store, now = self._store, self._store.clock()
         absence = replace(
             self._absence_counter(store.state).absence(now.seconds), claimed=claimed, known=store.state.known
@@ -92,7 +92,7 @@ class AbsenceTracker:
         return replace(absence, state_problem=problem if store.file_problem else "")
 
     def missing_since(self, observation: Observation) -> dict[str, str]:
-        """Return when the source stopped listing each member, which it may have listed under another name."""
+        """Return when each member disappeared from the source, even if the source used another name for it."""
         now, state = self._store.clock(), self._store.state
         absences = {
             name: state.polls.missing.get(observation.name_in_source(name, state.known)) for name in observation.members

@@ -37,9 +37,10 @@ _TRANSIENT_ERRORS = (errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.EIO, errno.
 
 
 class NodeClaim(NamedTuple):
-    """A node that another topology claims.
+    """A node that another topology claims, and that this topology therefore must not prune.
 
-    ``topology``: empty if any topology may claim the node. ``problem``: a warning about that topology's state file.
+    ``topology``: the name of the claiming topology, or empty if it is unknown.
+    ``problem``: a warning about that topology's state file.
     """
 
     node: str
@@ -51,7 +52,7 @@ ReadClaims = Callable[[str, AbstractSet[str], AbstractSet[str], Moment], Iterabl
 
 
 class ForeignClaims:
-    """The claims that other topologies have on this topology's undesired members.
+    """Finds out which of the members that this topology would prune are claimed by other topologies.
 
     ``found``: the topology that claims each node as of the last :meth:`refresh_claims`, or "" if it is unknown.
     """
@@ -68,8 +69,8 @@ class ForeignClaims:
     def refresh_claims(self, names: AbstractSet[str], members: AbstractSet[str], exact: bool) -> None:
         """Determine which of these nodes other topologies claim.
 
-        :param exact: read all state files. Otherwise an index that is a few seconds old may rule out claims, so the
-            result must never allow a prune.
+        :param exact: whether to read all state files instead of a cached index. The index can be a few seconds old, so
+            this must be True before a prune.
         """
         self.found = {}
         if self._folder and names and (exact or _may_other_topology_claim(self._folder, names)):
@@ -84,8 +85,9 @@ def update_own_claims(
 ) -> None:
     """Claim the listed nodes, and keep claiming an unlisted node until this topology would prune it.
 
-    :param gap: the seconds since the previous poll; None if the discovery does not count against unlisted nodes.
-    :param cross_checked: whether the discovery queried the source's cross-check, if there is one.
+    :param gap: the seconds since the previous poll, or None if this discovery is too unreliable to show that a node is
+        absent.
+    :param cross_checked: whether the discovery included the source's second check for running nodes, if it has one.
     """
     lists_all = discovery.authoritative or policy.prune_unauthoritative
     period = policy.absent_for_live if lists_all and cross_checked else _DAY
@@ -107,9 +109,9 @@ def update_own_claims(
 def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str], now: Moment) -> Iterator[NodeClaim]:
     """Yield the claims of other topologies of the same cluster on these nodes.
 
-    Unrelated clusters may have nodes of the same name. So a topology counts only if it has observed or lists at least
-    two of these members, and not at other addresses. That is unknown for an unreadable file, which therefore claims
-    all of the nodes if it names, or may have named, one of them.
+    Unrelated clusters may have nodes of the same name. Another topology therefore counts as the same cluster only if it
+    knows at least two of this cluster's members, and their addresses do not conflict. An unreadable state file that may
+    mention any of the nodes is assumed to claim them all.
 
     :param members: all members of the cluster.
     """
@@ -164,7 +166,7 @@ def _read_own_state(folder: str, now: Moment) -> State:
 def _is_outdated_own_state(own: State, other: State, now: Moment) -> bool:
     """Return True if ``other`` is this topology's own state from before its source, driver or scope was edited.
 
-    The same topology name does not prove that, because two inventories may each manage a part of the cluster under that
+    A matching topology name is not enough, because two inventories may each manage a part of the cluster under that
     name. The other state must also have mostly the same nodes, and must not have been used in the last hour or since
     this topology's first run.
     """
@@ -193,7 +195,7 @@ def _may_other_topology_claim(folder: str, names: AbstractSet[str]) -> bool:
 
 
 class _ClaimIndex:
-    """The directories of the topologies that claim each node, shared by the runs of one process.
+    """A cache that maps each node to the state directories of the topologies that claim it. One process shares it.
 
     Without the index, each of a thousand topologies that has a member to prune reads the state files of all others.
     """
@@ -214,7 +216,10 @@ class _ClaimIndex:
 
 
 def _read_claiming_topologies(directory: str) -> Optional[dict[str, set[str]]]:
-    """Read all state files. Return None if one that is in use cannot be read, since it may claim any node."""
+    """Map each node to the topologies that claim it, by reading all state files.
+
+    Return None if the file of an active topology is unreadable, because that topology may claim any node.
+    """
     now = moment.now()
     claimants: dict[str, set[str]] = {}
     try:

@@ -33,8 +33,9 @@ class StateError(ClusterError):
 def topology_directory(configured: Optional[str], topology: Topology) -> Optional[str]:
     """Return the topology's subdirectory, named after the topology and a digest of its source, driver and scope.
 
-    :param configured: the option ``memory``. None selects the directory from the environment, or one in Ansible's home.
-    :returns: None if no state is stored: the option is false, or it is unset and the topology has no name.
+    :param configured: the option ``memory``. If it is None, the path comes from the environment or defaults to a
+        directory in Ansible's home.
+    :returns: the path, or None if no state is stored (``memory`` is false, or is unset for an unnamed topology).
     :raises StateError: the option is not an absolute path.
     """
     if configured is None:

@@ -40,8 +40,8 @@ class TableState:
     def record_member_names(self, table: MemberTable, desired: AbstractSet[str]) -> None:
         """Record the names under which the source lists the members.
 
-        Once the source drops a member, only the member's own name is observed, which the source may never have used. A
-        name that now belongs to another server is discarded.
+        A member's own name may differ from its name in the source, which cannot be looked up after the source drops the
+        member. A stored name is discarded once it belongs to another server.
         """
         self._ids = {entry.name: entry.id for entry in table.entries}
         before = self.source_names_by_member_id
@@ -57,10 +57,10 @@ class TableState:
     def record_added_members(
         self, table: Optional[MemberTable], is_added: Callable[[MemberEntry], bool], clear_intent: bool
     ) -> None:
-        """Mark the unstarted members for which ``is_added`` holds as added by a run.
+        """Record that a run added the not yet started members that ``is_added`` selects.
 
-        :param clear_intent: also clear the intent. Both go into one write, because a run that is killed between two
-            writes would leave a member that no run recognises.
+        :param clear_intent: whether to delete the record of the pending change in the same write. With two writes, a
+            run killed between them would leave a member that no later run recognises.
         """
         ours = frozenset(
             entry.id
@@ -76,7 +76,7 @@ class TableState:
             self._store.update(store_added_members)
 
     def store_intent(self, verb: str, node: str, asked: str) -> None:
-        """Record a change before requesting it. Without a response it may still happen after this process ends."""
+        """Store a membership change before requesting it, because it may take effect after this process has ended."""
         self._is_overridden = False
         address = self._store.state.nodes.get(node) or ""
         intent = PendingChange(verb, node, asked, self._store.clock().seconds, self._ids.get(asked, ""), address)
@@ -98,9 +98,9 @@ class TableState:
         )
 
     def resolve_intent(self, is_settled: IsSettled, table: Optional[MemberTable]) -> None:
-        """Clear the intent if its change is over, and adopt the member that it added.
+        """Delete the record of a pending change once the change is over, and record any member that the change added.
 
-        The caller must hold the cluster lock: otherwise another run may be about to make that change.
+        The caller must hold the cluster lock, because another run might otherwise be about to make the change.
         """
         intent = self._store.state.intent
         if intent and is_settled(intent.asked_id or intent.asked):

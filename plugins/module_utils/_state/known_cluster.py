@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The cluster that earlier runs saw, so that no run puts a new, empty cluster in its place.
 
-This applies to each member table with a ``cluster_id``, which a driver sets if its joins can create a cluster.
+The check applies only to drivers that can create a cluster by joining nodes. They set ``cluster_id``.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from .store import StateStore
 
 
 class ClusterIdentity:
-    """Compares member tables with the stored cluster.
+    """Checks that the observed cluster is the same one that earlier runs stored.
 
     :param allows_new: the option ``policy.allow_new_cluster``.
     """
@@ -41,7 +41,7 @@ class ClusterIdentity:
     def record_cluster(self, table: Optional[MemberTable], may_replace: bool) -> None:
         """Store the cluster if it is the first one or the known one, or if the operator has allowed a new one.
 
-        :param may_replace: False in a run that changes nothing.
+        :param may_replace: whether a stored cluster may be overwritten. False in a read-only run.
         """
         if not table or table.cluster_id is None:
             return
@@ -57,7 +57,7 @@ class ClusterIdentity:
             self._store.update(lambda state: setattr(state, "cluster", seen))
 
     def record_removal(self, names: AbstractSet[str]) -> None:
-        """Drop the members that this run has removed, so that a cluster which it shrinks to one node stays known."""
+        """Delete removed members from the stored cluster, so that it is recognised even after shrinking to one node."""
         known = self._store.state.cluster
         if known and not names.isdisjoint(known.members.values()):
             rest = known._replace(members={key: name for key, name in known.members.items() if name not in names})
@@ -67,8 +67,8 @@ class ClusterIdentity:
 def _is_same_cluster(known: KnownCluster, table: MemberTable) -> bool:
     """Return True if the member table belongs to the stored cluster, by cluster ID or else by member IDs.
 
-    Without cluster IDs, an established cluster of several members needs one member in common, and any other table must
-    match exactly. A lone node may be a member that lost its disk, even if clients have since written data to it.
+    When member IDs are compared, one shared member is enough for an established cluster of several members. Otherwise
+    all IDs must match, because a lone node may be a member that lost its disk, even if it has new data.
     """
     if known.id and table.cluster_id:
         return known.id == table.cluster_id

@@ -22,8 +22,8 @@ _MAX_BYTES = 4096
 class ClusterLock:
     """A file lock that is released when its process exits. The file identifies the holder.
 
-    ``was_contended``: whether another run held the lock between :meth:`note_last_acquired_time` and :meth:`acquire`,
-    and so may have changed the cluster.
+    ``was_contended``: whether another run held the lock, and so may have changed the cluster, between this run reading
+    the cluster and acquiring the lock.
 
     :param folder: the topology's own directory. Without one there is no file, and acquiring always succeeds.
     :param began: when this run began, as shown to the runs that wait.

@@ -21,9 +21,9 @@ class MaintenanceRecords:
         self._store = store
 
     def unexpired_records(self, table: Optional[MemberTable] = None) -> dict[str, MaintenanceRecord]:
-        """Return the records that have not expired, by the member's current name.
+        """Return the maintenance records that have not expired, keyed by each member's current name.
 
-        The name of a table's member changes when the source drops it, so its record is found by its id.
+        Members of a member table are matched by ID, because their names can change when the source stops listing them.
         """
         stored = self._store.state.maintenance
         if not stored:
@@ -49,7 +49,7 @@ class MaintenanceRecords:
             self._store.state = stored
 
     def store_or_delete_record(self, name: str, member_id: str, record: Optional[MaintenanceRecord]) -> None:
-        """Store the record of a member, or delete it with None. Either restarts the count of the member's absence.
+        """Store a member's maintenance record, or delete it if None is given. Also reset the member's absence timer.
 
         :raises StateError: the state file cannot be written, so other runs would not see the change.
         """
@@ -73,7 +73,7 @@ class MaintenanceRecords:
 
 
 def source_names_in_maintenance(state: State, now: float) -> frozenset[str]:
-    """Return the members that are in maintenance at a Unix time, by their names in the source."""
+    """Return the members that are in maintenance at the given Unix time, named as the source lists them."""
     return frozenset(state.known.get(one.id, name) for name, one in state.maintenance.items() if one.until > now)
 
 
@@ -83,7 +83,7 @@ def process_identity(pid: int) -> str:
 
 
 def pid_if_still_running(holder: str) -> Optional[int]:
-    """Return the process id in a text from :func:`process_identity`, if that process still runs on this host."""
+    """Return the PID from a stored process identity, if that process is still running on this host."""
     pid = holder.partition(":")[0]
     if not pid.isdecimal() or holder != process_identity(int(pid)):
         return None

@@ -20,7 +20,7 @@ class PauseSwitch:
 
     @property
     def is_stored(self) -> bool:
-        """Whether the state holds a pause, which may have expired."""
+        """Whether a pause is stored in the state file, even an expired one."""
         return self._store.state.pause is not None
 
     def pause_message(self, reread: bool = False) -> Optional[str]:
@@ -34,7 +34,7 @@ class PauseSwitch:
         return f"no changes are made until {format_utc(last.until)} ({', '.join(filter(None, (last.why, last.by)))})"
 
     def set_or_clear_pause(self, pause: Optional[Pause]) -> None:
-        """Store a pause, or end the stored pause with None.
+        """Store a pause, or delete the stored pause if None is given.
 
         :raises StateError: there is no usable state file, so later runs would not find the pause.
         """

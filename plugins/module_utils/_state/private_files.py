@@ -75,7 +75,7 @@ def try_to_lock(file: int, shared: bool = False) -> bool:
 
 @contextlib.contextmanager
 def hold_file_lock(path: str) -> Iterator[None]:
-    """Hold the lock for as long as it takes to read and write a file.
+    """Hold a file lock briefly, while the caller reads and writes a file.
 
     :raises StateError: another process holds the lock for too long, or the file system does not support locks.
     """

@@ -24,7 +24,7 @@ class PruneBudget:
         """Record prunes before they are made, so that they count even if the run is killed.
 
         :returns: the nodes that other runs have pruned since this run read the state. If there are any, nothing is
-            reserved, because the plan did not count them.
+            recorded, because the plan may now exceed ``policy.max_prune``.
         """
         now = self._store.clock()
         counted = names | self._store.state.pruned.keys()
@@ -38,7 +38,7 @@ class PruneBudget:
         return _recent_prunes(self._store.state, now.seconds).keys() - counted
 
     def release_reservation(self, names: AbstractSet[str]) -> None:
-        """Cancel the reservation of prunes that did not happen and never will."""
+        """Stop counting prunes towards ``policy.max_prune`` that were recorded in advance but will never happen."""
 
         def update_state(state: State) -> None:
             state.pruned = {name: at for name, at in state.pruned.items() if name not in names}

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The state backend for a run that is replayed from its beginning for each step, as with task-file drivers."""
+"""State access for drivers that use Ansible task files, whose run restarts from the beginning after each step."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ T = TypeVar("T")
 
 
 class Replay:
-    """Performs each read and write once. A replay of the run gets the same results and has no effect.
+    """Caches state reads and writes, so that a restarted run gets the same results without repeating them.
 
-    ``learned``: the results so far, as JSON data, beginning with those of the earlier steps.
+    ``learned``: the results cached so far, as JSON data, including those from earlier steps.
     """
 
     def __init__(self, learned: Sequence[Any]) -> None:
@@ -32,7 +32,7 @@ class Replay:
         self._end: Optional[Exception] = None
 
     def fail_further_access(self, error: Exception) -> None:
-        """Make every further access to the state raise ``error``, because the run's next step has to be done first."""
+        """Make all further state reads and writes raise ``error``, because the run must first perform its next step."""
         self._end = error
 
     def run_once_and_cache(self, access_once: Callable[[], T]) -> T:
@@ -61,7 +61,7 @@ class Replay:
 
 
 class _ReplayedLock(ClusterLock):
-    """The cluster lock of a replayed run. It reports another run that holds the lock, but never acquires it.
+    """A stand-in for the cluster lock that reports whether another run holds the lock, but never acquires it.
 
     Each step of a replayed run is a separate process, so no lock could be held from one step to the next.
     """

@@ -56,7 +56,7 @@ class RunLog:
             return []
 
     def record_run(self, verdict: Optional[str], members: Sequence[str], events: Sequence[RunEvent]) -> None:
-        """Record the end of a run that was allowed to change the cluster."""
+        """Store the verdict and the changes of a finished run. Read-only runs are not recorded."""
         now = self._store.clock()
         made = [event for event in events if event["event"] in _CHANGE_EVENTS]
 

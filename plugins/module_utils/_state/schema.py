@@ -43,7 +43,9 @@ class Pause(NamedTuple):
 class MaintenanceRecord(NamedTuple):
     """The record of a member in maintenance, which expires at the Unix time ``until``.
 
-    ``id``: the member's id in a member table. ``called``: the name that the user gave. ``holder``: the play's process.
+    ``id``: the member's ID in the member table.
+    ``called``: the name by which the user specified the member.
+    ``holder``: the process of the play that started the maintenance.
     """
 
     until: float
@@ -55,7 +57,7 @@ class MaintenanceRecord(NamedTuple):
 class PendingChange(NamedTuple):
     """A change to a member table that was started and may still take effect.
 
-    ``node`` and ``address`` identify the subject of the change. ``asked`` and ``asked_id`` identify the member that
+    ``node`` and ``address`` identify the node being changed. ``asked`` and ``asked_id`` identify the member that
     received the request, at the time ``at``.
     """
 
@@ -82,7 +84,7 @@ class LastVerdict(NamedTuple):
 
 
 class KnownCluster(NamedTuple):
-    """A cluster with a member table. ``id``: empty if unknown. ``members``: maps member IDs to names."""
+    """The stored identity of a cluster: its ``id`` (empty if unknown), and ``members``, which maps IDs to names."""
 
     id: str
     members: Mapping[str, str]
@@ -94,8 +96,8 @@ class State:
 
     ``topology``: the topology's name.
     ``polls``: the history of polls.
-    ``longest``: the answer with the longest TTL for each query; see :class:`CacheDetector`.
-    ``nodes``: the nodes that the topology claims, with their addresses.
+    ``longest``: the answer with the longest TTL for each DNS query, used to detect cached answers.
+    ``nodes``: the nodes that the topology claims (other topologies must not prune them), with their addresses.
     ``unlisted``: the claimed nodes that recent polls have omitted.
     ``members``: the members that the last run observed.
     ``pruned``: when each node was last pruned.
@@ -130,7 +132,7 @@ class State:
     maintenance: Dict[str, MaintenanceRecord] = field(default_factory=dict)
 
     def reset_polls(self) -> None:
-        """Reset all absence counts, but keep the finding that the source returns samples."""
+        """Reset all absence timers, but keep any evidence that the source's answers list only some of its nodes."""
         self.polls = PollHistory(sampled_until=self.polls.sampled_until, proof=self.polls.proof)
         self.unlisted = {}
 

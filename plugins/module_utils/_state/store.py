@@ -81,8 +81,8 @@ class StateFile:
     def update(self, change: Callable[[State], None], now: Moment, synced: bool) -> State:
         """Read, change and write the state under a lock, and return the new state.
 
-        :raises StateError: the file cannot be read or written. The old file stays, and later runs discard its
-            polls, because this run may have seen a node that those polls omitted.
+        :raises StateError: the file cannot be read or written. The old file is kept, but later runs discard its poll
+            history, because a node recorded there as absent may have reappeared.
         """
         create_directory(self.folder)
         try:
@@ -101,7 +101,10 @@ class StateFile:
             ) from error
 
     def write_history(self, write: Callable[[str], None]) -> None:
-        """Call ``write`` with the directory, under the lock. An error only warns: no decision needs the history."""
+        """Call ``write`` with the state directory while holding the lock, to update the history of changes.
+
+        A failure only causes a warning, because no decision depends on the history.
+        """
         try:
             with self._hold_state_lock():
                 write(self.folder)
@@ -138,11 +141,11 @@ class StateStore:
             self._continue_without_file(error)
 
     def allow_file_retry(self) -> None:
-        """Let the next update try the file again."""
+        """Make the next update try the state file again after an earlier failure."""
         self.file = self._configured_file
 
     def read_latest_state(self) -> Optional[State]:
-        """Return what the file holds now, if it can be read. The next update reports any problem."""
+        """Return the current content of the state file, if it is readable. Read errors are left for the next update."""
         try:
             return self._configured_file.read(self.clock()) if self._configured_file else None
         except StateError:

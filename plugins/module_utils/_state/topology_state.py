@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The state that the runs of one topology share, assembled from its parts."""
+"""The entry point to all the state that is kept between the runs of one topology."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ log = logging.getLogger(__name__)
 
 
 class StateBackend(NamedTuple):
-    """Everything that the state reads or writes outside the process. A replay or a test replaces these."""
+    """The functions for all input and output of a topology's state. Tests and replayed runs replace them."""
 
     clock: Callable[[], Moment] = now
     file: Callable[[str, str, Callable[[str], None]], StateFile] = StateFile
@@ -42,7 +42,7 @@ _DISK = StateBackend()
 
 
 class TopologyState:
-    """The parts of a topology's state. ``problems`` collects their warnings for users.
+    """All state that is kept between the runs of a topology. ``problems`` collects warnings about it for users.
 
     :param folder: the topology's own directory. Without one, the state ends with the process.
     :param lock_timeout: seconds to wait for another run that is changing the cluster.
@@ -68,7 +68,7 @@ class TopologyState:
 
     @property
     def folder(self) -> Optional[str]:
-        """The topology's own directory, or None if nothing outlives this process."""
+        """The topology's state directory, or None if the state is kept only in memory."""
         return self.store.file.folder if self.store.file else None
 
     def summary(self, observation: Observation) -> StateSummary:
@@ -85,7 +85,7 @@ class TopologyState:
             self.problems.append(text)
 
     def pop_warnings(self) -> Sequence[str]:
-        """Return the problems of this run. The next run of a loop retries the file and reports them again."""
+        """Return and clear the warnings about the state. The next run retries the state file and may warn again."""
         problems = list(self.problems)
         if self._retries_file:
             self.problems.clear()
@@ -95,7 +95,7 @@ class TopologyState:
 def open_state(
     topology: Topology, directory: Optional[str], lock_timeout: float = 0.0, backend: StateBackend = _DISK
 ) -> TopologyState:
-    """Open the state in the directory that the option ``memory`` gives. An unusable directory is only a warning."""
+    """Open a topology's state in the state directory (option ``memory``). If it is unusable, warn and continue."""
     try:
         state = TopologyState(topology, topology_directory(directory, topology), lock_timeout, backend)
     except StateError as error:

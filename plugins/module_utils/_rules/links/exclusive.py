@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rules for a transitive mesh whose members prevent overlapping partitions.
+"""Rules for a mesh in which a single missing link cannot be added, so the member must leave and rejoin.
 
-A single link cannot be added inside an island, so a member that lacks a link must leave and rejoin.
+In such a mesh, members connect to their peers' peers automatically, and disconnect nodes that lose some of their links.
 """
 
 from __future__ import annotations
@@ -21,9 +21,9 @@ from .transitive import MeshIsland, TransitiveRules, merge_islands
 
 class ExclusiveRules(TransitiveRules):
     def member_removal_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
-        """Return None, because an unsynchronised link never blocks a removal under these rules.
+        """Never block a removal because of an unsynchronised link.
 
-        Such a link counts as missing instead, and is repaired by making the member leave and rejoin.
+        These rules treat such a link as missing, and repair it by making the member leave and rejoin.
         """
         return None
 
@@ -61,7 +61,7 @@ class ExclusiveRules(TransitiveRules):
 
 
 def _why_rejoin_is_unsafe(island: MeshIsland, views: Mapping[str, View]) -> Optional[str]:
-    """Return why the island's members must not be made to leave and rejoin now, or None."""
+    """Return why it is unsafe to make members of this connected group leave and rejoin now, or None if it is safe."""
     busy_members = [name for name in island.names if views[name].busy]
     if busy_members:
         return unresponsive_member_message(views[busy_members[0]])

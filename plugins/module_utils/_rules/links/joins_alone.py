@@ -3,9 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Rules for systems in which all members share one member list, and joining deletes the joining node's data.
 
-The list includes members that are down. A node joins only if it has no peers and no data, and it joins only the island
-that is larger than all others. Any other separate node is reported for an operator to handle. No node joins while
-members disagree on the membership.
+The list includes members that are down. A node joins only if it has no peers and no data, and only if one cluster is
+larger than all others. Nodes that cannot join are reported to the operator. No node joins while members disagree on the
+membership.
 """
 
 from __future__ import annotations
@@ -28,9 +28,9 @@ _UNREACHABLE_MESSAGE = "the node is unreachable, so it cannot join. This clears 
 
 @dataclass(frozen=True)
 class SingleNodeJoinRules(Rules):
-    """Rules under which each connect adds exactly one node to the observer's island.
+    """Rules for systems in which nodes join a cluster one at a time, and lose their data when they do.
 
-    ``accept_loss``: the value of ``policy.accept_loss``.
+    ``accept_loss``: the data that the user agrees to lose (``policy.accept_loss``).
     """
 
     accept_loss: tuple[str, ...] = ()
@@ -57,7 +57,7 @@ class SingleNodeJoinRules(Rules):
     def plan_removals(
         self, name: str, leaving: frozenset[str], observation: Observation, detail: str
     ) -> Iterator[Action]:
-        """Yield the calls that remove a member, or a refusal if all holders of some of its data would be removed."""
+        """Yield the calls that remove a member, or a refusal if the plan would remove all replicas of some data."""
         obstacle = self._data_loss_obstacle(name, leaving, observation)
         if obstacle:
             yield Action(REFUSE, name, obstacle.reason, refused=PRUNE, detail=obstacle.detail)
@@ -127,7 +127,7 @@ class _JoinPlanner:
         return node in self._wanted and node in self._views
 
     def _main_island(self) -> Optional[IslandNodes]:
-        """Return the island that nodes join: the single largest cluster, or the first node if all nodes are empty."""
+        """Return the cluster that other nodes should join: the single largest, or the first node if all are empty."""
         if not self._clusters:
             first = next(filter(self._may_join, self._empty_nodes), None)
             return (first,) if first else None
@@ -155,7 +155,7 @@ class _JoinPlanner:
                     yield Action(CONNECT, node, Reason.MISSING, hub, detail=f"{hub} does not list it as running")
 
     def _why_no_node_may_join(self, main: IslandNodes, hub: Optional[str]) -> Optional[tuple[Reason, str]]:
-        """Return the reason and message if no node may join the island now."""
+        """Return the reason code and message if no node may join the main cluster now."""
         if not hub:
             return (
                 Reason.NO_ANSWER,
@@ -207,7 +207,7 @@ class _JoinPlanner:
         )
 
     def _refuse_unreachable(self, main: Optional[IslandNodes]) -> Iterator[Action]:
-        """Refuse unreachable nodes, which cannot be made to join. A node that is still a member returns by itself."""
+        """Yield refusals to add unreachable nodes. Those that are already members reconnect by themselves."""
         for node in sorted(self._wanted - self._views.keys()):
             lacking = [name for name in main or () if name in self._views and node not in self._views[name].peers]
             if lacking:

@@ -34,12 +34,12 @@ class PairwiseRules(Rules):
             yield from connect_unreachable(node, observers, observation)
 
     def _views_after_auto_connect(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
-        """Return the views unchanged, because these members do not complete the mesh by themselves."""
+        """Return the members' links unchanged, because these members do not connect to each other automatically."""
         return views
 
 
 def connect_pairs(answering: Sequence[str], views: Mapping[str, View]) -> Iterator[Action]:
-    """Yield one connect for each missing link, from an end that lacks it, spreading the calls evenly over the nodes."""
+    """Yield one connect for each missing link, made by a node that lacks it. The calls are spread evenly."""
     all_nodes = frozenset(answering)
     for row, name in enumerate(answering):
         view = views[name]
@@ -73,7 +73,7 @@ def _build_connect_action(node: str, observer: str, view: View) -> Action:
 
 
 def _build_connect_actions(nodes: Sequence[str], observer: str, view: View) -> Iterable[Action]:
-    """Build the actions of :func:`_build_connect_action` for many nodes. Half a million take well under a second."""
+    """Build the connect actions for many nodes at once. This is optimised for plans with half a million actions."""
     if view.down:
         return [_build_connect_action(node, observer, view) for node in nodes]
     template = _build_connect_action("", observer, view)

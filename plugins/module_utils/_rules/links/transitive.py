@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rules for a transitive mesh, where one connect merges two islands because members share their peers."""
+"""Rules for a transitive mesh: members connect to their peers' peers, so one connect merges two separate groups."""
 
 from __future__ import annotations
 
@@ -35,7 +35,10 @@ class TransitiveRules(Rules):
             yield from self._connect_unreachable(node, hub, answering, observation)
 
     def _islands(self, mesh: Sequence[str], views: Mapping[str, View], staying: frozenset[str]) -> list[MeshIsland]:
-        """Return the islands of the wanted nodes that responded, those with the most ``sound`` nodes first."""
+        """Group the responding desired nodes into islands (connected groups).
+
+        The island with the most nodes that need not leave and rejoin comes first.
+        """
         wanted = frozenset(mesh)
         parts = (tuple(name for name in part if name in wanted) for part in find_islands(views, staying))
         mesh_islands = [self._build_island(part, views) for part in parts if part]
@@ -69,10 +72,12 @@ class TransitiveRules(Rules):
 
 
 class MeshIsland(NamedTuple):
-    """One island of a mesh.
+    """A group of connected nodes in a mesh.
 
-    ``names``: its nodes, sorted. ``lacking``: the nodes that lack links. ``rejoining``: the nodes that must leave and
-    rejoin to complete the island. ``sound``: the nodes that need not rejoin.
+    ``names``: all nodes of the group, sorted.
+    ``lacking``: the nodes that lack a link to another node of the group.
+    ``rejoining``: the nodes that must leave and rejoin to restore the missing links.
+    ``sound``: the nodes that need not rejoin.
     """
 
     names: Sequence[str]

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rules for clusters whose members hold data that other members may have no replica of.
+"""Rules for clusters in which a member may hold the only replica of some data.
 
-A node loses its contents when it joins, so the driver reports which nodes may join. A member leaves by the rules of
-:class:`VotingRules`, and only if no data is lost with it.
+A node loses its contents when it joins, so the driver reports which nodes may join. A member is removed only if the
+cluster keeps its quorum and loses no data.
 """
 
 from __future__ import annotations
@@ -23,7 +23,11 @@ from .voting import VotingRules, member_to_call
 
 @dataclass(frozen=True)
 class DataTableRules(VotingRules):
-    """``accept_loss``: the option of the policy. ``replicated``: what members hold replicas of, for messages."""
+    """Rules for a voting cluster whose members hold data.
+
+    ``accept_loss``: the data that the user agrees to lose (``policy.accept_loss``).
+    ``replicated``: the name of the replicated kind of data, for messages.
+    """
 
     accept_loss: tuple[str, ...] = ()
     replicated: str = "data"
@@ -31,7 +35,7 @@ class DataTableRules(VotingRules):
     def plan_additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:
-        """Join the nodes that may join, and then add replicas on the members that lack some."""
+        """Yield the actions that add eligible nodes to the cluster, and then add replicas to members that lack them."""
         table = observation.member_table
         if not table:
             yield from (refuse_connect(node, Reason.NO_ANSWER, "it does not respond") for node in sorted(wanted))
@@ -76,7 +80,7 @@ class DataTableRules(VotingRules):
         return obstacle or _why_join_may_create_second_cluster(discovery, observation)
 
     def _last_replica_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
-        """Return the refusal if the cluster would lose data with this member."""
+        """Return an obstacle if removing this member would lose data."""
         entry = observation.member_table.by_name.get(name) if observation.member_table else None
         return last_replica_obstacle(entry.sole_replicas, self.accept_loss) if entry else None
 

@@ -15,7 +15,7 @@ _IMBALANCE = 0.02
 
 
 class SlotMove(NamedTuple):
-    """The slots to migrate next. They are always the highest slots of the source."""
+    """The next slot migration between two primaries. The source primary always gives up its highest-numbered slots."""
 
     source: str
     target: str
@@ -44,11 +44,11 @@ def divide_slots(slots: int, receivers: Sequence[str]) -> dict[str, int]:
 def assign_replicas_to_primaries(
     members: Mapping[str, ShardMember], replicas: Mapping[str, Sequence[str]], free: Sequence[str], limit: float
 ) -> dict[str, str]:
-    """Give each free node the primary with the fewest replicas, on another host where possible.
+    """Assign each spare node to the primary with the fewest replicas, preferring a primary on another host.
 
-    :param replicas: the replicas that count, for each primary that may get more.
+    :param replicas: the current replicas of each primary that may get more.
     :param limit: the number of replicas at which a primary gets no more.
-    :returns: the primary of each node that got one.
+    :returns: a mapping from each assigned node to its primary.
     """
     shards = {primary: [primary, *names] for primary, names in sorted(replicas.items())}
     left, pairs = list(free), {}
@@ -81,7 +81,7 @@ def has_too_few_slots(count: int, primaries: int) -> bool:
 
 
 def next_rebalancing_move(shards: ShardMap, target: str, receivers: Iterable[str]) -> Optional[SlotMove]:
-    """Return the next move that brings ``target`` up to its share, or None if it has its share.
+    """Return the next slot migration to the primary ``target``, or None if it already has its share of the slots.
 
     :param receivers: all primaries that are to own slots, including those that have none yet.
     """
@@ -97,7 +97,7 @@ def next_rebalancing_move(shards: ShardMap, target: str, receivers: Iterable[str
 
 
 def next_draining_move(shards: ShardMap, source: str, targets: AbstractSet[str]) -> SlotMove:
-    """Return the next move that empties ``source`` and leaves the targets with slot counts as even as possible."""
+    """Return the next slot migration away from the primary ``source``, keeping the other primaries balanced."""
     counts = sorted((shards.slot_counts_by_primary[name], name) for name in targets)
     left = shards.slot_counts_by_primary[source]
     level = min(-(-(left + sum(count for count, _name in counts[:n])) // n) for n in range(1, len(counts) + 1))

@@ -3,9 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The rules of a cluster whose primaries own hash slots, and whose replicas take over when a primary fails.
 
-Repairs come first: members that have lost each other meet again, a replica replaces a primary that lost its disk, and
-an interrupted migration is finished. Then dead members are forgotten, empty nodes join and get a role, and last a
-running member is drained. A member that owns slots is never forgotten.
+Repairs come first: disconnected members are reconnected, a replica replaces a primary that lost its disk, and an
+interrupted migration is finished. Then dead members are removed, empty nodes join and get a role, and last a running
+member is drained. A member that owns slots is never removed.
 """
 
 from __future__ import annotations
@@ -33,7 +33,8 @@ _NO_LIST = Obstacle(Reason.NO_QUORUM, "no member returned a member list")
 class ShardedRules(VotingRules):
     """The rules of a sharded cluster.
 
-    ``repair_command``: the system's command that assigns slots to stray keys. The other fields are options.
+    ``repair_command``: the system's command that assigns slots to stray keys. The other fields hold the user's options
+    of the same names.
     """
 
     guarded: ClassVar[bool] = False  # the driver calls why_step_is_unsafe itself, under its lock in the cluster
@@ -64,7 +65,7 @@ class ShardedRules(VotingRules):
         return False  # a node has several steps in one plan, and why_step_is_unsafe checks each
 
     def why_step_is_unsafe(self, action: Action, observation: Observation) -> Optional[Obstacle]:
-        """Return why a planned action, or the rest of it, must not be performed on the cluster as it is now."""
+        """Return why a planned or partly completed action is unsafe in the cluster's current state."""
         table, name, operation = observation.member_table, action.node, action.operation
         if not table:
             return _NO_LIST
@@ -141,7 +142,7 @@ class ShardedRules(VotingRules):
     def _cluster_creation_obstacle(
         self, discovery: Discovery, table: MemberTable, wanted: frozenset[str]
     ) -> Optional[Obstacle]:
-        """Return why no cluster is formed from empty nodes now."""
+        """Return why the empty nodes may not form a new cluster now."""
         absent = sorted(discovery.names - wanted.intersection(table.alive | table.joinable))
         if absent:
             return Obstacle(
@@ -167,7 +168,7 @@ class ShardedRules(VotingRules):
         return None
 
     def replica_limit(self, shards: ShardMap) -> int:
-        """Return how many replicas each primary should have: the option, or else the most that any primary has."""
+        """Return the target number of replicas per primary: as configured, or else the most that any primary has."""
         if self.replicas is not None:
             return self.replicas
         return max((len(shards.replicas_of_primary(name)) for name in shards.slot_counts_by_primary), default=0)
@@ -177,8 +178,8 @@ class ShardedRules(VotingRules):
     ) -> Iterator[Action]:
         """Yield the steps that give replicas to the primaries that lack them, and then slots to new primaries.
 
-        :param members: includes the nodes that join in this plan.
-        :param available: the wanted nodes that run and are members, or join in this plan.
+        :param members: the cluster's members, including the nodes that join in this plan.
+        :param available: the desired nodes that are running members or that join in this plan.
         """
         shards = get_shard_map(table)
         limit = self.replica_limit(shards)
@@ -225,7 +226,7 @@ class ShardedRules(VotingRules):
         )
 
     def _dead_primary_obstacle(self, entry: MemberEntry, table: MemberTable) -> Optional[Obstacle]:
-        """Return why a dead primary that still owns slots stays. Forgetting it would also stop its failover."""
+        """Return why a dead primary that still owns slots is kept. Removing it would also prevent its failover."""
         member = get_shard_map(table).members[entry.name]
         if entry.state != DEAD or not member.slots:
             return None
@@ -262,7 +263,8 @@ class ShardedRules(VotingRules):
     ) -> Optional[Obstacle]:
         """Return why removing a member is unsafe.
 
-        :param leaving: the members that the plan removes. None after planning, when any undesired member counts.
+        :param leaving: the members that the plan removes. With None, every member that the source does not list is
+            assumed to leave.
         """
         shards, entry = get_shard_map(table), table.by_name.get(name)
         if not entry or entry.may_be or name in shards.desired:
@@ -300,7 +302,7 @@ class ShardedRules(VotingRules):
         return _unassigned_slots_obstacle(table)
 
     def _why_removal_must_wait(self, name: str, leaving: frozenset[str], table: MemberTable) -> Optional[Obstacle]:
-        """Return why a member has to wait for other changes, or why the cluster cannot spare it."""
+        """Return why a member cannot be removed yet: other changes must come first, or the cluster still needs it."""
         shards = get_shard_map(table)
         if table.by_name[name].state == DEAD:
             if name in shards.slot_counts_by_primary and table.joinable:
@@ -396,7 +398,7 @@ def _plan_most_urgent_repair(table: MemberTable) -> list[Action]:
 
 
 def _why_only_repairs_are_allowed(table: MemberTable) -> Optional[Obstacle]:
-    """Return what blocks every change except a repair."""
+    """Return the reason, if any, why only repairs are allowed now."""
     shards = get_shard_map(table)
     if table.blocker:
         return Obstacle(Reason.PARTITIONED if table.is_partitioned else Reason.NO_QUORUM, table.blocker)
@@ -431,7 +433,7 @@ def _shard_changed_obstacle(name: str) -> Obstacle:
 
 
 def _choose_member_to_call(table: MemberTable, node: str) -> str:
-    """Return the running member through which a step on ``node`` is made, preferring a primary other than ``node``."""
+    """Choose the running member that receives the command for a step on ``node``, preferring another primary."""
     running: Sequence[MemberEntry] = [entry for entry in table.entries if entry.state == RUNS]
     return min(running, key=lambda entry: (entry.name == node, not entry.voter, entry.name)).name
 

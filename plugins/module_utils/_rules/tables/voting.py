@@ -38,7 +38,7 @@ class VotingRules(Rules):
     def is_settled(self, called_member: str, observation: Observation) -> bool:
         """Return True if a change that was requested from the member ``called_member`` can no longer happen.
 
-        A later request has been committed, so only an unresponsive member could still forward the change.
+        Once the cluster has committed a later request, only an unresponsive member could still forward the change.
         """
         table = observation.member_table
         if not table or table.blocker:
@@ -118,7 +118,7 @@ class VotingRules(Rules):
         return obstacle
 
     def member_removal_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
-        """Return why this member may not be removed now: it may be a listed node, or may be running."""
+        """Return an obstacle if the member might still be running, or might be a node that the source lists."""
         entry = _table_entry(name, observation)
         if not entry:
             return None
@@ -190,7 +190,7 @@ class VotingRules(Rules):
                 yield action._replace(operation=self.operation(verb, action.node, observation.member_table))
 
     def operation(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
-        """Return the operation that connects or prunes (``verb``) this node next."""
+        """Return the next member table operation needed to add or remove this node. ``verb`` is connect or prune."""
         if verb == PRUNE:
             return Operation.REMOVE
         entry = table.by_name.get(node) if table else None
@@ -199,7 +199,7 @@ class VotingRules(Rules):
         return Operation.UPDATE_PEER_URL if entry.voter and entry.peer_problem else Operation.PROMOTE
 
     def is_action_outdated(self, action: Action, table: Optional[MemberTable]) -> bool:
-        """Return True if the node of a planned action needs another operation by now."""
+        """Return True if the cluster has changed, and the node now needs a different operation than was planned."""
         return action.operation != self.operation(action.kind, action.node, table)
 
     def stages(self, actions: Sequence[Action]) -> tuple[Stage, ...]:
@@ -208,7 +208,7 @@ class VotingRules(Rules):
         return (*prunes, *((action,) for action in actions if action.kind == CONNECT))
 
     def find_actions_to_cancel(self, stage: Stage, observation: Observation) -> Mapping[Action, Obstacle]:
-        """Return the actions of a later stage that a new observation no longer allows."""
+        """Return the planned actions that are no longer allowed, given the newest observation of the cluster."""
         found = {action: self._why_action_must_be_cancelled(action, observation) for action in stage}
         return {action: obstacle for action, obstacle in found.items() if obstacle}
 
@@ -229,7 +229,7 @@ def _table_entry(name: str, observation: Observation) -> Optional[MemberEntry]:
 
 
 def _removal_sort_key(entry: MemberEntry, table: MemberTable) -> tuple[bool, bool, bool, bool, str]:
-    """Sort stopped members first, then learners, then voters that their peers cannot reach.
+    """Order members for removal: stopped members first, then learners, then voters that their peers cannot reach.
 
     The leader is last, because writes stall while the leader changes.
     """
@@ -250,7 +250,7 @@ def _append_removal_advice(detail: str, entry: MemberEntry) -> str:
 
 
 def member_to_call(table: Optional[MemberTable], node: str) -> Optional[str]:
-    """Return the member on which a change of ``node`` is requested: the leader, or else another running voter."""
+    """Choose the member that receives the request to change ``node``: the leader, or else another running voter."""
     if not table:
         return None
     running = [entry.name for entry in table.running if entry.name != node]
