@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The base class of all drivers, and the contract between a run and a driver.
 
-A driver reads the members and applies the plan. It makes no decisions: the planner decides which members leave, and
-the driver's rules decide how and in what order. Each round uses a driver like this::
+A driver reads the members and applies the plan. It makes no decisions: the planner decides which members leave, and the
+driver's rules decide how and in what order. Each round uses a driver like this::
 
     driver = create_driver(topology)
     try:
@@ -18,13 +18,13 @@ the driver's rules decide how and in what order. Each round uses a driver like t
 **Order.** The run calls one method at a time, and applies stages in sequence. Within a stage, the driver may perform
 the actions concurrently or in sequence.
 
-**Concurrency.** The driver queries members concurrently, so any number of unresponsive members costs one timeout.
-Every wait has a timeout.
+**Concurrency.** The driver queries members concurrently, so any number of unresponsive members costs one timeout. Every
+wait has a timeout.
 
 **Cancellation.** A run is interrupted by cancelling ``perform`` at any ``await``. Work that must not be left half done,
-such as a call and its verification, runs as an atomic section (see ``common/atomic.py``). A section in progress
-finishes, and no new section starts. A second cancellation ends it immediately. Each section is as small as the system
-allows, and reports its own outcome.
+such as a call and its verification, runs as an atomic section (see ``common/atomic.py``). After a cancellation, the
+running section finishes and no new section starts. A second cancellation stops the running section immediately. Each
+section is as small as the system allows, and reports its own outcome.
 
 **Partial success.** A failed action does not stop the others. The driver reports each action when it ends: ``Done`` if
 the members confirm it, ``Failed`` if no part of it can still take effect, ``Pending`` if it is still in progress, and
@@ -55,7 +55,7 @@ NOT_QUERIED = Unreachable(
 
 
 class ConnectionPhase(NamedTuple):
-    """One step in reading a member, with advice and the path of a guide for when the step fails."""
+    """One step in reading a member, such as opening the connection, with advice and a guide for when the step fails."""
 
     name: str
     advice: str
@@ -63,10 +63,10 @@ class ConnectionPhase(NamedTuple):
 
 
 class Driver:
-    """The base of all drivers. A driver keeps its connections open until it is closed, over any number of rounds.
+    """The base class of all drivers. A driver keeps its connections open, across rounds, until it is closed.
 
-    ``phases``: the steps that must succeed, in order, before a member returns its view. An ``Unreachable`` names the
-    phase that failed, and means the last phase if it names none.
+    ``phases``: the steps that must succeed, in order, before a member returns its list of peers. An ``Unreachable``
+        result names the step that failed; the default is the last step.
     """
 
     preparation: str = ""
@@ -81,49 +81,57 @@ class Driver:
 
     @property
     def rules(self) -> Rules:
-        """The rules for joining and leaving. A driver sets ``_rules``, or derives them from its last observation."""
+        """The rules by which nodes join and leave. A driver sets ``_rules``, or derives them from an observation."""
         return self._rules
 
     def start_run(self) -> None:
-        """Reset the state that is valid for only one run. A loop calls this before each run."""
+        """Reset the state that is valid for only one run. A long-running loop calls this method before each run."""
 
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
-        """Read the views of the desired nodes and of the in-scope peers that they list.
+        """Read the peer lists of the desired nodes, and of any further nodes in those lists that ``in_scope`` accepts.
 
-        A node whose view cannot be read goes into ``unreachable`` with the reason. It never gets an empty view.
+        A node that cannot be read is reported in ``unreachable`` with the reason, never as having an empty peer list.
         """
         raise NotImplementedError
 
     async def settle(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
     ) -> Observation:
-        """Observe repeatedly until ``done`` holds or the driver's own limit is reached; return the last observation."""
+        """Observe the cluster until ``done`` returns True or the driver times out, and return the last observation."""
         raise NotImplementedError
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
-        """Perform the actions of a stage, and report the outcome of each action that was started.
+        """Perform the actions of one stage of the plan, and report the outcome of each action that was started.
 
-        A prune must be verified on the remaining members. For links, a stage has either only prunes or only connects.
+        The driver must verify each removal on the remaining members. In a cluster without a member table, a stage
+        contains either only disconnects or only connects.
         """
         raise NotImplementedError
 
     async def read_readiness(self, observation: Observation) -> Readiness:
-        """Read what the rules need, beyond the observation just made, to decide whether a member may stop.
+        """Read the facts needed to decide whether a member may be stopped, such as which replicas have caught up.
 
-        It changes nothing and never raises: a failure is ``Readiness.problem``. The default suits a mesh.
+        This method changes nothing, and reports a failure in the result's field ``problem`` instead of raising. The
+        default implementation suits a cluster without a member table.
         """
         return Readiness()
 
     async def hand_over(self, member: str) -> None:
-        """Move the work off a member of ``Readiness.active``, such as its leadership or its clients.
+        """Move work, such as leadership or clients, off a member that is about to stop.
 
-        The caller repeats the call until the member is no longer active, and an interruption waits for its end.
+        The caller repeats the call until the member has no such work left. If the run is interrupted, the current call
+        finishes first.
 
-        :raises ClusterError: the hand-over failed. An ``OSError`` or ``ValueError`` means the same.
+        :raises ClusterError: the hand-over failed. A driver may also raise ``OSError`` or ``ValueError``.
         """
 
     async def undo_hand_over(self, member: str) -> None:
-        """Let a member of ``Readiness.drained`` serve again. It is repeated, and fails, like :meth:`hand_over`."""
+        """Put a drained member back into service.
+
+        The caller repeats the call until the member is no longer drained.
+
+        :raises ClusterError: the call failed. A driver may also raise ``OSError`` or ``ValueError``.
+        """
 
     async def close(self) -> None:
         """Close every connection. Safe to call twice."""
@@ -137,7 +145,7 @@ def report_action_outcomes(problems: Problems, report: OutcomeCallback) -> None:
 
 
 def max_undesired_queries(desired: int) -> int:
-    """Return how many undesired members are queried at most. A longer list of peers is not credible.
+    """Return the maximum number of undesired members to query. A list with more undesired peers is implausible.
 
     :param desired: the number of nodes that discovery lists.
     """

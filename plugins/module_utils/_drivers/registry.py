@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The drivers by name."""
+"""The registry that finds and creates drivers by name."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ NAMES = tuple(_DRIVERS)
 def create_driver(topology: Topology) -> Driver:
     """Create the topology's driver. No connection is opened yet.
 
-    :raises OptionError: an option is invalid in a way that shows only now, such as an unreadable cookie file.
+    :raises OptionError: an option cannot be used, for example because the cookie file is unreadable.
     """
     create, _options = _DRIVERS[topology.driver]
     return create(topology)

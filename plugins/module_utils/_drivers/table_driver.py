@@ -1,16 +1,17 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The base of drivers for clusters that keep a member table.
+"""The base class of drivers for clusters that keep a member table, such as etcd.
 
 A driver passes its rules to :class:`TableDriver` and implements three methods: ``read_member``, ``apply`` and
-``classify``. The base guarantees the rest:
+``classify``. The base class guarantees the following:
 
 - All members are read concurrently. A member that times out is not read again in the same run.
-- The authoritative list, the identities and the states of members are determined by ``common/member_lists.py``.
-- One step is performed at a time, and an interruption waits for its end. A long step has parts: ``apply`` is called
-  again for as long as it returns ``Pending`` with ``is_partial``, and an interruption waits only for the current part.
-- A step is ``Done`` only when the members that stay show it.
+- ``common/member_lists.py`` decides which member list is correct, which node is which member, and which members run.
+- Changes are made one at a time. If the run is interrupted, the current change finishes first.
+- A long change can be split into parts: ``apply`` is called again for as long as it returns ``Pending`` with
+  ``is_partial`` set. If the run is interrupted, only the current part finishes.
+- A change is reported as ``Done`` only after the remaining members confirm it.
 """
 
 from __future__ import annotations
@@ -51,10 +52,13 @@ _LISTED_TWICE = (
 
 
 class MembershipChange(NamedTuple):
-    """One change, as :meth:`TableDriver.apply` gets it.
+    """One membership change for :meth:`TableDriver.apply` to make.
 
-    ``action``: what was planned, with its ``operation``. ``via``: the member on which to make the call. ``node``: the
-    node to change. ``member``: its entry in ``members``, the authoritative list; None if it is not a member yet.
+    ``action``: the planned action, which names the operation.
+    ``via``: the member to which the request is sent.
+    ``node``: the node to add, change or remove.
+    ``members``: the cluster's current member list.
+    ``member``: the node's entry in the member list, or None if the node is not a member yet.
     """
 
     action: Action
@@ -71,10 +75,11 @@ class RetryableRefusal(NamedTuple):
 
 
 class TableDriver(Driver, Generic[R]):
-    """The base of table drivers. ``R`` is the type of a member's report.
+    """The base class of drivers for clusters that keep a member table. ``R`` is the type of a member's report.
 
-    ``system``: the name that users see. ``needs_leader``: whether the cluster needs a leader.
-    ``table``: the newest table.
+    ``system``: the name of the clustered software in messages, such as etcd.
+    ``needs_leader``: whether the cluster needs a leader.
+    ``table``: the member table from the last observation.
 
     :param timeout: seconds after which ``read_member`` gives up.
     :param lost: the ids of members whose data is gone, according to the user.
@@ -105,41 +110,47 @@ class TableDriver(Driver, Generic[R]):
         raise NotImplementedError
 
     async def apply(self, step: MembershipChange) -> Outcome:
-        """Request one operation. A ``ClusterError``, ``OSError`` or ``ValueError`` is passed to :meth:`classify`."""
+        """Send one membership change to the cluster.
+
+        If this method raises ``ClusterError``, ``OSError`` or ``ValueError``, :meth:`classify` decides the outcome.
+        """
         raise NotImplementedError
 
     def classify(self, error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
-        """Classify an error of :meth:`apply`. It is ``Unknown`` unless it proves that nothing was or will be done."""
+        """Classify an error that :meth:`apply` raised.
+
+        Return ``Unknown`` unless the error proves that the change has not taken effect and never will.
+        """
         raise NotImplementedError
 
     # What a driver may override.
 
     def connection_key(self, node: Node) -> Hashable:
-        """Return what identifies the connection to a node. Nodes at the same place are read once."""
+        """Return the key of a node's connection, by default host and port. Nodes with the same key are read once."""
         return node_host(node), node.port
 
     def choose_list(self, reports: Iterable[R]) -> Optional[R]:
-        """Return the authoritative report, or None if there is none.
+        """Return the report whose member list is taken as correct, or None if no report qualifies.
 
-        An override may merge the lists of several members, or choose a blank node as the start of a new cluster.
+        A subclass may merge the lists of several members, or choose an empty node as the start of a new cluster.
         """
         return authoritative_report(reports)
 
     def is_foreign(self, report: R, main: R) -> bool:
-        """Return True if a node is not a member of the cluster of the authoritative report."""
+        """Return True if the reporting node is not a member of the managed cluster."""
         return is_foreign_node(report, main)
 
     async def desired_node_ports(
         self, desired: Sequence[Node], snapshot: ClusterSnapshot[R]
     ) -> Mapping[str, NodePorts]:
-        """Return the ports and hosts by which each desired node is found in the member list if it does not respond.
+        """Return each desired node's ports and hosts, which are used to match an unresponsive node to a member.
 
-        :param snapshot: has the reports and the addresses, but no ``ports`` and no ``silent`` yet.
+        :param snapshot: the observation so far. Its fields ``ports`` and ``silent`` are not filled in yet.
         """
         return {node.name: NodePorts(node.known_port, node.peer_port) for node in desired}
 
     def listed_endpoints(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
-        """Return where a started member may respond, according to the member list."""
+        """Return the addresses at which to query a started member, taken from its entry in the member list."""
         return [
             Node(member.name_or_host, one.host, port=one.port) for one in map(try_parse_endpoint, member.clients) if one
         ]
@@ -147,21 +158,22 @@ class TableDriver(Driver, Generic[R]):
     async def read_connections(self, node: Node, report: R) -> Optional[AbstractSet[str]]:
         """Return the ids of the members that this member is connected to.
 
-        It is called only if some member is unresponsive, or is missing from ``connected`` of some report.
+        This method is called only if some member is unresponsive, or is reported as disconnected by another member.
         """
         return report.connected
 
     def annotate(self, table: MemberTable, snapshot: ClusterSnapshot[R]) -> MemberTable:
-        """Return the member table with what only this driver knows, such as alarms that block changes, and advice.
+        """Add driver-specific facts to the member table, such as advice, or alarms that block changes.
 
-        The default adds nothing.
+        The default implementation returns the table unchanged.
         """
         return table
 
     async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
-        """Read the desired nodes and the other members, and build the table.
+        """Read the desired nodes and the other members, and build the member table.
 
-        An override reads with :meth:`read_nodes_concurrently`, and passes what it found to :meth:`store_reports`.
+        A subclass that overrides this method must read the nodes with :meth:`read_nodes_concurrently` and pass the
+        results to :meth:`store_reports`.
         """
         reports, unreachable, others = await self._read_desired_and_other_members(desired)
         main = self.choose_list(reports.values())
@@ -215,7 +227,7 @@ class TableDriver(Driver, Generic[R]):
         return Observation(snapshot.views(table), unreachable, table)
 
     async def close(self) -> None:
-        """Close every connection. The base has none."""
+        """Close every connection. The base class has no connections to close."""
 
     # What the base provides.
 
@@ -245,25 +257,26 @@ class TableDriver(Driver, Generic[R]):
         self._peer_problems_seen.clear()
 
     def has_timed_out(self, node: Node) -> bool:
-        """Return True if the node has timed out in this run, so that it is not read again."""
+        """Return True if a query of the node has timed out in this run. Such a node is not queried again."""
         return self.connection_key(node) in self._timed_out
 
     def responding_node(self, name: str) -> Optional[Node]:
-        """Return where a member responded in the last observation, or None if it did not."""
+        """Return the node (address and port) at which a member responded in the last observation, or None."""
         return self._responding[name][0] if name in self._responding else None
 
     def store_reports(self, members: Sequence[Member], responding: Mapping[str, tuple[Node, R]]) -> None:
-        """Keep the authoritative list, and the reports by their names in the plan, for the steps that follow."""
+        """Store the member list and each member's report, for use by the changes that follow this observation."""
         self._members, self._responding = members, responding
 
     async def read_nodes_concurrently(self, nodes: Sequence[Node]) -> tuple[dict[str, R], dict[str, Unreachable]]:
-        """Read nodes at different places concurrently. Return the reports and the failures, by name."""
+        """Read the nodes concurrently, each address once. Return the reports and the failures, by node name."""
         return _split_reports_and_failures(zip(nodes, await asyncio.gather(*map(self._read_node, nodes))))
 
     async def _observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         """Observe the members, and wait for an election if they have a quorum but no leader.
 
-        A member that its peers cannot reach is observed twice, because they may be about to reconnect.
+        If a member seems unreachable for its peers, the observation is repeated once, as they may be about to
+        reconnect.
         """
         now = asyncio.get_running_loop().time
         deadline = now() + _ELECTION_TIMEOUT
@@ -297,9 +310,9 @@ class TableDriver(Driver, Generic[R]):
     async def _read_desired_and_other_members(
         self, desired: Sequence[Node]
     ) -> tuple[dict[str, R], dict[str, Unreachable], dict[str, tuple[Node, R]]]:
-        """Read the desired nodes, and at their own addresses the members that do not respond as a desired node.
+        """Read the desired nodes, then read any remaining members at their addresses in the member list.
 
-        :returns: the reports and the failures of the desired nodes by name, and the other members by id.
+        :returns: the desired nodes' reports and failures by name, and the remaining members' reports by id.
         """
         reads: dict[Hashable, asyncio.Future[Union[R, Unreachable]]] = {}
 
@@ -362,7 +375,7 @@ class TableDriver(Driver, Generic[R]):
         return {member_id: peers for member_id, peers in zip(responding, found) if peers is not None}
 
     async def _apply_and_verify(self, action: Action, desired: Sequence[Node]) -> Outcome:
-        """Apply and verify one action, unless the member list has changed so that the action no longer fits."""
+        """Apply and verify one action, unless a change in the member list has made the action invalid."""
         via = self.responding_node(str(action.observer))
         if not via:
             return Failed(f"{action.observer} no longer responds")
@@ -394,7 +407,7 @@ class TableDriver(Driver, Generic[R]):
             await asyncio.sleep(_RETRY_POLL)
 
     async def _verify_change(self, step: MembershipChange) -> Optional[Unknown]:
-        """Wait until all members that stay and respond show the change. Return the outcome if they do not."""
+        """Wait until all remaining members that respond show the change. Return ``Unknown`` if they do not."""
         name, is_removal = step.action.node, step.action.kind == PRUNE
         if step.member:
             member_id = step.member.id
@@ -444,7 +457,7 @@ def _member_hosts(members: Sequence[Member]) -> set[str]:
 
 
 def _why_no_authoritative_list(reports: Mapping[str, R]) -> str:
-    """Explain why no list is authoritative."""
+    """Explain why none of the reported member lists can be taken as correct."""
     if all(report.blank for report in reports.values()):
         return "it is in no cluster, and no member of a cluster responds"
     if len({report.cluster for report in reports.values()}) > 1 or any(one.members for one in reports.values()):

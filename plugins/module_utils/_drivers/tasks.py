@@ -34,14 +34,14 @@ class TaskFileRunner:
         raise NotImplementedError
 
     def run_change_tasks(self, step: str, actions: Sequence[Action]) -> Problems:
-        """Run the tasks of the step, CONNECT or DISCONNECT, once for each action."""
+        """Run the user's connect tasks or disconnect tasks, once for each action."""
         raise NotImplementedError
 
 
 class TaskDriver(Driver):
-    """A driver that runs tasks and verifies their effect in the members' views.
+    """A driver that runs the user's Ansible tasks and verifies their effect in the members' lists.
 
-    :param rules: the rules that the user declares.
+    :param rules: the rules for joining and leaving that the user has configured.
     """
 
     def __init__(self, tasks: TaskFileRunner, rules: Rules) -> None:
@@ -50,7 +50,7 @@ class TaskDriver(Driver):
         self._last: Optional[Observation] = None
 
     def forget_views(self) -> None:
-        """Discard the last views as stale, so that :meth:`settle` reads new ones."""
+        """Discard the cached member lists, so that :meth:`settle` reads them again."""
         self._last = None
 
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
@@ -67,7 +67,7 @@ class TaskDriver(Driver):
         return seen
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
-        """Run the tasks for a whole stage. They loop over its actions, so all outcomes are reported together."""
+        """Run the user's tasks once for a whole stage, and then report the outcomes of all its actions."""
         self.forget_views()
         if stage[0].kind == PRUNE:
             report_action_outcomes(await self._prune(stage, desired), report)
@@ -75,7 +75,7 @@ class TaskDriver(Driver):
             report_action_outcomes(self._tasks.run_change_tasks(CONNECT, stage), report)
 
     async def _prune(self, actions: Stage, desired: Sequence[Node]) -> Problems:
-        """Run the disconnect tasks. The views decide whether a prune worked, whatever the tasks report."""
+        """Run the user's disconnect tasks, and judge their success only by the members' peer lists."""
         problems = self._tasks.run_change_tasks(DISCONNECT, actions)
         gone = frozenset(action.node for action in actions)
         seen = await self.settle(
@@ -106,11 +106,13 @@ def _why_prune_failed(action: Action, problem: Optional[str], seen: Observation,
 
 
 def parse_observation(views: Any, unreachable: Any, down: Any, desired: Sequence[Node]) -> Observation:
-    """Build an observation from the variables that the tasks set. A desired node in no variable is unreachable.
+    """Build an observation of the cluster from the variables that the user's tasks set.
 
-    :param views: the peers of each observer.
-    :param unreachable: the reason for each node that could not be read.
-    :param down: the peers that each observer reports as unreachable.
+    A desired node that appears in none of the variables counts as unreachable.
+
+    :param views: the peers that each queried member lists.
+    :param unreachable: for each node that could not be read, the reason.
+    :param down: the peers that each queried member reports as unreachable.
     :raises ValueError: a variable has the wrong form. The message names the variable.
     """
     if views is None:

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Defers interruptions, so that a run stops only between the atomic parts of a change.
+"""Delays an interruption until the running part of a change has finished, so that no part is left half done.
 
-An interruption is the cancellation of :meth:`Driver.perform`. Parts that have started run to completion, and no new
+A run is interrupted by cancelling :meth:`Driver.perform`. Parts that have started then run to completion, and no new
 part starts. A second interruption cancels the running parts immediately.
 """
 
@@ -20,7 +20,7 @@ T = TypeVar("T")
 
 
 async def run_uninterrupted(part: Callable[[], Awaitable[T]]) -> T:
-    """Run a coroutine to completion, and only then raise an interruption that arrived meanwhile."""
+    """Run a coroutine to completion even if the caller is cancelled, and raise the cancellation afterwards."""
     task = asyncio.ensure_future(part())
     try:
         return await asyncio.shield(task)
@@ -30,7 +30,7 @@ async def run_uninterrupted(part: Callable[[], Awaitable[T]]) -> T:
 
 
 async def apply_and_report(action: Action, change: Callable[[], Awaitable[Outcome]], report: OutcomeCallback) -> None:
-    """Perform and report one action as an atomic part."""
+    """Perform one action and report its outcome, finishing both even if the run is interrupted."""
 
     async def apply_change_and_report() -> None:
         report(action, await change())
@@ -39,7 +39,7 @@ async def apply_and_report(action: Action, change: Callable[[], Awaitable[Outcom
 
 
 async def run_concurrently(parts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
-    """Run coroutines concurrently. An interruption is passed to each, and raised once all have ended."""
+    """Run coroutines concurrently. If the caller is cancelled, cancel them all and wait for them to end."""
     tasks = [asyncio.ensure_future(part()) for part in parts]
     try:
         return list(await asyncio.gather(*tasks))
@@ -55,7 +55,7 @@ async def run_concurrently(parts: Iterable[Callable[[], Awaitable[T]]]) -> list[
 async def run_with_final_step(begin: Callable[[], Awaitable[None]], finish: Callable[[], Awaitable[None]]) -> None:
     """Run ``begin``, then run ``finish`` even if the run was interrupted.
 
-    :param begin: starts the changes, and can be interrupted between them.
+    :param begin: starts the changes. An interruption can stop it between two changes.
     :param finish: verifies or completes the changes that were started.
     """
     try:

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds a member table from the lists that the members report. It does no I/O, and is specific to no system.
+"""Builds a cluster's member table from the lists that its members report. Shared by several drivers. No I/O.
 
-A member is identified by its id, which a desired node reports when it responds. An unresponsive node is matched by its
-address. Such a match can keep a member, but never causes a removal.
+A desired node that responds is matched to a member by the id that the node reports. An unresponsive node is matched by
+its address. A match by address can prevent the removal of a member, but never causes a removal.
 """
 
 from __future__ import annotations
@@ -23,8 +23,10 @@ from ..._model.observation import View
 class Member(NamedTuple):
     """One entry of a member list.
 
-    ``name``: its own name, if it has one. ``peers`` and ``clients``: where it serves other members and clients, as URLs
-    or as ``host:port``. ``started``: False if it was added and has never run.
+    ``name``: the member's name in the cluster, if it has one.
+    ``peers``: the URLs or ``host:port`` addresses at which it serves other members.
+    ``clients``: the URLs or ``host:port`` addresses at which it serves clients.
+    ``started``: whether it has ever run since it was added.
     """
 
     id: str
@@ -45,12 +47,15 @@ class Member(NamedTuple):
 
 @dataclass(frozen=True)
 class MemberReport:
-    """What one node reported. A driver may add fields in a subclass.
+    """One node's report about itself and its cluster. A driver may add fields in a subclass.
 
-    ``id``: the node's own id. ``members``: its member list, empty if it cannot give one. ``proven``: a quorum has just
-    confirmed that the list is current. ``cluster``: the id of its cluster, if the system has such ids. ``leader``: the
-    id of the leader that it knows. ``connected``: the ids of the members that it reaches, None if unknown. ``blank``:
-    it is in no cluster and has no data, so it may join.
+    ``id``: the node's own id.
+    ``members``: the node's member list, empty if the node cannot provide it.
+    ``proven``: whether a quorum has just confirmed that the list is current.
+    ``cluster``: the id of the node's cluster, if the system has cluster ids.
+    ``leader``: the id of the member that the node considers the leader.
+    ``connected``: the ids of the members that the node is connected to, or None if unknown.
+    ``blank``: whether the node is in no cluster and has no data, so that it may join.
     """
 
     id: str
@@ -67,16 +72,17 @@ class MemberReport:
         return frozenset(member.id for member in self.members)
 
     def shares_cluster(self, other: MemberReport) -> bool:
-        """Return True if both have the same cluster id or, in a system without such ids, list a common member."""
+        """Return True if both reports have the same cluster id or, if there are no such ids, list a common member."""
         return self.cluster == other.cluster and bool(self.cluster or self.ids & other.ids)
 
 
 class NodePorts(NamedTuple):
-    """The ports of a desired node, and the hosts under which a member list may have it.
+    """The ports and host names that are used to match a desired node to an entry of the member list.
 
-    ``client``: None unless the source gives the port on which the node is queried. ``peer``: None if it cannot be
-    derived. ``unqueried``: the hosts and ports that the source gives, other than the one that is queried. ``hosts``:
-    the hosts, other than the node's address, that its URLs would have in the member list.
+    ``client``: the node's client port according to discovery, or None if unknown or overridden by an option.
+    ``peer``: the node's port for traffic between members, or None if unknown.
+    ``unqueried``: further ``(host, port)`` pairs that discovery gives for the node, which the driver does not query.
+    ``hosts``: further host names or addresses that the node's URLs in the member list may contain.
     """
 
     client: Optional[int]
@@ -93,16 +99,19 @@ R = TypeVar("R", bound=MemberReport)
 
 @dataclass(frozen=True)
 class ClusterSnapshot(Generic[R]):
-    """Everything that one observation found.
+    """The data collected in one observation of a cluster, from which the member table is built.
 
-    ``main``: the authoritative report. ``reports``: the report of each desired node that is a member. ``others``: the
-    reports of members that responded at their own addresses, by id. ``foreign_nodes``: the reports of desired nodes
-    that are not members. ``silent``: the host and addresses of each desired node that is not in ``reports``.
-    ``addresses``: the addresses of each host in the member list, empty if its name does not resolve.
-    ``connected``: for each member id, the ids of its connected peers. ``lost``: the ids of members whose data is gone.
-    Unless it responds, such a member matches no desired node, whatever its address. ``ports``: the ports of each
-    desired node. ``refusing``: the desired nodes whose host refused the connection. ``listed_as``: maps each member id
-    to the name under which the source listed that member in an earlier run.
+    ``main``: the report whose member list is taken as correct.
+    ``reports``: the report of each desired node that is a member, by node name.
+    ``others``: the reports of further members, queried at their addresses in the member list, by id.
+    ``foreign_nodes``: the reports of desired nodes that are not members.
+    ``silent``: the host and addresses of each desired node that did not respond as a member.
+    ``addresses``: the IP addresses of each host in the member list, empty if the host name does not resolve.
+    ``connected``: for each member id, the ids of its connected peers.
+    ``lost``: the ids of members whose data is gone. These members are never matched to a desired node by address.
+    ``ports``: the ports of each desired node.
+    ``refusing``: the desired nodes whose host refused the connection.
+    ``listed_as``: for each member id, the name that discovery gave the member in an earlier run.
     """
 
     main: R
@@ -124,7 +133,7 @@ class ClusterSnapshot(Generic[R]):
 
     @cached_property
     def names(self) -> Mapping[str, str]:
-        """Each member's name in a plan, by id. It is the name of the member's desired node if it has one."""
+        """The name that plans use for each member, by id. A member that matches a desired node gets the node's name."""
         members = self.main.members
         names = {report.id: name for name, report in sorted(self.reports.items(), reverse=True)}
         unnamed = [one for one in members if one.id not in self.responding_reports and one.id not in self.lost]
@@ -146,7 +155,7 @@ class ClusterSnapshot(Generic[R]):
 
     @cached_property
     def member_names_by_alias(self) -> Mapping[str, str]:
-        """Each desired node that is already a member under another name, with that name.
+        """A map from each desired node that is already a member under another name to that member's name.
 
         Adding such a node would add the same server twice.
         """
@@ -161,10 +170,10 @@ class ClusterSnapshot(Generic[R]):
 
     @cached_property
     def isolated_member_ids(self) -> frozenset[str]:
-        """The ids of the members that responded, but that have no quorum or that no other voter is connected to.
+        """The ids of the members that respond to the driver, but lack a quorum or are unreachable for other voters.
 
-        A member with a stale peer URL still votes, over the connections that it opens itself. It cannot be sent a
-        snapshot, so it falls behind for good once it needs one.
+        A member whose registered peer URL is outdated is included, although it still votes over its outgoing
+        connections. The leader cannot send it a snapshot, so once it needs a snapshot it never catches up.
         """
         proven = {member_id for member_id, report in self.responding_reports.items() if report.proven}
         member_ids = set()
@@ -202,7 +211,7 @@ class ClusterSnapshot(Generic[R]):
         )
 
     def views(self, table: MemberTable) -> dict[str, View]:
-        """Derive the views that results show from the members' lists. A learner counts as down until it is promoted."""
+        """Return each responding member's list of peers, for the run's result. Learners are shown as down."""
         learners = {entry.name for entry in table.entries if not entry.voter and not table.shards}
         down = frozenset(entry.name for entry in table.entries if entry.state in (DEAD, UNSTARTED)) | learners
         views = {}
@@ -244,9 +253,9 @@ class ClusterSnapshot(Generic[R]):
         return DEAD if 2 * len(lost_by) > len(voters) else SILENT
 
     def _possible_desired_node(self, member: Member, desired: AbstractSet[str]) -> Optional[str]:
-        """Return the unresponsive desired node that this undesired member could be.
+        """Return the name of an unresponsive desired node that might be the same server as this undesired member.
 
-        An address cannot distinguish two members, and a host without an address could be any member.
+        The node might be the member if both have the same address, or if the address of either is unknown.
         """
         if self.names[member.id] in desired or member.id in self.lost:
             return None
@@ -277,9 +286,10 @@ class ClusterSnapshot(Generic[R]):
     def _is_another_server(self, node: str, member: Member) -> bool:
         """Return True if an unreachable desired node is certainly a different server than this member.
 
-        The node's host must refuse the connection, and the node's name must differ from the member's name in the
-        source. That name is known if an earlier run stored it, or if the source lists all responding members under
-        their own names. An IP address is never compared with a host name.
+        Two conditions must hold: the node's host refuses the connection, and the node's name differs from the name that
+        discovery uses for the member. The member's discovery name is either stored from an earlier run, or taken to be
+        its name in the cluster if that is true of all responding members. An IP address is never compared with a host
+        name.
         """
         if node not in self.refusing:
             return False
@@ -296,7 +306,7 @@ class ClusterSnapshot(Generic[R]):
         )
 
     def _unresponsive_on_hosts(self, hosts: Iterable[str]) -> list[str]:
-        """Return the nodes of ``silent`` that are on one of these hosts."""
+        """Return the desired nodes that did not respond as members and are on one of the given hosts."""
         places = {normalize_host(place) for host in hosts for place in (host, *self.addresses.get(host, ()))}
         return [
             node for node, addresses in self.silent.items() if not places.isdisjoint(map(normalize_host, addresses))
@@ -318,7 +328,7 @@ class ClusterSnapshot(Generic[R]):
         )
 
     def _why_list_may_be_stale(self, entries: Sequence[MemberEntry]) -> str:
-        """Return why the list may be stale: no member proves a quorum, or two members have different lists."""
+        """Return why the member list may be stale (no quorum confirms it, or members disagree), or an empty string."""
         listing = [report for report in self.responding_reports.values() if report.members]
         if not any(report.proven for report in listing):
             return f"no member can prove a quorum: {describe_responding_voters(entries)}"
@@ -329,7 +339,10 @@ class ClusterSnapshot(Generic[R]):
 
 
 def authoritative_report(reports: Iterable[R]) -> Optional[R]:
-    """Choose the authoritative report: within the cluster with the most voters, prefer a proven one, then the leader's.
+    """Choose the report whose member list is taken as correct.
+
+    The report comes from the cluster with the most voters. A report that a quorum has confirmed is preferred, and then
+    the leader's report.
 
     :returns: None if two clusters are equally large, or no member returned a list.
     """
@@ -343,7 +356,10 @@ def authoritative_report(reports: Iterable[R]) -> Optional[R]:
 
 
 def is_foreign_node(report: MemberReport, main: MemberReport) -> bool:
-    """Return True if a node is not a member of the main cluster. Members of two clusters can have the same id."""
+    """Return True if the reporting node is not a member of the managed cluster.
+
+    The cluster ids are compared too, because members of two clusters can have the same member id.
+    """
     return report.blank or report.cluster != main.cluster or report.id not in main.ids
 
 
@@ -359,7 +375,7 @@ def node_host(node: Node) -> str:
 
 
 def hosts_in_urls(urls: Iterable[str]) -> tuple[str, ...]:
-    """Return the hosts of URLs, each once."""
+    """Return the hosts in the given URLs, without duplicates."""
     return tuple(dict.fromkeys(one.host for one in map(_endpoint, urls) if one))
 
 
@@ -369,7 +385,7 @@ def hosts_and_ports_in_urls(urls: Iterable[str]) -> frozenset[tuple[str, int]]:
 
 
 def ports_in_urls(urls: Iterable[str]) -> frozenset[int]:
-    """Return the ports of URLs."""
+    """Return the port numbers in the given URLs."""
     return frozenset(port for _host, port in hosts_and_ports_in_urls(urls))
 
 
@@ -380,7 +396,7 @@ def _first_dns_labels(names: Iterable[str]) -> set[str]:
 
 
 def _has_client_port(member: Member, ports: NodePorts) -> bool:
-    """Return True if the node has no known client port, or the member uses that port in one of its URLs.
+    """Return True if one of the member's URLs has the desired node's client port, or if that port is unknown.
 
     Peer URLs count too, because users sometimes list a peer port by mistake.
     """
@@ -394,6 +410,6 @@ def _has_peer_port(member: Member, ports: NodePorts) -> bool:
 def _is_alone_on_host(members: Sequence[Member], member: Member, _ports: NodePorts) -> bool:
     """Return True if no other member runs on this member's host.
 
-    A node on that host then matches the member whatever its port, which may be forwarded to the member's port.
+    A desired node on such a host is matched to the member even if the ports differ, because a port may be forwarded.
     """
     return all(set(member.hosts).isdisjoint(other.hosts) for other in members if other.id != member.id)

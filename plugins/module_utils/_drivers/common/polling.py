@@ -31,9 +31,10 @@ async def poll_until(holds: Callable[[], Awaitable[bool]], seconds: float, poll:
 async def poll_until_stable(
     holds: Callable[[], Awaitable[bool]], seconds: float, stable_seconds: float, poll: float = _POLL_SECONDS
 ) -> None:
-    """Wait until the condition holds, then keep checking for ``stable_seconds`` seconds or until it breaks.
+    """Wait until a condition is true, then keep checking for ``stable_seconds`` seconds or until it turns false.
 
-    The caller reads the outcome from the state that ``holds`` saw last.
+    Nothing is returned: the function ``holds``, which checks the condition, must store any result that the caller
+    needs.
     """
 
     async def is_violated() -> bool:

@@ -1,9 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Makes ejabberd nodes join and leave. The members' lists decide whether a change worked, not the return values.
+"""Makes ejabberd nodes join and leave a cluster, and verifies each change in the members' lists.
 
-A node that joins deletes its own database and copies the cluster's.
+The return values of ejabberd's functions are not taken as proof of success. A node that joins deletes its own database
+and copies the cluster's database.
 """
 
 from __future__ import annotations
@@ -81,9 +82,10 @@ class NodeJoiner:
         self._members = members
 
     async def connect(self, actions: Sequence[Action], desired: Sequence[Node], report: OutcomeCallback) -> None:
-        """Join the nodes one by one. An interruption takes effect between two joins.
+        """Join the nodes to the cluster one at a time. If the run is interrupted, the current join finishes first.
 
-        Each join is a series of transactions over all members, and the next node has to copy from a complete cluster.
+        Joins cannot overlap: each is a series of transactions on all members, and the next node must copy the finished
+        result.
         """
         nodes = {node.name: node for node in desired}
         for number, action in enumerate(actions):
@@ -130,7 +132,7 @@ class NodeJoiner:
         return bool(views) and other.name in views[0].linked and one.name in views[1].linked
 
     async def _views_if_all_respond(self, *nodes: Node) -> Sequence[View]:
-        """Return the views of all nodes, or none if any node returns no view."""
+        """Return the peer list of every node, or an empty result if any node fails to respond."""
         try:
             return [await self._members.view(node) for node in nodes]
         except UnreachableError:
@@ -142,10 +144,10 @@ class NodeRemover:
         self._members = members
 
     async def prune(self, actions: Sequence[Action], desired: Sequence[Node], report: OutcomeCallback) -> None:
-        """Make running nodes leave by a call on themselves, and have a member remove the nodes that are down.
+        """Remove nodes from the cluster. A running node is made to leave; a stopped node is removed by another member.
 
-        A node that leaves halts before it responds, so the members' lists decide, read before and after. An
-        interruption takes effect between two nodes.
+        A leaving node halts before it can reply, so success is determined by comparing the members' lists before and
+        after. If the run is interrupted, the current node's removal finishes first.
         """
         staying = [node for node in desired if self._members.is_responding(node.name)]
         current = Observation(await self._members.views(staying, frozenset(node.name for node in staying)))
@@ -172,9 +174,9 @@ class NodeRemover:
         await run_with_final_step(remove_nodes, verify_and_report)
 
     async def _verify_removals(self, reasons: Mapping[Action, Optional[str]], staying: Sequence[Node]) -> Problems:
-        """Verify the removals on the remaining members.
+        """Check that the remaining members no longer list the removed nodes.
 
-        :param reasons: for each call that was made, why it failed, or None.
+        :param reasons: the error message of each removal call that was made, or None for a call without an error.
         """
         if not reasons:
             return {}
@@ -188,7 +190,7 @@ class NodeRemover:
         }
 
     async def _forget_departed_nodes(self, left: frozenset[str], staying: Sequence[Node]) -> None:
-        """Make the members forget the nodes that left. Mnesia refuses until it has noticed that they halted."""
+        """Remove the nodes that left from the members' schema. Mnesia refuses until it notices that they halted."""
         names = frozenset(node.name for node in staying)
 
         async def are_all_nodes_forgotten() -> bool:
@@ -214,7 +216,7 @@ class NodeRemover:
 
 
 def parse_join_error(answer: Any) -> Optional[str]:
-    """Return why the node did not join, or None."""
+    """Return the error message for the reply to a join call, or None if the reply reports no error."""
     if answer == _NOT_ALONE:
         return "nothing was done: the node now has other members, has data, or is loading its tables"
     if answer == _LOCKED:
@@ -228,16 +230,17 @@ def parse_join_error(answer: Any) -> Optional[str]:
 
 
 def parse_leave_error(answer: Any) -> str:
-    """Return why a node that responded did not leave."""
+    """Return the error message for a node that replied to the leave call but did not leave the cluster."""
     if answer == _ALONE:
         return "nothing was done: the node is no longer connected to the other members"
     return f"the call to leave returned {_leading_atoms_of_reply(answer)}"
 
 
 def build_forget_node_call(node: str) -> RemoteCall:
-    """Build the call in which any member removes a node that is down.
+    """Build the remote call that makes a member remove a stopped node from the Mnesia schema.
 
-    Mnesia refuses this for a running node, whereas ejabberd's own function would stop that node and delete its data.
+    The call goes to Mnesia, which refuses to remove a running node. ejabberd's own function would stop a running node
+    and delete its data.
     """
     return RemoteCall("mnesia", "del_table_copy", [Atom("schema"), Atom(node)])
 
@@ -247,7 +250,7 @@ def parse_forget_error(answer: Any) -> Optional[str]:
 
 
 def _leading_atoms_of_reply(answer: Any) -> str:
-    """Return the leading atoms of an answer for a message. Anything else could be user data."""
+    """Return the first Erlang atoms of a reply, for use in a message. Other terms could contain user data."""
     words = []
     while isinstance(answer, tuple) and answer:
         words.append(answer[0])

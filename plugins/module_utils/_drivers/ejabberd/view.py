@@ -88,7 +88,7 @@ _VIEW_CALL = eval_call(
 
 
 class EjabberdQuery(ViewQuery):
-    """The query for an ejabberd member's view. It does not depend on the desired nodes."""
+    """The query that reads an ejabberd member's list of peers. The query is the same whichever nodes are desired."""
 
     calls = (_VIEW_CALL,)
 
@@ -123,7 +123,10 @@ def parse_view(observer: str, answer: Any) -> View:
 
 
 def _parse_under_replicated(answer: Any, down: frozenset[str], observer: str) -> frozenset[tuple[str, str]]:
-    """Return ``(node, table)`` for the under-replicated tables that the observer holds, or only down nodes hold."""
+    """Parse a member's list of Mnesia tables with too few replicas into ``(node that holds a replica, table)`` pairs.
+
+    A table is included only if the reporting member holds a replica, or if all its replicas are on nodes that are down.
+    """
     if not isinstance(answer, list) or not all(isinstance(one, tuple) and len(one) == 2 for one in answer):
         raise UnreachableError("the member returned a malformed list of table replicas")
     pairs: set[tuple[str, str]] = set()

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Connects Erlang nodes in batches, and makes a node leave and rejoin when that is the only way to get all links."""
+"""Connects Erlang nodes in batches. If a node cannot get all its links otherwise, it is made to leave and rejoin."""
 
 from __future__ import annotations
 
@@ -71,9 +71,10 @@ class ErlangConnector:
         self._connect = connect
 
     async def connect(self, actions: Sequence[Action], desired: Sequence[Node], report: OutcomeCallback) -> None:
-        """Make the rejoining nodes leave one by one, then connect all nodes concurrently.
+        """Connect nodes to the cluster concurrently, after disconnecting, one at a time, any nodes that must rejoin.
 
-        An interruption takes effect between two nodes that leave. Only the nodes that have left are then connected.
+        If the run is interrupted during the disconnects, the nodes that are already disconnected are reconnected, and
+        the other actions are skipped.
         """
         names = {name for action in actions for name in (action.node, str(action.observer))}
         unfenced = await run_uninterrupted(partial(self._unfence_nodes, names))
@@ -110,7 +111,7 @@ class ErlangConnector:
         return {action: problem for outcome in outcomes for action, problem in outcome.items()}
 
     async def _unfence_nodes(self, names: Collection[str]) -> Mapping[str, Optional[str]]:
-        """Unfence the fenced nodes among ``names``, and return an error message or None for each."""
+        """Restore the original cookie on those nodes that are fenced. Return an error message or None for each."""
         fencing = self._members.fencing
         if not fencing:
             return {}
@@ -128,7 +129,7 @@ class ErlangConnector:
         return None
 
     async def _leave_if_links_missing(self, name: str, desired: Sequence[Node]) -> Optional[str]:
-        """Make a node leave the mesh, unless an earlier rejoin of another node has already restored its links."""
+        """Disconnect a node so that it can rejoin, unless another node's rejoin has already restored its links."""
         names = frozenset(node.name for node in desired)
         views = await self._members.views(desired, names)
         if name not in missing_links_inside_islands(views, names):
@@ -150,7 +151,11 @@ class ErlangConnector:
         return not any(name in view.peers for view in views.values())
 
     async def _connect_from_observer(self, observer: str, actions: Sequence[Action]) -> Problems:
-        """Connect reachable nodes in one call, and each unreachable node in its own call, since it may fail slowly."""
+        """Make one member connect to the given nodes.
+
+        All reachable nodes are connected in one call. Each unreachable node gets its own call, which may be slow to
+        fail.
+        """
         if self._connect:
             return await self._connect_nodes_separately(observer, actions)
         reachable = [action for action in actions if self._members.is_responding(action.node)]
@@ -190,10 +195,10 @@ class ErlangConnector:
             return self._connect.describe_failure(observer, call, error) if self._connect else error.reason
 
     def _why_connect_failed(self, answer: Any, observer: str, name: str) -> Optional[str]:
-        """Return why a connect failed, or None, given its return value.
+        """Return the error message for the return value of a connect function, or None if the value means success.
 
-        As in libcluster, the value is true, false or ignored. A user's function may also return ok, or a tuple that
-        starts with ok.
+        As in libcluster, the value is ``true``, ``false`` or ``ignored``. A user's function may also return ``ok``, or
+        a tuple that starts with ``ok``.
         """
         if answer in ("true", "ok") or (isinstance(answer, tuple) and answer[:1] == ("ok",)):
             return None

@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The Erlang driver, which connects to all members as a hidden node over the distribution protocol.
 
-The safe way to prune and to heal depends on the members' kernel settings, so the rules are chosen after observing.
+The safe way to remove or reconnect a node depends on the members' kernel settings, so the driver reads those settings
+before it chooses its rules.
 """
 
 from __future__ import annotations
@@ -54,7 +55,10 @@ class ErlangDriver(BeamDriver):
 
     @property
     def rules(self) -> Rules:
-        """The rules for the mesh as last observed. Custom functions get the cautious rules."""
+        """The rules for connecting and removing nodes, chosen from the kernel settings that the members last reported.
+
+        More cautious rules apply if the user has configured custom connect or disconnect functions.
+        """
         disconnects = "disconnect" in self._by_link
         return self._rules_class_for_mesh(
             reversible=disconnects,

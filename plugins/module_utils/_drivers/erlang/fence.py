@@ -1,14 +1,14 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Fencing: keeps a pruned Erlang node out of the cluster until it is desired again.
+"""Fencing: keeps a removed Erlang node out of the cluster until discovery lists the node again.
 
-A node whose own code reconnects it is back within a second. A fenced node changes its cookie before it leaves, so that
-neither side accepts the other's connections. The new cookie is derived from the cluster's cookie and the node's name:
-any later run that has the cluster's cookie can let the node in again.
+Without fencing, a node whose application reconnects automatically is back within a second. A fenced node changes its
+cookie before it leaves, so that neither side accepts the other's connections. The new cookie is derived from the
+cluster's cookie and the node's name, so any later run that has the cluster's cookie can let the node in again.
 
-The node keeps its former cookies in its own memory and restores them from there, so that the cluster's cookie itself is
-never sent. A restart of the node ends the fence.
+The node keeps its former cookies in memory and restores them from there, so that the cluster's cookie is never sent
+over the network. Restarting the node ends the fence.
 """
 
 from __future__ import annotations
@@ -94,12 +94,12 @@ _UNFENCE = erlang_block(_RESTORE_COOKIES, erlang_operator("=/=", erlang_call("er
 
 
 def needs_fallback_leave_call(answer: Any) -> bool:
-    """Return True if the member could not evaluate ``LEAVE``: before OTP 25.1 there is no ``global:disconnect/0``."""
+    """Return True if the leave call failed because the member lacks ``global:disconnect/0``, added in OTP 25.1."""
     return bool(answer == _MUST_LEAVE)
 
 
 class Fence:
-    """Builds the calls that fence and unfence a node.
+    """Builds the remote calls that lock a node out of the cluster by changing its cookie, and that let it in again.
 
     :param cookie: the cluster's cookie.
     """
@@ -108,14 +108,15 @@ class Fence:
         self._cookie = cookie.encode("latin-1")
 
     def fence_cookie(self, name: str) -> str:
-        """Return the cookie of a fenced node: HMAC-SHA-256 (RFC 2104) in hexadecimal."""
+        """Derive a fenced node's cookie from the cluster's cookie and the node's name (hexadecimal HMAC-SHA-256)."""
         return hmac.new(self._cookie, _HMAC_PREFIX + name.encode(), hashlib.sha256).hexdigest()
 
     def leave_call(self, name: str, members: Sequence[str]) -> RemoteCall:
-        """Build the call in which a node changes its cookies for all other nodes and then drops all its links.
+        """Build the remote call that makes a node change the cookies it uses for all other nodes, and then disconnect.
 
-        If any change has no effect, the node restores all cookies and stays, because a pair that can still link would
-        split the cluster. A node that is already fenced keeps its saved cookies.
+        If any cookie cannot be changed, the node restores all cookies and stays connected, because a node that can
+        still reach only some members would split the cluster. Repeating the call does not overwrite the saved original
+        cookies.
         """
         names = [Atom(member) for member in members if member != name]
         return eval_call(_FENCE, {"Members": names, "New": Atom(self.fence_cookie(name))})
@@ -129,12 +130,18 @@ class Fence:
         )
 
     def unfence_call(self, name: str) -> RemoteCall:
-        """Build the call in which a node restores its cookies. It returns true if they are restored, now or earlier."""
+        """Build the remote call that makes a fenced node restore its original cookies.
+
+        The call returns ``true`` if the cookies were restored, by this call or an earlier one.
+        """
         return eval_call(_UNFENCE, {"New": Atom(self.fence_cookie(name))})
 
 
 class FencedNodeOpener(ConnectionOpener):
-    """An opener that also reaches fenced nodes. ``fenced``: the nodes that accepted the cookie of their fence."""
+    """A connection opener that also reaches fenced nodes, whose cookie was changed to keep them out of the cluster.
+
+    ``fenced``: the nodes that accepted the changed cookie.
+    """
 
     def __init__(self, topology: Topology) -> None:
         super().__init__(topology)
@@ -142,7 +149,10 @@ class FencedNodeOpener(ConnectionOpener):
         self.fenced: set[str] = set()
 
     async def open(self, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
-        """Try the cluster's cookie, the fence's cookie, and the cluster's again: another run may unfence the node."""
+        """Connect to a node with the cluster's cookie or, if the node is fenced, with its changed cookie.
+
+        If both fail, the cluster's cookie is tried again, because another run may just have restored that cookie.
+        """
         self.fenced.discard(node.name)
         try:
             return await super().open(node, calls)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads the views of an Erlang mesh, where a node is a member if it is linked to the others."""
+"""Reads the peer lists of plain Erlang nodes, where a node is a member if it is connected to the others."""
 
 from __future__ import annotations
 
@@ -32,9 +32,12 @@ does not count as unresponsive."""
 
 @dataclass
 class MeshSettings:
-    """The mesh's settings as observed so far. A flag is set if any member has it; see :class:`MemberState`.
+    """The kernel settings seen so far in an Erlang cluster. Each flag is true if it is true on any member.
 
-    ``rejoined``: the nodes that this run made leave and rejoin.
+    ``global_mesh``: nodes automatically connect to the peers of their peers.
+    ``exclusive``: nodes also have ``prevent_overlapping_partitions`` set.
+    ``by_hand``: nodes do not restore lost connections automatically.
+    ``rejoined``: the nodes that were made to leave and rejoin during this run.
     """
 
     global_mesh: bool = False
@@ -44,7 +47,9 @@ class MeshSettings:
 
 
 class ErlangMembers(BeamMembers):
-    """The members of an Erlang mesh. ``fencing`` is None unless ``policy.fence`` is set.
+    """A client for all members of a plain Erlang cluster.
+
+    ``fencing``: builds the calls that keep removed nodes out of the cluster; None if ``policy.fence`` is off.
 
     :param list_nodes: the custom function that lists peers, if any.
     """
@@ -57,7 +62,10 @@ class ErlangMembers(BeamMembers):
 
 
 class _MeshQuery(ViewQuery):
-    """The query for a member's state and peers. The peers are its links, or the result of a custom ``list_nodes``."""
+    """The query that reads a member's kernel settings and peers.
+
+    The peers are the connected nodes, or the result of the user's ``list_nodes`` function if one is configured.
+    """
 
     def __init__(
         self,

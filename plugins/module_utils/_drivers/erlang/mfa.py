@@ -16,7 +16,7 @@ from ..._model.errors import OptionError
 
 @dataclass(frozen=True)
 class CustomFunction:
-    """A custom Erlang function with its leading arguments. ``option`` names the option that set it, for messages."""
+    """A user's Erlang function with its configured arguments. ``option``: the option that sets it, for messages."""
 
     option: str
     module: str

@@ -1,12 +1,13 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Removes nodes from an Erlang mesh without breaking links between the other members.
+"""Removes nodes from an Erlang cluster without breaking connections between the other members.
 
-With ``prevent_overlapping_partitions`` (the default since OTP 25), a disconnect on one member makes all members drop
-the node and usually isolates the caller too. A disconnect on all members at once splits the whole cluster. The safe way
-is to wait until ``global`` has synchronised, then call ``global:disconnect()`` once on the leaving node. Without that
-setting, disconnecting on every member is safe.
+Without the kernel setting ``prevent_overlapping_partitions``, it is safe to disconnect the node on every member.
+
+With that setting (the default since OTP 25), a disconnect on one member makes all members drop the node and usually
+isolates the calling member too, and a disconnect on all members at once splits the whole cluster. The safe way is to
+wait until Erlang's ``global`` server has synchronised, then call ``global:disconnect()`` once on the leaving node.
 """
 
 from __future__ import annotations
@@ -54,12 +55,12 @@ class ErlangPruner:
     async def prune(
         self, actions: Sequence[Action], desired: Sequence[Node], leave: bool, report: OutcomeCallback
     ) -> None:
-        """Prune nodes, verify on the remaining members that they are gone, and retry for nodes that came back.
+        """Remove nodes, verify on the remaining members that they are gone, and retry for nodes that came back.
 
-        Each attempt removes all nodes concurrently. An interruption takes effect between two attempts.
+        Each attempt removes all nodes concurrently. If the run is interrupted, the current attempt finishes first.
 
-        :param leave: make each node leave by a call on itself, after the mesh is steady if the members prevent
-            overlapping partitions. Otherwise its observers drop it.
+        :param leave: if True, each node disconnects itself; if False, the other members disconnect it. With
+            ``prevent_overlapping_partitions``, a node disconnects itself only after the cluster has synchronised.
         """
         staying = [node for node in desired if self._members.is_responding(node.name)]
         needs_sync = self._members.mesh.exclusive and leave
@@ -128,7 +129,7 @@ class ErlangPruner:
         return None
 
     async def _leave_with_global_suspended(self, name: str) -> Optional[str]:
-        """Make a node leave by suspending ``global``. OTP before 25.1 has no ``global:disconnect/0``."""
+        """Disconnect a node with its ``global`` server suspended, as OTP before 25.1 lacks ``global:disconnect``."""
         try:
             try:
                 await self._members.call(name, _SUSPEND)
@@ -145,7 +146,10 @@ class ErlangPruner:
         return not await self._members.call(name, _NODES)
 
     async def _disconnect_on_observers(self, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
-        """Make the observers drop the nodes, and return the failures by node. Only the views prove success."""
+        """Make the members disconnect the nodes, and return the errors by node.
+
+        A call without an error does not prove success; the caller must check the members' peer lists.
+        """
         results = await asyncio.gather(
             *(self._disconnect_on_observer(observer, batch) for observer, batch in group_by_observer(actions))
         )
@@ -171,13 +175,13 @@ class ErlangPruner:
         return None
 
     async def _is_global_synchronised(self, nodes: Sequence[Node]) -> bool:
-        """Return True if ``global`` on every member has synchronised with all listed peers."""
+        """Return True if Erlang's ``global`` name server on every member has synchronised with all listed peers."""
         names = frozenset(node.name for node in nodes)
         return not missing_links_inside_islands(await self._members.views(nodes, names), names)
 
 
 def group_by_observer(actions: Sequence[Action]) -> Iterable[tuple[str, list[Action]]]:
-    """Group actions by the member on which they are called."""
+    """Group actions by the member that is to perform them."""
     groups: dict[str, list[Action]] = {}
     for action in actions:
         groups.setdefault(str(action.observer), []).append(action)

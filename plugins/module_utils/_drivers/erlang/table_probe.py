@@ -1,11 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Detects whether a member of a mesh keeps a member table, RabbitMQ's or Mnesia's.
+"""Detects whether an Erlang node belongs to a RabbitMQ or Mnesia cluster, which keeps its own member table.
 
-The view query reports whether a member may have a table, and a second call then reads it. Neither loads a module on the
-member, and only the call to RabbitMQ's monitor waits, up to a timeout. A stopped Mnesia does not respond, but the
-members that run Mnesia have its node in their schema.
+The query for a node's peers also reports whether the node may have such a table, and a second call then reads the
+table. Neither call loads a module on the node. Only the request to RabbitMQ's node monitor can block, and it has a
+timeout. A node whose Mnesia is stopped is detected through the schema of the members on which Mnesia runs.
 """
 
 from __future__ import annotations
@@ -80,15 +80,15 @@ _TABLE = erlang_if(
 
 
 def build_table_probe_call(timeout: float) -> RemoteCall:
-    """Build the call that reads the table of a member.
+    """Build the remote call that reads a node's RabbitMQ or Mnesia member table.
 
-    :param timeout: seconds for RabbitMQ to report whether it is partitioned.
+    :param timeout: seconds to wait for RabbitMQ to report whether it is partitioned.
     """
     return eval_call(_TABLE, {"Milliseconds": int(timeout * 1000)})
 
 
 def parse_table_report(answer: Any) -> Optional[TableReport]:
-    """Parse the answer to :func:`build_table_probe_call`.
+    """Parse a node's reply to the call that reads its RabbitMQ or Mnesia member table.
 
     :raises UnreachableError: the answer is malformed.
     """

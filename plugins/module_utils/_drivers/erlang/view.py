@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds the query for a member's state, and parses its answer into a view. No I/O."""
+"""Builds the query for an Erlang node's connections and kernel settings, and parses the reply. No I/O."""
 
 from __future__ import annotations
 
@@ -70,14 +70,14 @@ _SYNCED = erlang_call(
 
 
 class StateQuery:
-    """The Erlang expression that a member evaluates to report its links and kernel settings.
+    """The Erlang expression that a member evaluates to report its connections and kernel settings.
 
-    The member compares its view with the desired names itself and returns only the difference: in a healthy cluster of
-    n members that is n short answers instead of n times n names. ``without_global`` is for a member whose ``global``
-    does not answer; it counts as synchronised with no peer.
+    To keep replies short, the member returns only the differences between its peers and the desired nodes.
+    ``without_global`` is the variant of the query for a member whose ``global`` name server does not respond; it
+    reports every peer as not synchronised.
 
-    :param global_timeout: seconds for ``global`` to answer.
-    :param mesh_only: do not check for a member table.
+    :param global_timeout: seconds to wait for the ``global`` name server.
+    :param mesh_only: skip the check for a RabbitMQ or Mnesia member table.
     """
 
     def __init__(self, desired: Collection[str], global_timeout: float, mesh_only: bool = False) -> None:
@@ -122,14 +122,14 @@ class StateQuery:
 
 
 class MemberState(NamedTuple):
-    """The links and kernel settings that one member reported.
+    """The connections and kernel settings that one Erlang node reported.
 
-    ``synced``: the visible peers with which its ``global`` has synchronised.
-    ``global_mesh``: it automatically connects to all peers of its peers.
-    ``exclusive``: it also has ``prevent_overlapping_partitions`` set.
-    ``by_hand``: ``dist_auto_connect`` is ``once`` or ``never``, so lost links need an explicit connect.
-    ``rejoined``: a run recently made it leave and rejoin.
-    ``may_have_table``: RabbitMQ or Mnesia is loaded on it.
+    ``synced``: the visible peers with which the node's ``global`` name server has synchronised.
+    ``global_mesh``: whether the node automatically connects to all peers of its peers.
+    ``exclusive``: whether the node also has ``prevent_overlapping_partitions`` set.
+    ``by_hand``: whether lost connections need an explicit connect (``dist_auto_connect`` is ``once`` or ``never``).
+    ``rejoined``: whether a recent run made the node leave and rejoin.
+    ``may_have_table``: whether RabbitMQ or Mnesia is loaded on the node.
     """
 
     visible: frozenset[str]
@@ -147,10 +147,10 @@ class MemberState(NamedTuple):
 def view_from_state(
     observer: str, state: MemberState, desired: frozenset[str], own_name: str, table: Optional[TableReport], busy: bool
 ) -> View:
-    """Build a member's view from its state.
+    """Build a member's view (its list of peers) from the connections that it reported.
 
-    The peers are the visible nodes plus the hidden nodes that are desired. Other hidden nodes are remote shells and
-    controllers. A hidden member sees all its peers as hidden, so all of them count.
+    Visible nodes count as peers. Hidden nodes count only if they are desired, because the rest are remote shells and
+    controllers. If the member itself is hidden, Erlang reports all its connections as hidden, so all of them count.
     """
     hidden = state.hidden - {own_name} if state.is_hidden else state.hidden & desired
     return View(

@@ -35,11 +35,11 @@ class BackupOptions(NamedTuple):
 async def save_snapshot(gateway: Gateway, topology: str, backup: BackupOptions) -> None:
     """Download and verify a snapshot, then delete the topology's oldest snapshots.
 
-    :param gateway: a separate gateway to a member. It is closed at the end.
+    :param gateway: a client for one member, used only for this download and closed at the end.
     :raises OSError: the directory is not writable, or has too little free space.
     :raises ValueError: the snapshot is incomplete or damaged.
     :raises UnreachableError: the member did not send the snapshot in time.
-    :raises Refused: etcd replied with an error.
+    :raises EtcdRefusedError: etcd replied with an error.
     """
     with contextlib.closing(gateway):
         size = int((await gateway.call("maintenance/status", backup.seconds))["dbSize"])
@@ -60,7 +60,7 @@ async def save_snapshot(gateway: Gateway, topology: str, backup: BackupOptions) 
 
 
 class _SnapshotDownload:
-    """The temporary file of a download. :meth:`close` deletes it unless it has been renamed."""
+    """The temporary file into which a snapshot is downloaded. :meth:`close` deletes it unless it has been renamed."""
 
     def __init__(self, path: str) -> None:
         self.path = path

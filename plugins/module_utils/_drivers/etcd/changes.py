@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The operations on etcd's member list, and the classification of their errors."""
+"""Changes etcd's member list, and classifies the errors of those changes."""
 
 from __future__ import annotations
 
@@ -46,10 +46,10 @@ async def add_learner(members: EtcdMembers, step: MembershipChange, layout: Memb
 
 
 async def promote_learner(members: EtcdMembers, step: MembershipChange, learner: Member, seconds: float) -> Outcome:
-    """Promote a learner, and wait for up to ``seconds`` for it to catch up.
+    """Wait up to ``seconds`` for a learner to catch up, and promote it to a voter.
 
-    etcd accepts a learner that has 90 % of the log, even one that has just been cut off. So the learner must first show
-    the entries that are committed now.
+    The learner must first have all entries that are committed now. etcd's own check is weaker: it accepts a learner
+    with 90 % of the log, even if the learner has just been cut off from the cluster.
     """
     via, own = members.gateway(step.via), members.gateway(step.node)
     now = asyncio.get_running_loop().time
@@ -123,7 +123,7 @@ async def transfer_leadership(members: EtcdMembers, step: MembershipChange, succ
 
 
 def classify_error(error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
-    """Classify the error of a change. A request that got no reply may still be carried out."""
+    """Classify the error of a change as final, temporary or of unknown outcome (for example after a timeout)."""
     if isinstance(error, (NotConnectedError, NoQuorumError)):
         return Failed(error.reason)
     if not isinstance(error, EtcdRefusedError):
@@ -154,6 +154,6 @@ async def _try_promote(via: Gateway, learner: Member, seconds: float) -> bool:
 
 
 async def _is_peer_connected(members: EtcdMembers, via: Gateway, member: Member) -> Optional[bool]:
-    """Return whether ``via`` is connected to the member, or None if its metrics cannot be read."""
+    """Return whether the member queried through ``via`` is connected to a peer, or None without readable metrics."""
     peers = await members.read_connected_peer_ids(via)
     return None if peers is None else member.id in peers

@@ -35,7 +35,7 @@ class NotConnectedError(UnreachableError):
 
 
 class ConnectionRefused(NotConnectedError):
-    """The host is up, and nothing listens on the port."""
+    """The connection was refused: the host is up, but nothing listens on the port."""
 
     refused = True
 
@@ -51,14 +51,14 @@ class ClosedWithoutReply(NoReplyError):
 
 
 class WorkerThread:
-    """A daemon thread that runs jobs in order. A new thread for each request would cost as much as the request."""
+    """A daemon thread that runs jobs in order. It is reused, because starting a thread costs as much as a request."""
 
     def __init__(self) -> None:
         self._jobs: queue.SimpleQueue[Optional[Callable[[], None]]] = queue.SimpleQueue()
         threading.Thread(target=self._run_jobs, daemon=True).start()
 
     def submit_job(self, job: Optional[Callable[[], None]]) -> None:
-        """Queue a job. None ends the thread."""
+        """Queue a job for the worker thread. Passing None ends the thread."""
         self._jobs.put(job)
 
     def _run_jobs(self) -> None:
@@ -67,9 +67,11 @@ class WorkerThread:
 
 
 class Connection:
-    """A connection that is opened on demand and kept open. It carries one request at a time, in its own thread.
+    """An HTTP connection to an etcd member, opened on demand and kept open.
 
-    :param names: the hosts, besides ``host``, for which the member's certificate may have been issued.
+    It carries one request at a time, in its own thread.
+
+    :param names: further host names to accept in the member's certificate, besides ``host``.
     """
 
     def __init__(self, host: str, port: int, tls: Optional[TlsSettings], names: Sequence[str] = ()) -> None:
@@ -85,7 +87,7 @@ class Connection:
     ) -> tuple[int, bytes]:
         """Send a POST request, or a GET request if there is no body. Return the status and the body of the reply.
 
-        :raises UnreachableError: see :class:`NotConnectedError` and :class:`NoReplyError`.
+        :raises UnreachableError: the connection failed, or there was no valid reply.
         """
         return await self._send_and_receive(
             lambda client: self._read_reply(client, path, body, headers), seconds, seconds
@@ -94,7 +96,7 @@ class Connection:
     async def post_and_stream_lines(
         self, path: str, headers: Mapping[str, str], seconds: float, take: Callable[[bytes], None]
     ) -> None:
-        """Send a POST request, and pass each line of the reply to ``take``, in a thread."""
+        """Send a POST request, and pass each line of the reply to the callback ``take``, in a worker thread."""
 
         def read_lines(client: http.client.HTTPConnection) -> None:
             client.request("POST", path, b"{}", headers)
@@ -196,7 +198,7 @@ class Connection:
     def _call_translating_errors(
         self, work: Callable[[http.client.HTTPConnection], T], client: http.client.HTTPConnection, timeout: float
     ) -> T:
-        """Do the work, and translate the errors of the socket and of HTTP."""
+        """Run a network operation, and convert socket and HTTP errors into this module's exceptions."""
         sock = client.sock
         try:
             if sock:
@@ -238,7 +240,7 @@ def _is_closed_by_peer(sock: socket.socket) -> bool:
 
 
 def _read_tls_alert(sock: Optional[socket.socket]) -> Optional[ssl.SSLError]:
-    """Return the alert by which a member rejects the client certificate. TLS 1.3 sends it only after the handshake."""
+    """Read the TLS alert with which a member rejects the client certificate. In TLS 1.3 it follows the handshake."""
     if isinstance(sock, ssl.SSLSocket):
         try:
             sock.recv(1)

@@ -42,7 +42,7 @@ _SNAPSHOT_MAX_AGE = 600.0
 
 
 def _check_member_ids(option: str, value: Sequence[str]) -> None:
-    """Accept only member ids. A name would also match the member that replaces the lost one."""
+    """Check that the option ``lost`` contains only member ids. A name could also match a lost member's replacement."""
     for one in value:
         if not _MEMBER_ID.fullmatch(one.strip()):
             raise OptionError(option, f"{one!r} is not a member id: use the first column of etcdctl member list")
@@ -124,7 +124,8 @@ class EtcdDriver(TableDriver[MemberStatus]):
     async def desired_node_ports(self, desired: Sequence[Node], snapshot: Snapshot) -> Mapping[str, NodePorts]:
         """Return the ports and hosts that each desired node has, or would have, in the member list.
 
-        They are derived from how the members are addressed, which is also stored here for ``annotate`` and ``apply``.
+        The values follow the pattern of the existing members' URLs. That pattern is also stored, for later use in
+        advice and in adding members.
         """
         self._nodes = {node.name: node for node in desired}
         members = {member.id: member for member in snapshot.main.members}
@@ -176,9 +177,9 @@ class EtcdDriver(TableDriver[MemberStatus]):
         self._etcd.close()
 
     async def _save_snapshot_if_due(self, via: Node, desired: Sequence[Node]) -> Optional[Outcome]:
-        """Save a snapshot if a backup is configured and there is no recent one.
+        """Save a snapshot if a backup is configured and there is no recent snapshot.
 
-        :returns: the outcome for all actions if nothing may be changed now.
+        :returns: None if the changes may proceed, or else the outcome to report for every action.
         """
         now = asyncio.get_running_loop().time()
         if not self._backup or (self._saved_at is not None and now - self._saved_at < _SNAPSHOT_MAX_AGE):

@@ -52,14 +52,17 @@ class EtcdRefusedError(ClusterError):
 
 
 class NoQuorumError(NoReplyError):
-    """The member runs, but cannot commit a login."""
+    """A login failed because the etcd member is running but cannot reach a quorum."""
 
     lacks_quorum = True
 
 
 @dataclass(frozen=True)
 class AccessSettings:
-    """The TLS settings and the credentials for all members. ``voters``: the gateways at which a login has succeeded."""
+    """The TLS settings and the credentials for all members.
+
+    ``voters``: the clients of the members that have accepted a login. Learners refuse logins and need a voter's token.
+    """
 
     tls: Optional[TlsSettings] = None
     username: Optional[str] = None
@@ -68,9 +71,9 @@ class AccessSettings:
 
 
 class Gateway:
-    """The client for one member. It makes one request at a time, and logs in when etcd demands a token.
+    """The client for one member's JSON gateway. It makes one request at a time, and logs in when etcd demands a token.
 
-    :param names: the hosts, besides ``host``, for which the member's certificate may have been issued.
+    :param names: further host names to accept in the member's certificate, besides ``host``.
     """
 
     def __init__(self, host: str, port: int, access: AccessSettings, names: Sequence[str] = ()) -> None:
@@ -81,14 +84,14 @@ class Gateway:
         self._token: Optional[str] = None  # empty if authentication is off
 
     def copy(self, port: Optional[int] = None) -> Gateway:
-        """Return a gateway to the same host with a connection of its own, which the caller closes."""
+        """Return a second client for the same member, with its own connection. The caller must close it."""
         return Gateway(self.host, port or self.port, self._access, self._connection.names)
 
     async def call(self, what: str, seconds: float, **content: Any) -> Mapping[str, Any]:
-        """Send a request to the path ``what`` below ``/v3/``, and return the reply.
+        """Send a request to ``/v3/<what>``, and return the reply.
 
         :raises UnreachableError: there was no valid reply.
-        :raises Refused: etcd replied with an error.
+        :raises EtcdRefusedError: etcd replied with an error.
         """
         try:
             return await self._post_json(what, seconds, content)
@@ -115,7 +118,7 @@ class Gateway:
         return body.decode("utf-8", "replace") if b"\netcd_server_" in body else None
 
     async def read_lines(self, what: str, seconds: float, take: Callable[[bytes], None]) -> None:
-        """Pass each line of a streamed reply to ``take``, in a thread.
+        """Pass each line of a streamed reply to the callback ``take``, in a worker thread.
 
         :raises UnreachableError: the reply was interrupted, or took longer than ``seconds``.
         """
@@ -123,7 +126,7 @@ class Gateway:
         await self._connection.post_and_stream_lines(f"/v3/{what}", self._headers, seconds, take)
 
     async def log_in(self, seconds: float) -> None:
-        """Get a token, unless there is one already or no user name is configured."""
+        """Log in to get an authentication token, unless there is a token already or no user name is configured."""
         if not self._access.username or self._token is not None:
             return
         try:
@@ -155,7 +158,7 @@ class Gateway:
         raise NoQuorumError("it runs but cannot reach a quorum, which etcd needs for a login: bring back enough voters")
 
     async def _log_in_at_voter(self, seconds: float) -> None:
-        """Get a token for a learner, which refuses logins but accepts the tokens of its cluster's voters."""
+        """Log in at a voter to get a token for a learner. A learner refuses logins, but accepts the voters' tokens."""
         voters = self._access.voters
 
         async def has_voter() -> bool:
@@ -205,7 +208,10 @@ class Gateway:
         return reply
 
     def _describe_non_json_reply(self, status: int, body: bytes) -> str:
-        """Explain a reply that is not JSON. Only etcd's own errors are quoted: another server may echo the request."""
+        """Build the error message for a reply that is not JSON.
+
+        The reply is quoted only if it is one of etcd's own errors, because another server might echo the request.
+        """
         text = " ".join(body[:4096].decode("utf-8", "replace").split())
         advice = next((advice for part, advice in _ADVICE.items() if part in text), None)
         if not advice:

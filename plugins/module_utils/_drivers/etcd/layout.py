@@ -25,7 +25,10 @@ class SplitClientPorts(NamedTuple):
 
 
 class PeerUrlChange(NamedTuple):
-    """The likely peer URLs of a member that has moved. ``is_certain``: they may be registered without an operator."""
+    """The probable new peer URLs of a member that has moved.
+
+    ``is_certain``: whether the URLs are certain enough to be registered automatically.
+    """
 
     urls: tuple[str, ...] = ()
     is_certain: bool = False
@@ -33,10 +36,11 @@ class PeerUrlChange(NamedTuple):
 
 @dataclass(frozen=True)
 class MemberAddressing:
-    """How the members of a cluster are addressed.
+    """Derives the URLs and ports of a new or moved member from those of the existing members.
 
-    ``members``: the member list, without the members in ``lost``. ``examples``: each listed node that responded as a
-    healthy member, with that member. ``addresses``: the addresses of each host, empty if its name does not resolve.
+    ``members``: the member list, without members whose data is gone.
+    ``examples``: a ``(node, member)`` pair for each discovered node that responded as a healthy member.
+    ``addresses``: the IP addresses of each host, empty if the host name does not resolve.
     """
 
     config: Mapping[str, Any]
@@ -61,9 +65,10 @@ class MemberAddressing:
         )
 
     def peer_urls(self, node: Node) -> tuple[str, ...]:
-        """Return the peer URLs with which a node is added.
+        """Return the peer URLs to register when a node is added.
 
-        :raises ValueError: they are unknown or in use. The text names the option to set.
+        :raises ValueError: the URLs cannot be derived, or a member already uses one. The message names the option to
+            set.
         """
         given = node_peer_addresses(node, self.config)
         if not given and self._has_peer_network():
@@ -89,7 +94,7 @@ class MemberAddressing:
         return urls
 
     def guess_new_peer_urls(self, node: Node, member: Member) -> PeerUrlChange:
-        """Return the peer URLs at which a member that its peers cannot reach probably listens now."""
+        """Guess the current peer URLs of a member that the other members can no longer reach at its registered URLs."""
         old = next(filter(None, map(try_parse_endpoint, member.peers)), None)
         given, host = node_peer_addresses(node, self.config), self._choose_url_host(node, _member_peer_urls)
         if not old or not (given or (len(member.peers) == 1 and not self._has_peer_network())):
@@ -110,7 +115,7 @@ class MemberAddressing:
     def startup_environment(
         self, member: Member, members: Sequence[Member], name: str, node: Optional[Node]
     ) -> dict[str, str]:
-        """Return the environment variables with which etcd has to be started for a member that was added.
+        """Return the environment variables needed to start etcd on a newly added member.
 
         :param members: the whole member list.
         """
@@ -139,9 +144,9 @@ class MemberAddressing:
         }
 
     def _new_member_client_port(self, node: Node) -> Optional[int]:
-        """Return the port for a new member's client URL, derived from the node's port in the source.
+        """Return the port for a new member's client URL, derived from the port that discovery gives for the node.
 
-        Return None if the source gives no port, or ``driver_config.client_port`` overrides it.
+        Return None if discovery gives no port, or if ``driver_config.client_port`` is set.
         """
         port = None if self.config["client_port"] else node.known_port
         return parse_port(port - self.http_port.http + self.http_port.grpc) if port and self.http_port else port
@@ -149,8 +154,8 @@ class MemberAddressing:
     def _new_member_peer_port(self, node: Node) -> Optional[int]:
         """Return the port for a new member's peer URL, or None if it cannot be derived.
 
-        A configured peer port comes first. A node with a non-default client port gets that port plus the offset between
-        peer and client port, if all members have the same offset. Any other node gets 2380.
+        A configured peer port takes precedence. If the node has a non-default client port, and all members have the
+        same offset between client and peer port, that offset is added to the node's client port. The default is 2380.
         """
         configured: Optional[int] = self.config["peer_port"] or node.peer_port
         client = self._new_member_client_port(node)
@@ -165,9 +170,10 @@ class MemberAddressing:
         return parse_port(client + distances.pop()) if len(distances) == 1 else None
 
     def _choose_url_host(self, node: Node, urls_of: Callable[[Member], Sequence[str]]) -> str:
-        """Return the host for a node's URL: its name if the members are registered by name, and else its address.
+        """Return the host for a node's URL: its name if the members are registered by name, otherwise its address.
 
-        The name is shortened or completed as the members' names are, such as ``etcd-3.etcd`` in a StatefulSet.
+        The name is shortened or extended to match the form of the members' names, such as ``etcd-3.etcd`` in a
+        StatefulSet.
         """
         name = node_host_name(node)
         names = [
@@ -188,7 +194,7 @@ class MemberAddressing:
         return name if "." in name else node_host(node)
 
     def _choose_client_host(self, node: Node, peer_host: str) -> str:
-        """Return the host for a node's client URL. It is the peer host if the members use one host for both."""
+        """Return the host for a node's client URL: the peer host, if the members use one host for both URLs."""
         has_one_host = all(
             set(hosts_in_urls(one.peers)) == set(hosts_in_urls(one.clients)) for _node, one in self.examples
         )
@@ -200,7 +206,7 @@ class MemberAddressing:
         )
 
     def _has_peer_network(self) -> bool:
-        """Return True if most members have their peer URLs at other addresses than the source lists."""
+        """Return True if most members' peer URLs are not at their discovered addresses, as with a peer-only network."""
         at_node = {member.id for node, member in self.examples if self._urls_point_to_node(node, member.peers)}
         return 2 * len(at_node) < len({member.id for _node, member in self.examples})
 
@@ -220,7 +226,7 @@ class MemberAddressing:
         return {normalize_host(place) for place in (host, *self.addresses.get(host, ()))}
 
     def _first_url_in_use(self, urls: Iterable[str], members: Sequence[Member]) -> Optional[str]:
-        """Return the first URL whose host and port one of the members uses."""
+        """Return the first of the URLs whose host and port are already used by a member."""
         used = hosts_and_ports_in_urls(url for member in members for url in (*member.peers, *member.clients))
         return next((url for url in urls if hosts_and_ports_in_urls([url]) & used), None)
 
@@ -231,7 +237,7 @@ def node_host_name(node: Node) -> Optional[str]:
 
 
 def format_start_advice(member: Member, options: Mapping[str, str]) -> str:
-    """Turn the result of :meth:`MemberAddressing.startup_environment` into advice with command line options."""
+    """Format a new member's environment variables as advice on how to start etcd with command line options."""
     flags = (f"--{key[len('ETCD_') :].lower().replace('_', '-')} {value}" for key, value in options.items())
     return f"start etcd for member {member.id} with an empty data directory and {' '.join(flags)}"
 
@@ -254,12 +260,12 @@ def _build_url(scheme: str, host: str, port: Optional[int]) -> str:
 
 
 def _build_sorted_urls(endpoints: Iterable[Endpoint], scheme: str, port: Optional[int]) -> tuple[str, ...]:
-    """Return the endpoints as URLs, sorted as etcd stores them. ``scheme`` and ``port`` are the defaults."""
+    """Return the endpoints as URLs, sorted as etcd stores them. ``scheme`` and ``port`` fill in missing parts."""
     return tuple(sorted({_build_url(one.scheme or scheme, one.host, one.port or port) for one in endpoints}))
 
 
 def _listen_urls(urls: Iterable[str]) -> str:
-    """Return the URLs on which to listen. etcd binds only to addresses, so a host name becomes all interfaces."""
+    """Convert advertised URLs to listen URLs. etcd cannot bind to a host name, so a name becomes ``0.0.0.0``."""
     endpoints = [one for one in map(try_parse_endpoint, urls) if one]
     named = {one.port for one in endpoints if not canonical_ip(one.host)}
     listen = (one._replace(host="0.0.0.0") if one.port in named else one for one in endpoints)  # noqa: S104

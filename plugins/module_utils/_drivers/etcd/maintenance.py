@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The maintenance of etcd members: the leader hands over before it stops, which spares the clients an election.
+"""Prepares etcd members for maintenance: the leader transfers leadership before it stops, to avoid an election.
 
-Lag needs no query of its own. A voter counts as running only if it has just applied a request that went through the
-Raft log, and with it everything that was committed before.
+Replication lag is not queried separately. A voter counts as running only if it has just applied a request through the
+Raft log, which proves that it has also applied all earlier entries.
 """
 
 from __future__ import annotations
@@ -19,14 +19,14 @@ from .replies import id_to_decimal
 
 
 def readiness_from_table(table: Optional[MemberTable]) -> Readiness:
-    """Report the leader as active, if another voter can take over."""
+    """Report that the leader must transfer leadership before it stops, provided that another voter can take over."""
     return (
         Readiness(active=frozenset({table.leader})) if table and table.leader and _next_leader(table) else Readiness()
     )
 
 
 async def hand_over_leadership(members: EtcdMembers, leader: Node, table: MemberTable) -> None:
-    """Transfer the leadership. etcd replies once the successor leads."""
+    """Transfer the leadership to another voter. etcd replies once that voter is the leader."""
     successor = _next_leader(table)
     if successor:
         gateway = members.gateway(leader)
@@ -34,8 +34,8 @@ async def hand_over_leadership(members: EtcdMembers, leader: Node, table: Member
 
 
 def _next_leader(table: MemberTable) -> Optional[MemberEntry]:
-    """Return the voter that should take over the leadership: the first by name that runs and is not the leader.
+    """Return the voter that should become leader: the first running voter in name order, other than the leader.
 
-    A rolling restart goes by name, so it has already restarted that voter, and the leader changes only once.
+    A rolling restart proceeds in name order, so that voter is normally restarted already and the leader changes once.
     """
     return min((entry for entry in table.running if entry.name != table.leader), key=lambda one: one.name, default=None)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Connects to single etcd members and reads their status."""
+"""Connects to individual etcd members and reads their status."""
 
 from __future__ import annotations
 
@@ -30,10 +30,10 @@ _COMMIT = 1.5
 
 
 class MemberEndpoint(NamedTuple):
-    """Where a node is queried.
+    """The host and port at which an etcd node is queried.
 
-    ``hint``: the port to try if ``port`` refuses the connection. ``names``: the hosts, besides ``host``, for which the
-    node's certificate may have been issued.
+    ``hint``: a second port to try if ``port`` refuses the connection.
+    ``names``: further host names to accept in the node's certificate, besides ``host``.
     """
 
     host: str
@@ -64,14 +64,14 @@ class EtcdMembers:
         return MemberEndpoint(node_host(node), port, is_https, node.port if has_hint else None, (name,) if name else ())
 
     def gateway(self, node: Node) -> Gateway:
-        """Return the gateway at which a node responded last, or else the gateway that is tried first."""
+        """Return the client for the port on which a node last responded, or else for the first port to try."""
         place = self.connection_key(node)
         return self._get_or_create_gateway(place, self._hinted_ports.get(place, place.port))
 
     def listed_endpoints(self, member: Member, desired: Sequence[Node]) -> list[Node]:
-        """Return where a member may respond: on its peer host, and on the hosts of its client URLs.
+        """Return the endpoints at which to query a member, on the hosts of both its peer URL and its client URLs.
 
-        A client URL may point to a proxy, and the peer host may be on a network that serves no clients.
+        Both are needed, because a client URL may point to a proxy and the peer host may not serve clients.
         """
         if not member.clients or not member.hosts:
             return []
@@ -89,7 +89,7 @@ class EtcdMembers:
         return [Node(member.name, host, port=port, scheme=scheme) for host in hosts for port in sorted(ports)]
 
     async def read(self, node: Node) -> MemberStatus:
-        """Read a node's status. If the node refuses the default port, try the port that its source reports.
+        """Read a node's status. If the default port refuses the connection, try the port from discovery.
 
         :raises UnreachableError: the node returned no status.
         """
@@ -118,7 +118,7 @@ class EtcdMembers:
         return parse_connected_peers(metrics) if metrics else None
 
     async def split_client_ports(self, node: Node, member: Member) -> Optional[SplitClientPorts]:
-        """Return a member's two client ports if the one that it advertises serves only gRPC."""
+        """Return a member's gRPC port and HTTP port, if its advertised client port serves only gRPC."""
         gateway, is_https = self.gateway(node), self.connection_key(node).is_https
         advertised = ports_in_urls(url for url in member.clients if url.startswith("https:") == is_https)
         if advertised and gateway.port not in advertised:
@@ -185,11 +185,11 @@ class EtcdMembers:
         )
 
     async def _read_alarms(self, gateway: Gateway) -> Optional[frozenset[Alarm]]:
-        """Read the alarms, to prove that the member's own list is not stale.
+        """Read etcd's alarms, which also proves that the member has a quorum and a current member list.
 
-        This request goes through the Raft log, so it needs a quorum. It changes nothing.
+        The request changes nothing, but it goes through the Raft log and so succeeds only with a quorum.
 
-        :returns: None if the request was not committed.
+        :returns: the alarms, or None if the request was not committed.
         """
         try:
             return parse_alarms(await gateway.call("maintenance/alarm", min(self.seconds, _COMMIT), action="GET"))
@@ -198,10 +198,10 @@ class EtcdMembers:
 
 
 def _should_read_peer_metrics(status: Status, members: Sequence[Member]) -> bool:
-    """Return True if this member is one of the two voters whose metrics are read for their peer connections.
+    """Return True if this member is one of the two voters whose metrics are read to find unreachable peers.
 
-    Reading metrics is expensive, and two voters are enough: a member that no peer can reach is missing from the
-    connections of at least one of them.
+    Reading metrics is expensive. Two voters are enough, because even if one is itself the unreachable member, the other
+    reports it.
     """
     return len(members) > 1 and status.member in [member.id for member in members if member.voter][:2]
 

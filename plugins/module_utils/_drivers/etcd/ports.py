@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Parses and checks the ports and peer addresses that a topology gives for etcd nodes. No I/O.
 
-A value in ``driver_config`` comes first, then the node's own value, then etcd's default.
+A value in ``driver_config`` takes precedence over the node's own value, and etcd's default applies if neither is set.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ _PEER_FORMS = "write it as 10.0.1.4, [fd00::4]:2380 or https://kv4.example.net:2
 
 
 def node_client_port(node: Node, config: Mapping[str, Any]) -> int:
-    """Return the port on which a node is queried first."""
+    """Return the first client port to try when querying a node."""
     return int(config["client_port"] or node.known_port or CLIENT_PORT)
 
 
@@ -36,7 +36,7 @@ def node_peer_addresses(node: Node, config: Mapping[str, Any]) -> list[Endpoint]
 
 
 def check_peer_addresses(option: str, value: Mapping[Any, Any]) -> None:
-    """Check the option ``peer_addresses``. etcd stores a peer URL in an update without validating it."""
+    """Validate the option ``peer_addresses``, because etcd's member update stores a peer URL without validating it."""
     for name, given in value.items():
         _parse_peer_endpoints(f"{option}[{str(name)!r}]", given)
 

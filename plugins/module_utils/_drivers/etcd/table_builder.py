@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Adds etcd's alarms and advice to a member table. No I/O."""
+"""Adds etcd's alarms, and advice for the operator, to a member table. No I/O."""
 
 from __future__ import annotations
 
@@ -21,9 +21,11 @@ _SUPPORTED_VERSIONS = ("3.4.", "3.5.", "3.6.", "3.7.")
 
 @dataclass(frozen=True)
 class MemberStatus(MemberReport):
-    """What one member reported. A learner reports no ``members``.
+    """The status that one etcd member reported.
 
-    It is ``proven`` if a request was committed to the Raft log. That request returns the ``alarms`` of all members.
+    ``members``: the member list; empty for a learner.
+    ``proven``: whether the member has just committed a request through Raft, which proves that it has a quorum.
+    ``alarms``: the alarms of all members, as returned by that request.
     """
 
     alarms: frozenset[Alarm] = frozenset()
@@ -35,7 +37,7 @@ Snapshot = ClusterSnapshot[MemberStatus]
 def annotate_table(
     table: MemberTable, snapshot: Snapshot, layout: MemberAddressing, nodes: Mapping[str, Node]
 ) -> MemberTable:
-    """Return the table with etcd's doubts and notes, and with advice for each member or node that needs an operator.
+    """Return the member table with etcd's reasons to block changes, its warnings, and advice for the operator.
 
     :param nodes: the desired nodes, by name.
     """
@@ -112,7 +114,7 @@ def _describe_peer_problem(member: Member, move: PeerUrlChange) -> str:
 
 
 def _nodes_without_peer_url(missing: list[Node], layout: MemberAddressing) -> Iterator[tuple[str, tuple[Reason, str]]]:
-    """Yield the name of each missing node that has no usable peer URL, with the reason."""
+    """Yield ``(name, reason)`` for each desired node that cannot be added because it has no usable peer URL."""
     for node in missing:
         try:
             layout.peer_urls(node)
@@ -121,7 +123,7 @@ def _nodes_without_peer_url(missing: list[Node], layout: MemberAddressing) -> It
 
 
 def _foreign_node_advice(report: MemberStatus, main: MemberStatus, entry: Optional[MemberEntry]) -> str:
-    """Explain a node that responds but is not a member.
+    """Return advice for a desired node that responds but is not a member of the cluster.
 
     :param entry: the member that is registered at the node's address, if there is one.
     """
@@ -156,7 +158,7 @@ def _unsupported_version_message(snapshot: Snapshot) -> str:
 
 
 def _unused_option_notes(snapshot: Snapshot, layout: MemberAddressing, nodes: Mapping[str, Node]) -> Iterator[str]:
-    """Yield a note on each entry of ``lost`` or ``peer_addresses`` that matches nothing, or is dangerous to keep."""
+    """Yield a note for each entry of the options ``lost`` and ``peer_addresses`` that is unused or dangerous."""
     unknown = sorted(snapshot.lost - snapshot.main.ids)
     if unknown:
         yield f"driver_config.lost: no member has the id {', '.join(unknown)}, so remove it from the option"

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Connects and prunes by command, and verifies each change in the members' views.
+"""Adds and removes members by running the user's commands, and verifies each change in the members' lists.
 
-A command that succeeds may have linked nothing, or linked the node under another name. Some systems need one disconnect
-command for each member, others spread a removal by themselves.
+Verification is needed because a command can succeed without connecting the node, or connect it under another name. Some
+systems need the disconnect command on every member; others propagate a removal by themselves.
 """
 
 from __future__ import annotations
@@ -39,9 +39,10 @@ class ExecConnector:
         self._connect = connect
 
     async def connect(self, actions: Sequence[Action], report: OutcomeCallback) -> None:
-        """Connect the nodes that respond, then the others, and verify the links in the observers' views.
+        """Connect the nodes that respond, then the others, and verify the connections in the members' peer lists.
 
-        The order matters because a Serf agent joins one node at a time, so a join that hangs delays all later joins.
+        Unresponsive nodes come last because some systems, such as Serf, join one node at a time, so a join that hangs
+        delays all later joins.
         """
         responsive = [action for action in actions if self._members.is_responding(action.node)]
         unresponsive = [action for action in actions if not self._members.is_responding(action.node)]
@@ -74,10 +75,10 @@ def _why_connect_failed(action: Action, views: Mapping[str, View]) -> str:
 
 
 class ExecPruner:
-    """Prunes with the ``disconnect`` command.
+    """Removes members by running the user's ``disconnect`` command.
 
-    :param spreads: a removal on one member spreads to the others.
-    :param only_dead: a live node must not be pruned.
+    :param spreads: whether the cluster propagates a removal from one member to the others.
+    :param only_dead: whether only dead nodes may be removed.
     """
 
     def __init__(self, members: ExecMembers, disconnect: CommandTemplate, spreads: bool, only_dead: bool) -> None:
@@ -87,9 +88,9 @@ class ExecPruner:
         self._only_dead = only_dead
 
     async def prune(self, actions: Sequence[Action], desired: Sequence[Node], report: OutcomeCallback) -> None:
-        """Run the command for one observer of each node, then for the observers that still list the node.
+        """Remove each node by running the disconnect command for one member, then for members that still list it.
 
-        The views of the remaining members decide whether a prune worked, whatever the commands report.
+        Success is determined from the peer lists of the remaining members, whatever the commands report.
         """
         kept = [action for action in actions if self._members.may_be_desired_node(action.node)]
         refused: dict[Action, Optional[str]] = dict.fromkeys(kept, _MAY_BE_DESIRED)
@@ -103,10 +104,10 @@ class ExecPruner:
     async def _confirm_nodes_are_dead(
         self, actions: Sequence[Action], desired: Sequence[Node]
     ) -> dict[Action, Optional[str]]:
-        """Check once more that the nodes are dead, since some commands make members forget a live one.
+        """Check again that the nodes to remove are dead, because some commands would also remove a live node.
 
-        :returns: the actions to refuse, each with its reason. A prune is refused if its node is alive again. All prunes
-            are refused if a member that was observed for the plan no longer responds.
+        :returns: the removals to refuse, each with a reason. A removal is refused if its node is alive again. All
+            removals are refused if a member that responded during planning no longer responds.
         """
         gone = {action.node for action in actions}
         observers = self._members.responding_members - gone
@@ -147,9 +148,9 @@ class ExecPruner:
         await run_with_final_step(run_commands, verify_and_report)
 
     async def _watch_removal(self, gone: frozenset[str], observers: set[str]) -> Mapping[str, View]:
-        """Poll the observers until none has listed a node of ``gone`` for a short time, and return the last views.
+        """Poll the members until none has listed a removed node for a short time, and return the last peer lists.
 
-        Polling also ends if a node is still listed after the timeout, or is listed again.
+        Polling also ends if a removed node is still listed after the timeout, or reappears in a list.
         """
         views: Mapping[str, View] = {}
 
@@ -165,9 +166,9 @@ class ExecPruner:
 async def _wait_until_views_show_actions(
     members: ExecMembers, actions: Sequence[Action], seconds: float
 ) -> tuple[Sequence[Action], Mapping[str, View]]:
-    """Poll the observers until their views show the effect of the actions, or the timeout expires.
+    """Poll the members until their peer lists show the effect of the actions, or the timeout expires.
 
-    :returns: the actions that no view has shown, and the last views.
+    :returns: the actions whose effect was not seen, and the last peer lists.
     """
     left = actions
     views: Mapping[str, View] = {}
@@ -191,7 +192,11 @@ def _view_shows_action(view: Optional[View], action: Action) -> bool:
 def _why_prune_failed(
     action: Action, problem: Optional[str], views: Mapping[str, View], gone: frozenset[str]
 ) -> Optional[str]:
-    """Return why a prune failed, or None. An observer that is itself pruned need not respond if another does."""
+    """Return why the removal of a node failed, or None if it succeeded.
+
+    The member on which the command ran must respond afterwards. If that member is being removed too, a response from
+    any other member is enough.
+    """
     listing = [observer for observer in sorted(views) if action.node in views[observer].peers]
     if listing:
         return (

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Parses and fills the user's commands: lists of words with placeholders, never a command line for a shell."""
+"""Parses the user's commands and fills in their placeholders. A command is a list of arguments, run without a shell."""
 
 from __future__ import annotations
 
@@ -37,14 +37,14 @@ class CommandTemplate:
 
     @property
     def label(self) -> str:
-        """The command's name in messages. The other words may hold secrets and are never shown."""
+        """The command's name for use in messages. The arguments are never shown, because they may contain secrets."""
         return f"{self.option} ({os.path.basename(self.program)})"
 
     def fill_placeholders(self, values: Mapping[str, Optional[str]]) -> list[str]:
-        """Return the words with each placeholder replaced by its value.
+        """Return the command's arguments with each placeholder replaced by its value.
 
-        :param values: one for each placeholder; None where it is unknown.
-        :raises UnreachableError: a value is unknown, or must not be put into a command.
+        :param values: the value of each placeholder, or None for an unknown value.
+        :raises UnreachableError: a value is unknown, or is unsafe to put into a command.
         """
         return ["".join(self._fill_placeholder(piece, values) for piece in word) for word in self.words]
 
@@ -64,9 +64,9 @@ class CommandTemplate:
 
 
 def parse_template(option: str, value: Optional[Sequence[Any]], placeholders: Sequence[str]) -> CommandTemplate:
-    """Parse a command.
+    """Parse one of the user's commands into a template.
 
-    :param placeholders: the names that the command may use.
+    :param placeholders: the names of the placeholders that the command may use.
     :raises OptionError: the value is not a list of strings, a placeholder is unknown, or the program is missing.
     """
     if not value:

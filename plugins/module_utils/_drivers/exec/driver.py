@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The exec driver: the membership of any system that has commands to list, connect and disconnect."""
+"""The exec driver, which manages any cluster that has commands to list, connect and disconnect members."""
 
 from __future__ import annotations
 
@@ -64,9 +64,9 @@ class ExecDriver(Driver):
     async def settle(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
     ) -> Observation:
-        """Observe until ``done`` holds and every member that responded before responds again, or time runs out.
+        """Observe the cluster until ``done`` returns True and all earlier responders respond, or a timeout expires.
 
-        A command may fail once by chance, and that alone must not make a member count as unreachable.
+        A command may fail once by chance, and a single failure must not make a member count as unreachable.
         """
         return await observe_until_settled(
             lambda: self._members.observe(desired, in_scope, retry_unreachable=False),

@@ -1,9 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the topology's commands, and builds views from what ``list_nodes`` prints.
+"""Runs the user's commands, and reads each member's peers from the output of ``list_nodes``.
 
-It also detects when discovery and the cluster use different names, since a live member then looks undesired.
+The module also detects when discovery and the cluster use different names for a node, which would make a live member
+look undesired.
 """
 
 from __future__ import annotations
@@ -33,9 +34,9 @@ T = TypeVar("T")
 
 
 class ExecMembers:
-    """The members of a cluster, each read by one command.
+    """Reads the members of a cluster by running the ``list_nodes`` command once for each member.
 
-    A member that never responded is queried again only if an observation retries it, as each try may cost a timeout.
+    A member that has never responded is skipped unless the caller requests a retry, as each attempt may cost a timeout.
     """
 
     def __init__(self, topology: Topology) -> None:
@@ -54,7 +55,7 @@ class ExecMembers:
     async def observe(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], retry_unreachable: bool
     ) -> Observation:
-        """Read the views of the desired nodes concurrently, then those of the in-scope peers that they list.
+        """Read the peer lists of the desired nodes concurrently, then of any listed peers that ``in_scope`` accepts.
 
         :param retry_unreachable: also query members that never responded.
         """
@@ -83,24 +84,24 @@ class ExecMembers:
         return Observation({name: _build_view(name, listing) for name, listing in listings.items()}, unreachable)
 
     async def views(self, names: Iterable[str]) -> dict[str, View]:
-        """Return the current views of the members that respond."""
+        """Query the members, and return the peer list of each member that responds."""
         return {name: _build_view(name, listing) for name, listing in (await self._read_member_lists(names)).items()}
 
     @property
     def responding_members(self) -> frozenset[str]:
-        """The members that returned a view in the last observation."""
+        """The members that returned their list of peers in the last observation."""
         return self._observed
 
     def is_responding(self, name: str) -> bool:
-        """Return False if the member was queried and returned no view."""
+        """Return True unless the member was queried and failed to return its list of peers."""
         return name not in self._unreachable
 
     def has_lost_member(self, seen: Observation) -> bool:
-        """Return True if a member that responded before is unreachable in ``seen``."""
+        """Return True if a member that responded earlier is unreachable in the observation ``seen``."""
         return not self._answered.isdisjoint(seen.unreachable)
 
     def may_be_desired_node(self, name: str) -> bool:
-        """Return True if an undesired name may belong to a node that discovery lists under another name."""
+        """Return True if a member that looks undesired may be a desired node under another name."""
         return name in self._possible_aliases
 
     async def run_command(self, template: CommandTemplate, observer: str, node: Optional[str] = None) -> bytes:
@@ -122,7 +123,8 @@ class ExecMembers:
     ) -> None:
         """Run a command for each action. After an interruption, running commands finish and no new command starts.
 
-        :param problems: receives for each finished command why it failed, or None. Only the views prove an effect.
+        :param problems: is filled with the error message of each finished command, or None if the command succeeded.
+            The caller must still verify the effect in the members' peer lists.
         """
 
         async def run_for_action(action: Action) -> None:
@@ -178,7 +180,7 @@ class ExecMembers:
         return listing
 
     def _node_address(self, name: str) -> Optional[str]:
-        """Return the address from discovery, or else the host in the name if that is an IP address."""
+        """Return the node's address from discovery, or else the host part of its name if that is an IP address."""
         host = name.rpartition("@")[2]
         return self._addresses.get(name) or (host if _is_ip(host) else None)
 
@@ -201,9 +203,9 @@ def _is_ip(host: str) -> bool:
 
 
 def lists_only_foreign_names(listings: Mapping[str, ListedNames], desired: frozenset[str]) -> bool:
-    """Return True if no member lists any desired node, so that every member would look undesired.
+    """Return True if no member lists any desired node, which suggests that discovery uses other names than the cluster.
 
-    At least two members have to show this, because a single member may really have only undesired peers.
+    At least two members must have returned a list, because a single member may really have only undesired peers.
     """
     listed = [listing.names for listing in listings.values()]
     return len(listed) > 1 and all(listed) and all(names.isdisjoint(desired) for names in listed)
@@ -218,10 +220,12 @@ def describe_foreign_names(listing: ListedNames) -> Unreachable:
 
 
 def find_renamed_members(listings: Mapping[str, ListedNames], desired: frozenset[str]) -> dict[str, frozenset[str]]:
-    """Find the members that do not list themselves although other members do.
+    """Find the members that the cluster seems to know under another name than discovery does.
 
-    :param listings: the lists of the desired nodes.
-    :returns: for each such member the names that may be its own: those listed as alive and unknown to discovery.
+    Such a member's name is missing from its own list, although other members do list themselves.
+
+    :param listings: the output of ``list_nodes`` for each desired node.
+    :returns: the possible cluster names of each such member: the live nodes in its list that discovery does not know.
     """
     not_self_listed = {
         name: listing for name, listing in listings.items() if listing.names and name not in listing.names

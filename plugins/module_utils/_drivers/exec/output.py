@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Parses the output of ``list_nodes`` (pure: bytes in, names out)."""
+"""Parses the output of the ``list_nodes`` command into node names. No I/O."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ OutputParser = Callable[[bytes], ListedNames]
 
 
 def build_output_parser(driver_config: Mapping[str, Any]) -> OutputParser:
-    """Return the parser for the output of ``list_nodes`` that the options describe.
+    """Return a parser for the output of ``list_nodes``, as configured by the driver's options.
 
     :raises OptionError: the options conflict, or a JMESPath expression is invalid.
     :raises MissingLibraryError: JMESPath is needed and not installed.

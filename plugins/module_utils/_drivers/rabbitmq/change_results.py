@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Translates the result of a script that changes the cluster into an outcome in plain words. No I/O."""
+"""Converts the result of an Erlang script that changes a RabbitMQ cluster into a readable outcome. No I/O."""
 
 from __future__ import annotations
 
@@ -51,9 +51,9 @@ log = logging.getLogger(__name__)
 
 
 def parse_change_failure(result: Any, node: str) -> Optional[Problem]:
-    """Return why a change was not made, or None if it was.
+    """Return why a script failed to change the cluster, or None if it succeeded.
 
-    :param node: the node that ran the script, and logged its result.
+    :param node: the node that ran the script. Its log contains the script's result.
     """
     if result in ("ok", ("ok", "already_member")):
         return None

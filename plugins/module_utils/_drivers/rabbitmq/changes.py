@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Joins nodes to a RabbitMQ cluster, adds replicas on them, and forgets members.
+"""Joins nodes to a RabbitMQ cluster, adds queue replicas on them, and removes (forgets) members.
 
-Each step is one script in ``scripts/``, which a broker runs to its end even if the run that sent it is killed.
+Each step is one Erlang script in ``scripts/``. The broker finishes a script even if the run that sent it is killed.
 """
 
 from __future__ import annotations
@@ -33,10 +33,10 @@ _REPLICAS = 10.0
 
 
 class MembershipChanger:
-    """Performs the actions of a plan.
+    """Performs the planned changes to a RabbitMQ cluster's membership.
 
     :param grow: whether members get replicas of all quorum queues and streams.
-    :param may_lose: returns True if the policy accepts the loss of a queue or a stream.
+    :param may_lose: returns True if the policy accepts the loss of a given queue or stream.
     """
 
     def __init__(
@@ -48,9 +48,9 @@ class MembershipChanger:
         self._may_lose = may_lose
 
     async def perform_action(self, action: Action, layout: ClusterGrouping) -> Outcome:
-        """Perform one action. The driver verifies it on all members.
+        """Perform one planned action. The caller then verifies the result on all members.
 
-        :param layout: the newest observation.
+        :param layout: the nodes of the last observation, grouped into clusters.
         :raises BadRpc: a script failed on a member.
         :raises UnreachableError: a member did not respond to a call.
         """
@@ -103,7 +103,7 @@ class MembershipChanger:
         return parse_change_failure(result, node)
 
     async def _remove_replicas(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Optional[Problem]:
-        """Remove from their queues the replicas that a node has lost."""
+        """Remove a node from the replica lists of the queues whose data the node has lost."""
         store = Atom(member.store)
         result = await self._run_change_script(
             member.observer, REMOVE_REPLICAS, node, layout.running, store=store, timeout=_WAIT
@@ -113,7 +113,7 @@ class MembershipChanger:
     async def _forget_other_wiped_members(
         self, node: str, member: RabbitView, layout: ClusterGrouping
     ) -> Optional[Problem]:
-        """Forget all other members that lost their disks, because Mnesia would confuse the node with them."""
+        """Remove all other members that lost their disks, because Mnesia would confuse the joining node with them."""
         for other in sorted(layout.wiped_members - {node}) if member.store != KHEPRI else ():
             problem = await self._forget_wiped_member(other, member, layout)
             if problem:
@@ -166,6 +166,6 @@ class MembershipChanger:
         return cast(RabbitView, await self._members.view(Node(node)))
 
     async def _run_change_script(self, on: str, script: str, node: str, members: frozenset[str], **inputs: Any) -> Any:
-        """Run a script that changes ``node`` on the broker ``on``, with ``members`` locked against other changes."""
+        """Run a script on the broker ``on`` to change ``node``, while holding a lock on all ``members``."""
         call = build_script_call(script, "the change", node=Atom(node), members=members, **inputs)
         return await self._members.call(on, call, _CHANGE)

@@ -29,9 +29,11 @@ HOST_TIMEOUT = 2.0
 
 
 class ClusterQueries:
-    """In each query, ``member`` is the node that is queried, and ``running`` are the members that respond.
+    """The read-only queries about a RabbitMQ cluster.
 
-    :param config: the driver's config.
+    In each method, ``member`` is the node to query, and ``running`` is the set of members that respond.
+
+    :param config: the driver's options.
     """
 
     def __init__(self, members: BeamMembers, config: Mapping[str, Any]) -> None:
@@ -39,7 +41,7 @@ class ClusterQueries:
         self._config = config
 
     async def prove_quorum(self, member: RabbitView, running: AbstractSet[str]) -> RabbitView:
-        """Return the member's view with the peers that it can call now."""
+        """Make a member call its peers, and return the member's status with the peers that it reached."""
         seconds = self._config["timeout"]
         inputs = {"nodes": running, "store": Atom(member.store), "timeout": seconds_to_milliseconds(seconds)}
         call = build_script_call(PROVE_QUORUM, "the quorum check", **inputs)
@@ -52,9 +54,9 @@ class ClusterQueries:
     async def find_queues_at_risk(
         self, member: RabbitView, running: AbstractSet[str], node: str, is_emptied: bool = False
     ) -> tuple[str, ...]:
-        """Return the queues and streams that would lose their last replica or their quorum with a node.
+        """Return the queues and streams that would lose their last replica or their quorum if a node were removed.
 
-        :param is_emptied: the node has already lost its replicas, and will rejoin.
+        :param is_emptied: whether the node has already lost its replicas and will rejoin.
         """
         call = build_script_call(
             AT_RISK, "the query for queues at risk", node=Atom(node), members=running, is_emptied=is_emptied
@@ -70,7 +72,7 @@ class ClusterQueries:
         return parse_replica_status(await self._call_member(member, call, LISTING_TIME))
 
     async def is_node_gone(self, member: RabbitView, node: str) -> bool:
-        """Return True if the node's host reports to the member that no such node runs there."""
+        """Make a member probe a node's host, and return True if the host confirms that the node is not running."""
         call = build_host_probe_call(node, self._config["port"], self._config["epmd_port"], HOST_TIMEOUT)
         return bool(await self._call_member(member, call, 2 * HOST_TIMEOUT) == "gone")
 
@@ -82,10 +84,10 @@ class ClusterQueries:
 
 
 def build_host_probe_call(node: str, port: Optional[int], epmd_port: int, seconds: float) -> RemoteCall:
-    """Build the call in which a member probes the host of a node to find out whether the node still runs.
+    """Build the remote call that makes a member probe another node's host, to find out whether that node still runs.
 
-    :param port: the port on which all nodes listen, None if epmd knows it.
-    :param seconds: for each response of the host.
+    :param port: the distribution port of all nodes, or None to look the port up in epmd.
+    :param seconds: the timeout for each response from the host.
     """
     base, _at, host = node.partition("@")
     return build_script_call(

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The RabbitMQ driver: the cluster keeps a member table, and a member may hold the only replica of a queue.
+"""The RabbitMQ driver, which adds and removes brokers and protects the last replica of each queue.
 
 The driver connects to all members as a hidden Erlang node. It uses neither the command line tools nor HTTP.
 """
@@ -47,7 +47,7 @@ OPTIONS = DriverOptions(
 
 @dataclass(frozen=True)
 class RabbitReport(MemberReport):
-    """The report of a node, whose id is its node name."""
+    """One RabbitMQ node's report about itself and its cluster. The node name serves as the member id."""
 
     view: RabbitView = RabbitView("", frozenset())  # noqa: RUF009 - it is immutable
 
@@ -88,10 +88,10 @@ class RabbitDriver(TableDriver[RabbitReport]):
         return node.name
 
     async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
-        """Read the members and build the member table by RabbitMQ's rules instead of the base class's.
+        """Read the members and build the member table, with RabbitMQ's own way of identifying members and dead nodes.
 
-        A member's id is its node name, and a member counts as dead only if a probe of its host shows that it does not
-        run.
+        A member's id is its node name. A member counts as dead only if a probe of its host shows that it is not
+        running.
         """
         reports, failures = await self._read_with_peers(desired, in_scope)
         self._beam.close_connections_except(reports.keys())
@@ -124,7 +124,10 @@ class RabbitDriver(TableDriver[RabbitReport]):
     async def _read_with_peers(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool]
     ) -> tuple[dict[str, RabbitReport], dict[str, Unreachable]]:
-        """Read the desired nodes, and each member in scope as soon as a node lists it, so that timeouts overlap."""
+        """Read the desired nodes and the in-scope members that they list.
+
+        Each member is queried as soon as any node lists it, so that the timeouts of unresponsive nodes overlap.
+        """
         names = self._beam.set_desired_nodes(desired)
         reports: dict[str, RabbitReport] = {}
         failures: dict[str, Unreachable] = {}

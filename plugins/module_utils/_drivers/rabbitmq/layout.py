@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Determines from the nodes' views which nodes are the cluster, and how the other nodes relate to it. No I/O."""
+"""Groups RabbitMQ nodes into clusters by their member lists, and decides which cluster is the managed one. No I/O."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ Views = Mapping[str, RabbitView]
 
 @dataclass(frozen=True)
 class ClusterGrouping:
-    """The clusters among the nodes on which RabbitMQ runs.
+    """The running RabbitMQ nodes, grouped into the managed (main) cluster and the nodes outside it.
 
-    ``responding``: the views of those nodes; there is at least one.
+    ``responding``: the status and member list of each running node; never empty.
     """
 
     responding: Views
 
     @cached_property
     def forgotten_nodes(self) -> frozenset[str]:
-        """The nodes with a stale member list: they have no quorum, and members that have one no longer list them."""
+        """The removed nodes that still consider themselves members: they lack a quorum, and the majority omits them."""
         proven = [view for view in self.responding.values() if has_quorum(view)]
         return frozenset(
             name
@@ -36,15 +36,15 @@ class ClusterGrouping:
 
     @cached_property
     def views(self) -> Views:
-        """The views of the responding nodes, except those of nodes that the cluster has forgotten."""
+        """The status and member list of each responding node, except nodes that the cluster has already removed."""
         return {name: view for name, view in sorted(self.responding.items()) if name not in self.forgotten_nodes}
 
     @cached_property
     def main_cluster_view(self) -> RabbitView:
-        """The view of one node of the main cluster, which is the cluster that the topology manages.
+        """The status and member list of one node that represents the managed (main) cluster.
 
-        Among nodes without peers, one with data or with the most definitions is chosen, because the nodes that join it
-        lose their own.
+        If all nodes are standalone, a node with data or with the most definitions is chosen, because the other nodes
+        lose their data and definitions when they join.
         """
         return max(
             self.views.values(),
@@ -53,9 +53,9 @@ class ClusterGrouping:
 
     @cached_property
     def claimed_member_views(self) -> Views:
-        """The views of the nodes that consider themselves members of the main cluster.
+        """The status and member list of each node that considers itself a member of the managed cluster.
 
-        In a healthy cluster they all have the same member list.
+        In a healthy cluster all these lists are equal.
         """
         main = self.main_cluster_view
         return {
@@ -66,7 +66,10 @@ class ClusterGrouping:
 
     @cached_property
     def confirmed_member_views(self) -> Views:
-        """The views of the confirmed members: each lists the node ``main``, and is listed by that node."""
+        """The status and member list of each confirmed member.
+
+        A member is confirmed if it and the node that represents the managed cluster list each other.
+        """
         main = self.main_cluster_view
         return {
             name: view
@@ -76,7 +79,7 @@ class ClusterGrouping:
 
     @cached_property
     def cluster_id(self) -> str:
-        """The ID that most members report."""
+        """The cluster ID that most members report."""
         return Counter(view.cluster_id for view in self.confirmed_member_views.values()).most_common(1)[0][0]
 
     @cached_property
@@ -85,12 +88,12 @@ class ClusterGrouping:
 
     @cached_property
     def non_member_views(self) -> Views:
-        """The lone nodes and the members of other clusters."""
+        """The status and member list of each node that is standalone or belongs to another cluster."""
         return {name: view for name, view in self.views.items() if name not in self.claimed_member_views}
 
     @cached_property
     def wiped_members(self) -> frozenset[str]:
-        """The members that lost their disks: the cluster lists them, and they list no peers."""
+        """The members that lost their disks: the cluster still lists them, but they now run as standalone nodes."""
         return frozenset(
             name
             for name, view in self.non_member_views.items()
@@ -99,9 +102,10 @@ class ClusterGrouping:
 
     @cached_property
     def tied_cluster_view(self) -> Optional[RabbitView]:
-        """A node outside the main cluster whose own cluster ranks equally and which cannot join, or None.
+        """The status of a node in a rival cluster, which has an equal claim to be the managed cluster, or None.
 
-        It cannot join because it has peers, data, or definitions that the main cluster lacks.
+        The two clusters must rank equally by data and size. A standalone node is a rival only if it cannot join,
+        because it has data or has definitions that the managed cluster lacks.
         """
         equal = (
             view
@@ -113,15 +117,16 @@ class ClusterGrouping:
         )
 
     def definitions_missing_from_cluster(self, lone: RabbitView) -> frozenset[Definition]:
-        """Return the definitions of a lone node that the cluster lacks, or has with another value."""
+        """Return a standalone node's definitions, such as users, that are missing or different in the cluster."""
         return (lone.definitions or frozenset()) - (self.main_cluster_view.definitions or frozenset())
 
 
 def is_same_cluster(one: RabbitView, other: RabbitView) -> bool:
     """Return True if two nodes list a common member and are not known to be in different clusters.
 
-    Names alone mislead: a node that lost its disk keeps its name, and starts a new cluster. Nodes that list each
-    other are in one cluster whatever their IDs: Khepri can take an emptied node back while it still has its own ID.
+    Cluster IDs are compared too, because a node that lost its disk starts a new cluster under its old name. Two nodes
+    that list each other always count as one cluster, because Khepri can take back a node with an empty disk while that
+    node still has a different cluster ID.
     """
     if one.observer in other.peers and other.observer in one.peers:
         return True
@@ -133,7 +138,7 @@ def is_same_cluster(one: RabbitView, other: RabbitView) -> bool:
 
 
 def mutual_peers(view: RabbitView, views: Views) -> frozenset[str]:
-    """Return the peers of a node that respond, are in its cluster and list it too."""
+    """Return those peers of a node that respond, are in the same cluster, and list the node in return."""
     peers = (views[name] for name in view.peers & views.keys())
     return frozenset(peer.observer for peer in peers if view.observer in peer.peers and is_same_cluster(view, peer))
 
@@ -144,22 +149,22 @@ def is_majority(view: RabbitView, peers: frozenset[str]) -> bool:
 
 
 def has_quorum(view: RabbitView) -> bool:
-    """Return True if a node has just proved that it can work with a majority of its members."""
+    """Return True if the node has just proved that it reaches a majority of its cluster's members."""
     return view.has_leader and is_majority(view, view.reached or frozenset())
 
 
 def is_cut_off_from_majority(view: RabbitView) -> bool:
-    """Return True if a majority of a node's members responds to the driver, but not to the node."""
+    """Return True if the driver reaches a majority of the node's cluster, but the node itself does not."""
     return view.reached is not None and not has_quorum(view)
 
 
 def has_data(view: RabbitView) -> bool:
-    """Return False if a lone node has no messages, or if a cluster is known to have no queues."""
+    """Return True unless a standalone node has no messages, or the node's cluster is known to have no queues."""
     if not view.peers:
         return bool(view.data)
     return view.definitions is None or any(one.kind in ("queue", "stream") for one in view.definitions)
 
 
 def _main_cluster_rank(view: RabbitView) -> tuple[bool, int]:
-    """Return the sort key by which the main cluster is chosen: first whether it has data, then its size."""
+    """Return the sort key for choosing the managed cluster: clusters with data rank first, then larger clusters."""
     return has_data(view), len(view.members)

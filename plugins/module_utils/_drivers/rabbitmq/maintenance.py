@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The maintenance of RabbitMQ nodes: reading which replicas have caught up, and draining and reviving a node."""
+"""Supports the maintenance of RabbitMQ nodes: checks which replicas have caught up, and drains and revives a node."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _SERVICES = {"coordinator": "the stream coordinator", "metadata": "the metadata 
 
 
 async def read_readiness(members: BeamMembers, observation: Observation) -> Readiness:
-    """Query one running member for which replicas on all running members have caught up."""
+    """Query one running member to find out which queue replicas in the cluster have caught up."""
     table = observation.member_table
     running = table.alive.intersection(observation.views) if table else frozenset()
     if not running:
@@ -65,9 +65,9 @@ async def _run_maintenance_script(members: BeamMembers, node: str, script: str, 
 
 
 def _parse_readiness(answer: Any) -> tuple[tuple[ReplicaGroup, ...], frozenset[str]]:
-    """Parse the result of ``current_replicas.erl``.
+    """Parse the reply of ``current_replicas.erl``, which reports the replicas that have caught up.
 
-    :raises UnreachableError: it is malformed.
+    :raises UnreachableError: the reply is malformed.
     """
     try:
         rows, suspended = answer

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The explanations and advice for nodes and queues that need an operator. No advice deletes the only copy of data."""
+"""Messages and advice about RabbitMQ nodes and queues that need an operator.
+
+The advice never tells the operator to delete the only copy of any data.
+"""
 
 from __future__ import annotations
 
@@ -27,10 +30,10 @@ REJOIN_FORGOTTEN = (
 
 
 def restore_quorum_advice(absent: frozenset[str], emptied: frozenset[str]) -> str:
-    """Explain how to bring back a quorum.
+    """Return advice on how to restore the cluster's quorum.
 
-    :param emptied: those of ``absent`` that run Mnesia with an empty disk. A member that boots tries to merge its
-        schema with theirs, and fails.
+    :param emptied: the absent members that are running Mnesia with an empty disk. They keep other members from booting,
+        because a booting member fails to merge its schema with theirs.
     """
     if_gone = f'see "Most members are gone" in {GUIDE}'
     if not emptied or emptied == absent:
@@ -67,7 +70,7 @@ def why_rabbitmq_is_not_running(view: RabbitView) -> str:
 def describe_loss_on_join(
     data: Collection[str], unshared: Collection[Definition], cluster: Iterable[Definition]
 ) -> str:
-    """Explain what a lone node would lose by joining."""
+    """Explain which data or definitions a standalone node would lose by joining the cluster."""
     if data:
         return (
             f"joining would delete its data: {abbreviate_names(data)}. It joins once all its queues run and have no "
@@ -85,7 +88,7 @@ def describe_loss_on_join(
 
 
 def describe_other_cluster(view: RabbitView, main: RabbitView, is_empty: bool) -> str:
-    """Explain why a member of a second cluster does not join."""
+    """Explain why a node that belongs to another cluster is not added."""
     start = f"it is in another cluster, with {abbreviate_names(view.peers)}, and clusters are never merged"
     if is_empty:
         return (
@@ -103,7 +106,7 @@ def describe_tied_clusters(main: RabbitView, rival: RabbitView) -> str:
 
 
 def describe_disagreement(one: RabbitView, other: RabbitView) -> Optional[str]:
-    """Explain why two members do not work together although both run, or return None if they do."""
+    """Describe how two running members disagree about the cluster, or return None if they agree."""
     names, advice = f"{one.observer} and {other.observer}", f'If this lasts, see "Partitions" in {GUIDE}'
     if one.members != other.members:
         return f"{names} list different members. {advice}"
@@ -113,7 +116,7 @@ def describe_disagreement(one: RabbitView, other: RabbitView) -> Optional[str]:
 
 
 def describe_replica_faults(problems: Iterable[ReplicaProblem], version: str) -> Iterator[str]:
-    """Yield one message for each kind of problem on each node."""
+    """Yield one message for each kind of queue replica problem on each node."""
     by_cause = groupby(sorted(problems), lambda one: (one.problem, one.node))
     for (problem, node), group in by_cause:
         queues = [one.queue for one in group]

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Completes the nodes' own views into a member table, by querying members about their cluster.
+"""Builds RabbitMQ's member table from each node's status and from follow-up queries about the whole cluster.
 
-The queries run after all nodes were read, and call only members that responded. So a frozen member costs one timeout.
+The follow-up queries go only to members that have already responded, so a frozen member costs only one timeout.
 """
 
 from __future__ import annotations
@@ -33,9 +33,9 @@ _UNCONFIRMED = (
 
 
 class ClusterObserver:
-    """Builds the observations of a RabbitMQ cluster.
+    """Reads the current state of a RabbitMQ cluster.
 
-    ``layout``: how the last observation grouped the nodes into clusters, None if RabbitMQ ran on no node.
+    ``layout``: the nodes of the last observation, grouped into clusters; None if RabbitMQ was not running on any node.
     """
 
     def __init__(self, queries: ClusterQueries, topology: Topology, phases: Sequence[ConnectionPhase]) -> None:
@@ -50,9 +50,9 @@ class ClusterObserver:
     async def add_member_table(
         self, views: Views, failures: Mapping[str, Unreachable], desired: frozenset[str]
     ) -> Observation:
-        """Return the observation with its member table.
+        """Build the member table, and return the observation that contains it.
 
-        :param views: of all Erlang nodes that responded, whether RabbitMQ runs on them or not.
+        :param views: the status of each Erlang node that responded, whether RabbitMQ runs on it or not.
         :param failures: why the other nodes did not respond.
         """
         inactive = {name: view for name, view in views.items() if view.state != RUNNING}
@@ -83,7 +83,7 @@ class ClusterObserver:
         return Observation(_mark_non_members_down(layout), unreachable, table)
 
     async def _prove_quorum(self, view: RabbitView, views: Views) -> RabbitView:
-        """Have a member call its peers, unless too few of them respond for a quorum."""
+        """Check a member's quorum by making it call its peers, unless too few peers respond to the driver."""
         peers = mutual_peers(view, views)
         if not peers or not is_majority(view, peers):
             return view
@@ -93,7 +93,10 @@ class ClusterObserver:
             return replace(view, reached=frozenset())
 
     async def _add_definitions(self, layout: ClusterGrouping) -> ClusterGrouping:
-        """Add the definitions of each cluster if they decide which cluster counts, or whether a lone node may join."""
+        """Read each cluster's definitions (users, policies and so on) if a decision depends on them.
+
+        They are needed to choose between two clusters, and to check that a standalone node loses nothing by joining.
+        """
         views = layout.views.values()
         clusters = {(view.cluster_id, view.members): view for view in views if view.peers}
         if len(clusters) < 2 and not any(view.data or view.definitions for view in views):
@@ -117,7 +120,7 @@ class ClusterObserver:
     ) -> ReplicaStatus:
         """Query the state of the replicas of quorum queues and streams.
 
-        The query is skipped for a node without peers whose queues are all idle, because there are no other replicas.
+        The query is skipped for a standalone node whose queues are all idle, because no other node has replicas.
         """
         if not layout.main_cluster_view.peers and not layout.main_cluster_view.data:
             return ReplicaStatus()
@@ -171,10 +174,10 @@ class ClusterObserver:
         return ""
 
     async def _may_be_hanging(self, name: str, why: Unreachable) -> bool:
-        """Return True if an unresponsive node may merely be hanging.
+        """Return True if an unresponsive node may be frozen rather than stopped.
 
-        A node that has hung for long accepts no more connections, but its epmd still knows it, or its host refuses
-        other connections.
+        A node that has been frozen for a long time accepts no more connections. Such a node may still be running if the
+        port mapper (epmd) lists it, or if its host responds on the epmd port.
         """
         if why.silent or why.phase not in self._phases_before_handshake:
             return True
@@ -190,7 +193,7 @@ class ClusterObserver:
 
 
 def _has_stale_member_list(inactive: RabbitView, main: RabbitView) -> bool:
-    """Return True if a stopped or booting node lists members that have a quorum and no longer list it."""
+    """Return True if a stopped or booting node still lists a cluster that has a quorum and has removed the node."""
     was_forgotten = has_quorum(main) and main.peers and inactive.observer not in main.members
     return bool(was_forgotten and inactive.state in ("stopped", "booting") and inactive.peers & main.members)
 
@@ -201,7 +204,7 @@ def _nodes_reached_by_main_cluster(layout: ClusterGrouping) -> frozenset[str]:
 
 
 def _mark_non_members_down(layout: ClusterGrouping) -> Views:
-    """Return the views, with each listed member marked as down if the node of that name is outside the cluster.
+    """Return the member lists, marking a member as down if the node with its name now runs outside the cluster.
 
     An example is a member that lost its disk and now runs alone under its old name.
     """

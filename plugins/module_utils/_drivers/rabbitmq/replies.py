@@ -33,7 +33,7 @@ REPLICA_PROBLEMS = (
 
 
 class Definition(NamedTuple):
-    """A virtual host, user, policy, queue or other definition. ``value`` is a hash."""
+    """A RabbitMQ definition, such as a virtual host, user, policy or queue. ``value``: a hash of its content."""
 
     kind: str
     name: str
@@ -41,10 +41,10 @@ class Definition(NamedTuple):
 
 
 class ReplicaProblem(NamedTuple):
-    """A replica that cannot vote, or a queue without a quorum.
+    """A problem with a quorum queue or a stream: a replica cannot vote, or there is no quorum.
 
-    ``problem``: one of REPLICA_PROBLEMS, see ``scripts/replica_status.erl``. ``queue``: such as ``queue:shop/orders``,
-    ``stream:shop/log`` or ``coordinator:/``.
+    ``problem``: the kind of problem; ``scripts/replica_status.erl`` describes the kinds.
+    ``queue``: the affected queue, such as ``queue:shop/orders``, ``stream:shop/log`` or ``coordinator:/``.
     """
 
     problem: str
@@ -56,8 +56,9 @@ class ReplicaProblem(NamedTuple):
 class ReplicaStatus:
     """The state of the quorum queues and streams of a cluster.
 
-    ``lacking``: the members that lack a replica. ``held``: the number of queues and of streams with a replica on each
-    running member. ``error``: why the state is unknown, if it is.
+    ``lacking``: the members that are missing a replica of some queue or stream.
+    ``held``: for each running member, how many queues and how many streams have a replica on it.
+    ``error``: why the state could not be read; empty on success.
     """
 
     lacking: frozenset[str] = frozenset()
@@ -68,17 +69,19 @@ class ReplicaStatus:
 
 @dataclass(frozen=True)
 class RabbitView(View):
-    """The view of a RabbitMQ node.
+    """The status and member list that one RabbitMQ node reported.
 
-    ``state``: RUNNING or one of INACTIVE_STATES. An inactive node reports at most its ``peers``. ``version``: such as
-    3.10.8. ``store``: MNESIA or KHEPRI. ``cluster_id``: empty if the node has no id that tells clusters apart.
-    ``alarms``: the resources that any member is short of. ``drained``: the node is in maintenance mode.
-
-    ``reached``: the peers that it has just called, None if it was not asked to. ``has_leader``: False if it could not
-    call the leader of Khepri then.
-
-    ``data``: the queues with messages, and the like, of a node without peers. ``definitions``: None unless they were
-    queried. For a node without peers they exclude the defaults, and ``fingerprints`` identify all of them.
+    ``state``: whether RabbitMQ is running, or else why not. A node that is not running reports at most its peers.
+    ``version``: the RabbitMQ version, such as 3.10.8.
+    ``store``: the metadata store, Mnesia or Khepri.
+    ``cluster_id``: the cluster's unique id, empty if the node has none.
+    ``alarms``: the resources, such as memory or disk, that any member is short of.
+    ``drained``: whether the node is in maintenance mode.
+    ``reached``: the peers that the node reached in a quorum check, or None if no check was made.
+    ``has_leader``: False if the node failed to reach the Khepri leader in the quorum check.
+    ``data``: the data that a standalone node holds, such as queues with messages.
+    ``definitions``: users, policies and so on, or None if not queried. A standalone node omits RabbitMQ's defaults.
+    ``fingerprints``: hashes that cover all definitions of a standalone node.
     """
 
     state: str = RUNNING
@@ -127,7 +130,7 @@ def parse_node_status(observer: str, answer: Any) -> RabbitView:
 
 
 def add_lone_node_contents(view: RabbitView, answer: Any) -> RabbitView:
-    """Add the reply of ``lone_node_contents.erl`` to the view of a node without peers."""
+    """Add a standalone node's data and definitions, as returned by ``lone_node_contents.erl``, to its status."""
     if answer == "joined":
         raise UnreachableError("it joined a cluster while it was being read")
     if not _is_tuple(answer, 3) or not isinstance(answer[2], list):
@@ -139,7 +142,7 @@ def add_lone_node_contents(view: RabbitView, answer: Any) -> RabbitView:
 
 
 def add_quorum_proof(view: RabbitView, answer: Any) -> RabbitView:
-    """Add the reply of ``prove_quorum.erl`` to the view of a member."""
+    """Add the result of the quorum check ``prove_quorum.erl`` to a member's status."""
     if not _is_tuple(answer, 2):
         raise UnreachableError("its proof of a quorum is malformed")
     return replace(
@@ -191,14 +194,14 @@ def _is_tuple(term: Any, size: int) -> bool:
 
 
 def _require_tuple_list(term: Any, size: int, what: str) -> list[Any]:
-    """Check that a term is a list of tuples of this size."""
+    """Check that an Erlang term is a list of tuples of the given size."""
     if not isinstance(term, list) or not all(_is_tuple(row, size) for row in term):
         raise UnreachableError(f"its list of {what} is malformed")
     return term
 
 
 def _parse_text(term: Any) -> str:
-    """Parse a binary, or a string given as a list of bytes."""
+    """Convert an Erlang binary, or an Erlang string (a list of bytes), to text."""
     try:
         if isinstance(term, (bytes, list)):
             return bytes(term).decode("utf-8", "replace")

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds the call that evaluates one of the Erlang scripts on a broker, and describes its failure."""
+"""Builds the remote calls that run the driver's Erlang scripts on a broker, and describes their failures."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ log = logging.getLogger(__name__)
 
 
 def build_script_call(source: str, purpose: str, **inputs: Any) -> RemoteCall:
-    """Build the call that evaluates a script on a broker.
+    """Build the remote call that runs an Erlang script on a broker.
 
-    :param source: a constant of ``generated_scripts``.
-    :param purpose: what error messages call the script, such as "the status query".
-    :param inputs: the inputs that the script's file in ``scripts/`` documents. They are sent as terms, never as code. A
-        set is sent as a sorted list of node names.
+    :param source: the script's text, from the module ``generated_scripts``.
+    :param purpose: the script's name in error messages, such as "the status query".
+    :param inputs: the script's inputs, as documented in its file in ``scripts/``. They are sent as data, never as code.
+        A set is sent as a sorted list of node names.
     """
     call = eval_script_call(
         source, {"Script@inputs": {Atom(name): _to_erlang_term(value) for name, value in inputs.items()}}
@@ -43,7 +43,7 @@ def unwrap_query_result(answer: Any) -> Any:
 
 
 def describe_script_failure(error: BadRpc) -> str:
-    """Describe a failed script without Erlang's error term, which goes to the debug log."""
+    """Return the error message for a failed script. The raw Erlang error goes only to the debug log."""
     log.debug("%s", error.reason)
     call = error.reason.rpartition(": ")[0] or "a call failed"
     if error.missing:

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds the member table of RabbitMQ from one observation. No I/O.
+"""Builds RabbitMQ's member table from one observation. No I/O.
 
-Each node has its own member list. Nothing is changed unless the members prove a quorum and their lists are equal.
+Each node has its own member list. The table blocks all changes unless the members have a quorum and their lists agree.
 """
 
 from __future__ import annotations
@@ -23,10 +23,10 @@ _IF_SLOW = "If the query keeps timing out, raise driver_config.timeout"
 
 
 class DepartingMember(NamedTuple):
-    """A member that is undesired or has lost its disk.
+    """A member that is due for removal because it is undesired or has lost its disk.
 
-    ``alive``: why it may still be alive, empty if it is known to be down. ``sole_replicas``: what would be lost with
-    it, None if the query for that failed.
+    ``alive``: the reason to think that the member may still be running; empty if it is known to be down.
+    ``sole_replicas``: the queues and streams that would be lost with the member, or None if the query failed.
     """
 
     alive: str
@@ -34,7 +34,7 @@ class DepartingMember(NamedTuple):
 
 
 class ChangeBlocker(NamedTuple):
-    """Why nothing may be changed now. ``is_partition``: the cause is a partition."""
+    """A reason why the cluster must not be changed now. ``is_partition``: whether the cause is a network partition."""
 
     text: str = ""
     is_partition: bool = False
@@ -49,7 +49,7 @@ def build_member_table(
 ) -> MemberTable:
     """Build the member table.
 
-    :param forgotten: the nodes with a stale member list, whether RabbitMQ runs on them or not.
+    :param forgotten: the nodes, running or stopped, that the cluster has removed but that still list its members.
     """
     main, inside = layout.main_cluster_view, layout.confirmed_member_views
     blocker = find_change_blocker(layout)
@@ -109,7 +109,7 @@ def find_change_blocker(layout: ClusterGrouping) -> ChangeBlocker:
 
 
 def _describe_network_faults(layout: ClusterGrouping) -> Iterator[str]:
-    """Describe the members that respond to the driver, but not to each other. The most isolated member is first."""
+    """Describe the members that respond to the driver but cannot reach each other, most isolated member first."""
     probed = [view for view in layout.confirmed_member_views.values() if view.reached is not None]
     for view in sorted(probed, key=lambda view: len(view.reached or ())):
         unreachable_peers = (view.peers & layout.running).difference(view.reached or ())
@@ -122,7 +122,7 @@ def _describe_network_faults(layout: ClusterGrouping) -> Iterator[str]:
 
 
 def _disagreeing_nodes(layout: ClusterGrouping) -> dict[str, str]:
-    """Return the nodes of the main cluster that disagree with another one on who is a member or who runs."""
+    """Return the members that disagree with another member about which nodes are members or which are running."""
     found: dict[str, str] = {}
     for one, other in combinations(layout.claimed_member_views.values(), 2):
         text = messages.describe_disagreement(one, other)
@@ -135,7 +135,7 @@ def _disagreeing_nodes(layout: ClusterGrouping) -> dict[str, str]:
 def _unjoinable_nodes(
     layout: ClusterGrouping, departing: Mapping[str, DepartingMember]
 ) -> dict[str, tuple[Reason, str]]:
-    """Return the responding nodes that cannot be brought into the cluster, each with its refusal."""
+    """Return the responding nodes that cannot be added to the cluster, each with the reason."""
     disagreements = _disagreeing_nodes(layout)
     if disagreements:
         waiting = dict.fromkeys(layout.non_member_views, f"no node joins while {next(iter(disagreements.values()))}")
@@ -187,7 +187,7 @@ def _build_table_entry(name: str, layout: ClusterGrouping, departing: Optional[D
 
 
 def _describe_queue_faults(replicas: ReplicaStatus, main: RabbitView, joining: frozenset[str]) -> Iterator[str]:
-    """Describe the queues and streams that tolerate fewer failures than their replicas suggest."""
+    """Describe the queues and streams that tolerate fewer node failures than their number of replicas suggests."""
     if replicas.error:
         yield f"the state of the quorum queues and streams is unknown: {replicas.error}. {_IF_SLOW}"
     if any(one.problem == "not_member" and one.node in main.members for one in replicas.problems):
@@ -204,7 +204,7 @@ def _describe_queue_faults(replicas: ReplicaStatus, main: RabbitView, joining: f
 
 
 def _describe_minor_faults(views: Collection[RabbitView]) -> Iterator[str]:
-    """Describe what impairs the cluster without lowering the number of failures that it tolerates."""
+    """Describe the problems that impair the cluster but do not reduce the number of node failures it tolerates."""
     alarms = sorted(frozenset().union(*(view.alarms for view in views)))
     if alarms:
         yield f"RabbitMQ blocks publishers, because a member has raised an alarm for {' and '.join(alarms)}"

@@ -20,7 +20,7 @@ _PARTITIONS = 2000
 
 
 class RabbitQuery(ViewQuery):
-    """Reads a node's status, and the contents of a node without peers.
+    """The query that reads a RabbitMQ node's status and, for a standalone node, its data and definitions.
 
     :param timeout: the driver's timeout in seconds.
     """

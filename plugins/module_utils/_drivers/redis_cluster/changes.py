@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Performs the operations on a Redis Cluster.
+"""Changes the members, replicas and slots of a Redis Cluster.
 
-Each operation starts from an observation that was made while this run held the cluster lock.
+Each change is based on a state of the cluster that was read while this run held the cluster lock.
 """
 
 from __future__ import annotations
@@ -46,10 +46,10 @@ Reports = Mapping[str, NodeReport]
 
 
 class ClusterChanger:
-    """The operations on one observed state of the cluster.
+    """Changes a Redis Cluster, based on one observation of its state.
 
-    :param responding: the members and the empty nodes that responded, by their names in the plan.
-    :param jobs: the atomic migration that this step has started and is still waiting for, if any.
+    :param responding: the members and the empty nodes that responded, by the names that the plan uses.
+    :param jobs: the atomic slot migration that the current step has started and is still waiting for, if any.
     """
 
     def __init__(
@@ -70,14 +70,14 @@ class ClusterChanger:
         self._jobs = jobs
 
     async def join_empty_node(self, name: str) -> Outcome:
-        """Have an empty node meet every member, which is much faster than waiting for gossip."""
+        """Introduce an empty node to every member with CLUSTER MEET, which is much faster than waiting for gossip."""
         await self._connection_to_member(name).run_status_commands(
             await asyncio.gather(*map(self._build_meet_command, self._running))
         )
         return await self._wait_for_bus_links([*self._running, name])
 
     async def reconnect_members(self) -> Outcome:
-        """Have each member meet the members that it does not reach, at their present addresses."""
+        """Send CLUSTER MEET to each member for the members that it cannot reach, with their current addresses."""
         names = {self._reports[name].id: name for name in self._running}
         pairs = find_unlinked_member_pairs({number: self._reports[name] for number, name in names.items()})
         others = sorted({other for _one, other in pairs})
@@ -107,7 +107,8 @@ class ClusterChanger:
     async def fail_over(self, replica: str, *mode: str) -> Outcome:
         """Promote a replica, and wait until every running member lists it as an owner of slots.
 
-        :param mode: nothing if the primary runs, FORCE if it does not, TAKEOVER if there is no majority to vote.
+        :param mode: the option of CLUSTER FAILOVER: none if the primary is running, FORCE if the primary is down,
+            TAKEOVER if no majority can vote.
         """
         number = self._reports[replica].id
         for _attempt in range(int(GOSSIP // _FAILOVER)):
@@ -135,10 +136,10 @@ class ClusterChanger:
         return await self._migrate_slots(move) if move else Done()
 
     async def finish_migration(self, migration: Migration) -> Outcome:
-        """Finish the slot migration that an interrupted run left open.
+        """Finish a slot migration that an interrupted run left unfinished.
 
-        If its target is no longer a running primary, the slots go to the primary that has the keys which were already
-        moved.
+        If the original target is no longer a running primary, the slots go to the primary that now holds the keys that
+        were already moved.
         """
         source, target, slots = migration
         primaries = [name for name in self._running if name != source and not self._shards.members[name].primary]
@@ -163,8 +164,8 @@ class ClusterChanger:
     async def remove_member(self, name: str) -> Outcome:
         """Perform the next part of a member's removal.
 
-        While the member owns slots, they are passed to other primaries. After that, its replicas are moved to other
-        primaries, the member is reset if it runs, and all other members forget it.
+        First the member's slots are moved to other primaries. Once it owns no slots, its replicas are moved to other
+        primaries, the member is reset if it is running, and all other members forget it.
         """
         if name in self._shards.slot_counts_by_primary:
             if name not in self._running:
@@ -203,11 +204,15 @@ class ClusterChanger:
         return any(replies[len(slots) : 2 * len(slots)])
 
     def _may_redirect_migration(self, migration: Migration) -> bool:
-        """Return True if an interrupted migration may go to another primary, as its target is not a running primary.
+        """Return True if the slots of an interrupted migration may be sent to a new target primary.
 
-        That is safe if the target runs again, or if the migration was part of a drain: the target of a drain owned
-        slots, so the replica that took over those slots has all its keys. Otherwise some keys may have been only on the
-        target, and ``policy.accept_loss`` must cover the slots.
+        A new target is needed when the original target is no longer a running primary. Some keys may exist only on the
+        original target, so one of these conditions must hold:
+
+        - The original target is running again.
+        - The migration was emptying a departing primary. The target then owned slots, so a replica with all its keys
+          has taken over.
+        - ``policy.accept_loss`` covers the slots.
         """
         was_drain = migration.source not in self._shards.desired and not self._rules.rebalance
         names = [f"slots:{name}" for name in format_slot_ranges(migration.slots)]
@@ -228,9 +233,9 @@ class ClusterChanger:
         )
 
     async def _reassign_dead_primary_slots(self, name: str) -> Outcome:
-        """Give the slots of a dead primary to other primaries, without their keys.
+        """Assign the slots of a dead primary to other primaries. The keys in those slots are lost.
 
-        Each receiver raises its configuration epoch, which makes the other members accept it as the new owner.
+        Each receiving primary raises its configuration epoch, which makes the other members accept it as the new owner.
         """
         slots, number = self._shards.members[name].slots, self._table.by_name[name].id
         receivers = empty_primaries(self._table)[:1] or sorted(remaining_primaries(self._table))
@@ -320,7 +325,7 @@ class ClusterChanger:
     async def _poll_nodes_until(
         self, names: Sequence[str], holds: Callable[[Reports], bool], seconds: float = GOSSIP
     ) -> bool:
-        """Poll the nodes ``names`` until all respond and ``holds`` is true. Return False after ``seconds``."""
+        """Poll the named nodes until all respond and the condition ``holds`` is true. Return False on timeout."""
 
         async def check_condition() -> bool:
             reports = await asyncio.gather(*map(self._reread_member, names))

@@ -64,7 +64,7 @@ class ConnectionSettings(NamedTuple):
 
     @property
     def credentials(self) -> tuple[str, ...]:
-        """The user and the password, or nothing if the nodes need no login."""
+        """The user name and password for the login; empty if the nodes need no login."""
         return (self.username or "default", self.password or "") if self.username or self.password else ()
 
 
@@ -108,9 +108,9 @@ def build_client_class() -> Any:
 
 
 class NodeConnection:
-    """The connection to one node. ``peer_ip`` is the address that it was last opened to.
+    """The connection to one Redis node. ``peer_ip``: the IP address to which the connection was last opened.
 
-    :param names: the hosts, besides ``host``, for which the node's certificate may have been issued.
+    :param names: further host names to accept in the node's certificate, besides ``host``.
     """
 
     def __init__(self, host: str, port: int, access: ConnectionSettings, names: Sequence[str] = ()) -> None:
@@ -134,7 +134,7 @@ class NodeConnection:
         """Connect and log in.
 
         :raises UnreachableError: the node cannot be reached.
-        :raises Refused: the node rejects the login.
+        :raises CommandRefusedError: the node rejects the login.
         """
         self.close()
         deadline = asyncio.get_running_loop().time() + self._access.timeout
@@ -155,21 +155,21 @@ class NodeConnection:
         raise failure
 
     async def call(self, *command: Union[str, bytes, int]) -> Any:
-        """Run one command and return its reply. See :meth:`run_pipeline`."""
+        """Run one command and return its reply."""
         return (await self.run_pipeline([command]))[0]
 
     async def run_status_commands(self, commands: Sequence[Command], timeout: Optional[float] = None) -> None:
-        """Run commands that reply with a status, and check each status. See :meth:`run_pipeline`."""
+        """Run commands that reply with a status such as OK, and check each status."""
         for reply in await self.run_pipeline(commands, timeout):
             if not (isinstance(reply, bytes) and reply.startswith((b"OK", b"NOKEY", b"BUMPED", b"STILL"))):
                 self.close()
                 raise NoReplyError(f"{self} sent a reply that is not from Redis")
 
     async def run_pipeline(self, commands: Sequence[Command], timeout: Optional[float] = None) -> list[Any]:
-        """Send commands at once, and return their replies.
+        """Send several commands in one pipeline, and return their replies.
 
         :raises UnreachableError: the connection is closed, or has just failed.
-        :raises Refused: a command failed. The commands after it were still run.
+        :raises CommandRefusedError: a command failed. The commands after it were still run.
         """
         seconds = timeout or self._access.timeout
         async with self._in_use:

@@ -151,7 +151,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
     async def settle(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
     ) -> Observation:
-        """Observe the cluster, after waiting until gossip has spread the last change and new replicas are in sync."""
+        """Wait until gossip has spread the last change and new replicas are in sync, then observe the cluster."""
 
         async def is_cluster_settled() -> bool:
             table = (await self.observe(desired, in_scope)).member_table
@@ -185,7 +185,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         return Readiness(groups, active=table.alive.intersection(shards.slot_counts_by_primary), problem=problem)
 
     async def hand_over(self, member: str) -> None:
-        """Fail over to a replica. The primary holds back writes until the replica has them all, so none is lost."""
+        """Fail over to a replica. The primary pauses writes until the replica has caught up, so no write is lost."""
         heir = get_shard_map(self.table).members[member].heir if self.table else None
         if not self.table or not heir:
             raise CommandRefusedError(f"{member} has no replica that is in sync")
@@ -210,7 +210,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         )
 
     async def _wait_until_action_is_allowed(self, action: Action) -> Optional[Obstacle]:
-        """Observe until the rules allow the action, or refuse it for a reason that gossip does not clear."""
+        """Observe the cluster until the rules allow the action, or refuse it for a reason that waiting cannot fix."""
         now = asyncio.get_running_loop().time
         deadline = now() + GOSSIP
         while True:
@@ -246,7 +246,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
 def _member_id_and_is_dead(table: Optional[MemberTable], name: str) -> Optional[tuple[str, bool]]:
     """Return a member's id and whether it is dead, or None if the table has no member of this name.
 
-    The planner's decision to remove a member is valid only while both values stay the same.
+    A planned removal is valid only as long as neither value has changed.
     """
     entry = table.by_name.get(name) if table else None
     return (entry.id, entry.state == DEAD) if entry else None

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Moves slots and their keys from one primary to another, while clients go on using them.
 
-Keys travel directly between the two nodes. The controller holds only the names of one batch of keys.
+Keys travel directly between the two nodes. The driver holds only the key names, one batch at a time.
 """
 
 from __future__ import annotations
@@ -26,14 +26,14 @@ _JOB_POLL = 0.05
 
 
 class MigrationEndpoint(NamedTuple):
-    """The source or the target of a migration."""
+    """The source node or the target node of a slot migration."""
 
     id: str
     connection: NodeConnection
 
 
 class KeyMigration:
-    """Migrates slots key by key, which every release supports."""
+    """Migrates slots key by key, a method that all Redis and Valkey versions support."""
 
     def __init__(self, source: MigrationEndpoint, target: MigrationEndpoint, access: ConnectionSettings) -> None:
         self._source = source
@@ -55,7 +55,7 @@ class KeyMigration:
     async def move_batch(self, slots: int, is_resumed: bool = False) -> None:
         """Migrate a set of slots: mark them as migrating, move their keys, and assign them to the target.
 
-        With ``is_resumed``, an interrupted run may have left each slot at any point of that sequence.
+        :param is_resumed: whether an interrupted run began this batch, so that each slot may be at any of these steps.
         """
         source, target = self._source.connection, self._target.connection
         source_view, target_view = await asyncio.gather(
@@ -90,9 +90,9 @@ class KeyMigration:
 
     @property
     def _setslot_timeout(self) -> float:
-        """The longer timeout for a pipeline of CLUSTER SETSLOT commands.
+        """The timeout for a pipeline of CLUSTER SETSLOT commands.
 
-        Valkey waits for the node's replicas in each of these commands.
+        It is longer than the normal timeout, because Valkey waits for the node's replicas in each of these commands.
         """
         return 4 * self._access.timeout
 
@@ -127,7 +127,10 @@ def _split_into_pipelines(migrate: Command, keys: Mapping[int, Sequence[bytes]])
 
 
 class AtomicMigration:
-    """One CLUSTER MIGRATESLOTS of Valkey 9. The source keeps all keys unless it succeeds, even if the run ends."""
+    """One atomic slot migration (CLUSTER MIGRATESLOTS in Valkey 9).
+
+    The source node keeps all keys until the migration succeeds, even if the run is interrupted.
+    """
 
     def __init__(self, source: MigrationEndpoint, target: MigrationEndpoint, slots: int, route: str) -> None:
         self._route = route
@@ -140,7 +143,7 @@ class AtomicMigration:
         return f"{slot_count(self._slots)} slots {self._route}"
 
     async def start_and_wait(self, seconds: float) -> bool:
-        """Start the migration unless it has been started, and wait. Return False if it is still running."""
+        """Start the migration if needed, and wait a limited time for it to end. Return False if it is still running."""
         if self._earlier is None:
             self._earlier = frozenset(job.name for job in await self._list_migration_jobs())
             bounds = [bound for pair in slot_ranges(self._slots) for bound in pair]

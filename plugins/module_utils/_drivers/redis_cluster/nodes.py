@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The connections to the nodes of one cluster: reading a node, and the lock against other controllers."""
+"""Connects to the nodes of a Redis Cluster, reads their state, and holds the lock that excludes concurrent runs."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ _CLUSTER_VIEW = (("CLUSTER", "NODES"), ("CLUSTER", "INFO"))
 
 
 class NodeEndpoint(NamedTuple):
-    """Where a node is queried. ``names``: other hosts for which its certificate may have been issued."""
+    """The address at which a Redis node is queried. ``names``: further host names to accept in its certificate."""
 
     host: str
     port: int
@@ -37,9 +37,9 @@ class NodeEndpoint(NamedTuple):
 
 
 def node_client_port(node: Node, config: Mapping[str, Any]) -> int:
-    """Return a node's client port: the port from the source, or else ``driver_config.port``, or else 6379.
+    """Return a node's client port: the port from discovery, or else ``driver_config.port``, or else 6379.
 
-    A port that the source gives only as a hint is ignored.
+    A discovered port that is marked as only a guess (``port_is_hint``) is ignored.
     """
     return int(node.known_port or config["port"] or DEFAULT_PORT)
 
@@ -94,8 +94,8 @@ class RedisNodes:
     async def read(self, node: Node) -> NodeReport:
         """Query a node for its own view of the cluster.
 
-        Only this method opens connections. A later change therefore reaches the same server process that was read, and
-        never one that has restarted since.
+        Only this method opens connections. Later commands reuse the connection, so they never reach a server process
+        that has restarted since it was read.
 
         :raises UnreachableError: the node gave no valid reply, or is not a cluster node.
         """
@@ -117,13 +117,13 @@ class RedisNodes:
             raise NoReplyError(f"the reply from {connection} is not from Redis: {error}") from None
 
     async def lock_cluster(self, nodes: Iterable[Node]) -> Optional[str]:
-        """Lock the cluster against controllers that do not share the state directory.
+        """Lock the cluster against concurrent runs, including runs that use another state directory.
 
-        A controller names its connections to the primaries, and then looks for another such name. The lock ends with
-        the connections, so a killed run leaves none behind.
+        A run sets a special client name on its connections to the primaries, and then checks that no other client has
+        such a name. The lock is released when the connections close, so a killed run leaves no lock behind.
 
-        :returns: None if the lock is held, or else the address of the controller that holds it.
-        :raises Refused: a primary did not take the lock.
+        :returns: None if this run got the lock, or else the address of the controller that holds the lock.
+        :raises CommandRefusedError: a primary rejected one of the commands for the lock.
         """
         now = asyncio.get_running_loop().time
         deadline, connections = now() + _LOCK_WAIT, [self.connection(node) for node in nodes]

@@ -27,10 +27,11 @@ OpenSlots = Mapping[int, str]
 
 
 class ClusterNodesLine(NamedTuple):
-    """What one node knows about another, or about itself: one line of CLUSTER NODES.
+    """One line of CLUSTER NODES, in which the reporting node describes another node or itself.
 
-    ``primary``: the id of the node that it replicates. ``awaits_pong``: a ping to it has not been answered yet.
-    ``migrating`` and ``importing`` are set only in a node's line about itself.
+    ``primary``: the id of the primary that the described node replicates.
+    ``awaits_pong``: whether a ping to the described node is still unanswered.
+    ``migrating`` and ``importing``: the slots being moved out and in. A node reports these only about itself.
     """
 
     id: str
@@ -60,9 +61,9 @@ class ClusterNodesLine(NamedTuple):
 
     @property
     def as_member_entry(self) -> Member:
-        """This line as an entry of a member list.
+        """This CLUSTER NODES line, converted to an entry of a member list.
 
-        A line with the flag ``noaddr`` gives no address, because a different node now answers at its old address.
+        The address is omitted if the line has the flag ``noaddr``, which means that another node now answers there.
         """
         hosts = () if "noaddr" in self.flags or not self.port else filter(None, (self.ip, self.hostname))
         clients = tuple(Endpoint(host, self.port).authority for host in hosts)
@@ -83,7 +84,11 @@ class MigrationJob(NamedTuple):
 
 @dataclass(frozen=True)
 class NodeReport(MemberReport):
-    """What one node reported. ``lines``: by id, without handshakes. ``peer_ip``: where the controller reached it."""
+    """The state that one Redis node reported.
+
+    ``lines``: the node's CLUSTER NODES lines by node id, except those of nodes that are still in the handshake.
+    ``peer_ip``: the IP address at which the driver reached the node.
+    """
 
     lines: Mapping[str, ClusterNodesLine] = field(default_factory=dict)
     info: Mapping[str, str] = field(default_factory=dict)

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds the member table and the shard map from every node's own view. No I/O.
+"""Builds the member table and the shard map of a Redis Cluster from the reports of all nodes. No I/O.
 
-A node is the authority on its own role, its own slots and its open slots. The other nodes are the authority on its
-address and on whether it has failed.
+A node's role, slots and slot migrations are taken from its own report. Its address, and whether it has failed, are
+taken from the other nodes' reports.
 """
 
 from __future__ import annotations
@@ -40,8 +40,8 @@ _NOT_FLAGGED = "a majority of the primaries has not flagged it as failed, which 
 def merge_member_lists(reports: Iterable[NodeReport]) -> Optional[NodeReport]:
     """Choose the cluster that has the most responding nodes, and return the union of its members' lists.
 
-    Gossip has no authoritative list: a node that only one member still knows would come back to all. If all nodes are
-    empty, one of them stands for the cluster that they could form.
+    The union is needed because gossip spreads a node back to all members as long as one member still lists it. If all
+    nodes are empty, one of them is chosen as the start of a new cluster.
 
     :returns: None if no node responded, or if two clusters have equally many nodes.
     """
@@ -62,9 +62,9 @@ def merge_member_lists(reports: Iterable[NodeReport]) -> Optional[NodeReport]:
 
 
 def is_foreign_node(report: NodeReport, main: NodeReport) -> bool:
-    """Return True if the node of ``report`` is not a member of the cluster of ``main``.
+    """Return True if the reporting node is not a member of the managed cluster.
 
-    Being listed is not enough: a member that was reset may have joined another cluster since.
+    A node that the cluster still lists can be foreign too: it may have been reset and joined another cluster.
     """
     if report.id not in main.ids:
         return True
@@ -72,7 +72,7 @@ def is_foreign_node(report: NodeReport, main: NodeReport) -> bool:
 
 
 def _group_nodes_by_cluster(reports: Mapping[str, NodeReport]) -> list[list[NodeReport]]:
-    """Group the nodes that list each other."""
+    """Group the nodes into clusters. Nodes that list each other belong to the same cluster."""
     groups, left = [], dict(sorted(reports.items()))
     while left:
         group = [left.pop(next(iter(left)))]
@@ -122,10 +122,10 @@ def find_unlinked_member_pairs(reports: Mapping[str, NodeReport]) -> list[tuple[
 
 
 class TableBuilder:
-    """Completes the table of one observation.
+    """Adds the Redis-specific facts, such as shards and problems, to the member table of one observation.
 
     :param desired: the nodes that are to be members.
-    :param rules: has the options ``replicas`` and ``rebalance``.
+    :param rules: the driver's rules, which hold the options ``replicas`` and ``rebalance``.
     """
 
     def __init__(self, snapshot: ClusterSnapshot[NodeReport], desired: AbstractSet[str], rules: ShardedRules) -> None:
@@ -178,7 +178,7 @@ class TableBuilder:
         )
 
     def _peer_lines_about_member(self, number: str) -> list[ClusterNodesLine]:
-        """Return what the other responding members know about a member."""
+        """Return the CLUSTER NODES lines in which the other responding members describe this member."""
         return [one.lines[number] for one in self._reports.values() if one.id != number and number in one.lines]
 
     @cached_property
@@ -262,7 +262,7 @@ class TableBuilder:
         )
 
     def _describe_spare_nodes(self, shards: ShardMap) -> str:
-        """Return a note that names the empty nodes which get neither slots nor a primary under the current options."""
+        """Return a note naming the empty nodes that the current options use neither as a primary nor as a replica."""
         spares = [
             name for name in sorted(self._running_members & self._desired) if shards.members[name].is_empty_primary
         ]
@@ -290,7 +290,8 @@ class TableBuilder:
     def _describe_disagreements(self) -> Iterator[str]:
         """Yield a message for each fact on which the members do not agree yet, such as the owner of a slot.
 
-        Gossip normally resolves these. Moving slots before then could leave a slot with the wrong owner.
+        Gossip normally resolves such disagreements. Moving slots before it does could leave a slot with the wrong
+        owner.
         """
         owners = [report for report in self._reports.values() if report.own_line.slots]
         wait = "This normally clears within cluster-node-timeout"
@@ -311,10 +312,10 @@ class TableBuilder:
                     yield f"{self._names[report.id]} does not yet report cluster_state:ok. {wait}"
 
     def _find_open_migration(self) -> tuple[Optional[Migration], str]:
-        """Return the slot migration that an interrupted run left open, or a message about any other migration.
+        """Return the slot migration that an interrupted run left unfinished, or a message if another tool started it.
 
-        A run migrates the highest slots of the source, several at a time, whereas redis-cli migrates the lowest, one at
-        a time. Any controller can therefore recognise an interrupted run from the open slots, without stored state.
+        This driver migrates the source node's highest slots, several at a time, whereas redis-cli migrates the lowest
+        slots, one at a time. The slot numbers therefore show which tool started a migration, without any stored state.
         """
         primaries = {number: report.own_line for number, report in self._reports.items() if not report.own_line.primary}
         for number in primaries:
@@ -368,10 +369,10 @@ def _union_of_slot_sets(sets: Iterable[int]) -> int:
 
 
 def _describe_missing_quorum(entries: Sequence[MemberEntry]) -> str:
-    """Return a message if a majority of the primaries is not running, and otherwise an empty string.
+    """Return a message if too few primaries are running to form a majority, and otherwise an empty string.
 
-    There is no message if every member that is not running has lost its data. The quorum guards against a partition,
-    and such members cannot be running as a second cluster on the other side of one.
+    The check guards against changing one side of a network partition. It is skipped if all stopped members have lost
+    their data, because those members cannot be running on the other side of a partition.
     """
     voters = [entry for entry in entries if entry.voter]
     running = sum(entry.state == RUNS for entry in voters)

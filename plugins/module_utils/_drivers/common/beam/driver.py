@@ -39,7 +39,7 @@ BEAM_OPTIONS: Mapping[str, Option] = {
 
 
 def check_transport_fits_strategy(config: Mapping[str, Any], strategy: str, options: StrategyOptions) -> None:
-    """Check that the transport can reach the nodes of the strategy.
+    """Check that the configured transport can be used with the discovery strategy.
 
     :raises OptionError: ``port_forward`` is used with a strategy other than ``kubernetes``.
     """
@@ -52,12 +52,15 @@ def check_transport_fits_strategy(config: Mapping[str, Any], strategy: str, opti
 
 
 def warn_of_overridden_ports(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
-    """Return a warning if ``port`` overrides the ports in a static list."""
+    """Return a warning if the driver's option ``port`` overrides the ports in a static list of nodes."""
     return overridden_port_warnings("port", config["port"], {node.name: node.known_port for node in nodes})
 
 
 class BeamDriver(Driver):
-    """The base of drivers that observe Erlang nodes over persistent connections. A subclass connects and prunes."""
+    """The base class of drivers that read Erlang nodes over persistent connections.
+
+    Each subclass implements how nodes are added and removed.
+    """
 
     _poll = 0.1
 

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds the calls in which a member evaluates Erlang code, given as source text or as forms.
+"""Builds the remote calls that make a member evaluate Erlang code, given as source text or as syntax trees.
 
-Forms follow the Abstract Format of the ERTS User's Guide, with 0 for each line number.
+A syntax tree is called a form. Forms follow the Abstract Format of the ERTS User's Guide, with 0 for each line number.
 """
 
 from __future__ import annotations
@@ -69,7 +69,7 @@ def erlang_if(condition: Form, yes: Form, no: Form) -> Form:
 
 
 def try_catch(body: Form, handler: Form) -> Form:
-    """Build ``try Body catch _:_ -> Handler end``. Variables that the body binds are unbound in the handler."""
+    """Build the Erlang expression ``try Body catch _:_ -> Handler end``. Handler cannot use Body's variables."""
     any_exception = erlang_tuple(erlang_variable("_"), erlang_variable("_"), erlang_variable("_"))
     return (Atom("try"), 0, [body], [], [(Atom("clause"), 0, [any_exception], [], [handler])], [])
 
@@ -90,9 +90,9 @@ def list_comprehension(pattern: Form, source: Form, value: Form) -> Form:
 
 
 def eval_call(expression: Form, bindings: Mapping[str, Any]) -> RemoteCall:
-    """Build the call that evaluates a form on a member.
+    """Build the remote call that evaluates an Erlang syntax tree (a form) on a member.
 
-    :param bindings: the values of its variables, by name.
+    :param bindings: the values of the form's variables, by name.
     """
     # erl_eval:expr/5 only evaluates, whereas expr/2 also runs erl_lint on every call.
     no_handler = Atom("none")
@@ -101,10 +101,12 @@ def eval_call(expression: Form, bindings: Mapping[str, Any]) -> RemoteCall:
 
 
 def eval_script_call(source: str, bindings: Mapping[str, Any]) -> RemoteCall:
-    """Build the call that parses and evaluates source text on a member. Long code is unreadable as forms.
+    """Build the remote call that parses and evaluates Erlang source text on a member.
 
-    :param source: expressions, the last of which yields the answer. It never contains outside data.
-    :param bindings: the values of its variables, by name.
+    Use this function for long code, which would be unreadable if written as a syntax tree.
+
+    :param source: Erlang expressions; the last one gives the result. Pass outside data only through ``bindings``.
+    :param bindings: the values of the source's variables, by name.
     """
     second, none = erlang_integer(2), erlang_atom("none")
     tokens = erlang_call("erlang", "element", second, erlang_call("erl_scan", "string", erlang_variable("Source")))

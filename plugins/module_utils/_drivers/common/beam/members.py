@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads the views of Erlang nodes and calls them, over connections that stay open."""
+"""Reads the peer lists of Erlang nodes and makes remote calls on them, over connections that stay open."""
 
 from __future__ import annotations
 
@@ -28,10 +28,10 @@ WATCH_SECONDS = 1.0
 
 
 class BeamMembers:
-    """The members of a cluster of Erlang nodes, whatever application they run.
+    """A client for all members of a cluster of Erlang nodes, whatever application they run.
 
-    :param config: the driver's config.
-    :param query_for: builds the view query for a set of desired names.
+    :param config: the driver's options.
+    :param query_for: takes the names of the desired nodes, and builds the query that reads a member's peers.
     """
 
     def __init__(
@@ -55,7 +55,7 @@ class BeamMembers:
     async def observe(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], retry_unreachable: bool
     ) -> Observation:
-        """Read the views of the desired nodes concurrently, then those of the in-scope peers that they list.
+        """Read the peer lists of the desired nodes concurrently, then of any listed peers that ``in_scope`` accepts.
 
         :param retry_unreachable: also query nodes that were unreachable before.
         """
@@ -75,14 +75,14 @@ class BeamMembers:
         return Observation(views, {name: why for name, why in self._unreachable.items() if name in relevant})
 
     async def views(self, nodes: Sequence[Node], desired: frozenset[str]) -> dict[str, View]:
-        """Return the views of the ``nodes`` that respond."""
+        """Query the nodes, and return the peer list of each node that responds."""
         to_query = [node for node in nodes if node.name not in self._unreachable]
         await self.prepare_queries(to_query, desired)
         results = await asyncio.gather(*map(self._view_or_mark_unreachable, to_query))
         return {view.observer: view for view in results if view}
 
     def set_desired_nodes(self, desired: Sequence[Node]) -> frozenset[str]:
-        """Keep the desired nodes, to locate nodes that are given by name alone. Return their names."""
+        """Store the desired nodes, so that their addresses can later be found by name, and return their names."""
         self._desired = {node.name: node for node in desired}
         ports = {node.port for node in desired}
         self._common_port = ports.pop() if len(ports) == 1 else None
@@ -98,16 +98,16 @@ class BeamMembers:
             self._connections.pop(name).close()
 
     async def prepare_queries(self, nodes: Sequence[Node], desired: frozenset[str]) -> None:
-        """Prepare to :meth:`read` these nodes concurrently: build the query, and look up their ports."""
+        """Build the query and look up the ports of the given nodes, so that they can then be read concurrently."""
         if self._query.desired != desired:
             self._query = self._query_for(desired)
         await self._opener.look_up_ports([node for node in nodes if not self.is_responding(node.name)])
         self._slots = asyncio.Semaphore(self._parallel)
 
     async def read(self, node: Node) -> View:
-        """Return the view of one node, and close its connection if the query fails.
+        """Return one node's peer list. If the query fails, close the connection to the node.
 
-        :raises UnreachableError: the node returned no view.
+        :raises UnreachableError: the node returned no peer list.
         """
         try:
             return await self._read_view(node, self._slots or asyncio.Semaphore(1))
@@ -118,16 +118,16 @@ class BeamMembers:
             raise
 
     async def view(self, node: Node) -> View:
-        """Return the view of one node. Unlike in :meth:`views`, a failure does not mark the node as unreachable.
+        """Return one node's peer list, without recording the node as unreachable if the query fails.
 
-        :raises UnreachableError: the node returned no view.
+        :raises UnreachableError: the node returned no peer list.
         """
         return await self._read_view(node, asyncio.Semaphore(1))
 
     async def call(self, name: str, call: RemoteCall, extra: float = 0.0) -> Any:
-        """Make one call on a connected member.
+        """Make one remote call on a connected member.
 
-        :param extra: seconds added to the driver's timeout, for a call that may block for long.
+        :param extra: seconds added to the driver's timeout, for a call that may take a long time.
         :raises UnreachableError: the member no longer responds.
         :raises BadRpc: the call failed on the member.
         """
@@ -174,7 +174,10 @@ class BeamMembers:
         return await query.view(connection, answers)
 
     def _add_address_and_port(self, node: Node) -> Node:
-        """Add the address and port to a node that has only a name. An undesired member probably has the common port."""
+        """Fill in the address and port of a node that has only a name.
+
+        A desired node gets the values from discovery. Any other node gets the desired nodes' common port, as a guess.
+        """
         if node.address or node.port:
             return node
         return self._desired.get(node.name) or node._replace(port=self._common_port, port_is_hint=True)
@@ -200,10 +203,11 @@ class BeamMembers:
 
 
 class RemovalResult(NamedTuple):
-    """The result of watching a removal.
+    """The result of checking whether removed nodes have disappeared from the remaining members' lists.
 
-    ``listed``: the pruned nodes that a remaining member still lists. ``answered``: whether any remaining member
-    responded. If none did, all pruned nodes count as listed, because the removal was not observed.
+    ``listed``: the removed nodes that a remaining member still lists. If no member responded, all removed nodes count
+        as still listed.
+    ``answered``: whether any remaining member responded.
     """
 
     listed: frozenset[str]
@@ -216,7 +220,7 @@ class RemovalResult(NamedTuple):
 async def watch_removal(
     members: BeamMembers, gone: frozenset[str], staying: Sequence[Node], watch_seconds: float = WATCH_SECONDS
 ) -> RemovalResult:
-    """Poll the remaining members until none lists a node of ``gone``, then for ``watch_seconds`` seconds more."""
+    """Poll the remaining members until none lists a removed node, then for ``watch_seconds`` seconds more."""
     names = frozenset(node.name for node in staying)
     removal = RemovalResult(gone, False)
 

@@ -29,16 +29,16 @@ _LOCALHOST = "127.0.0.1"
 
 
 class Transport:
-    """Direct connections. A subclass reaches members in another way."""
+    """The default transport, which connects to Erlang nodes directly. Subclasses reach the nodes in other ways."""
 
     def __init__(self) -> None:
         self._ports: dict[str, int] = {}
 
     async def look_up_ports(self, nodes: Sequence[Node], epmd_port: int) -> None:
-        """Query each epmd that several of these nodes share once, for the ports of all of them.
+        """Look up the ports of nodes that share an epmd (the Erlang port mapper), with one query for each epmd.
 
-        :meth:`open` looks up any port that is still missing, and reports errors. Each answer is used for one connection
-        only, since a restarted node has another port.
+        Errors are left to :meth:`open`, which looks up any port that is still missing. Each port is used for only one
+        connection, because a node gets a new port when it restarts.
         """
         by_host: dict[str, list[Node]] = {}
         for node in nodes:
@@ -58,7 +58,7 @@ class Transport:
         """Connect to a node.
 
         :param options: the other parameters of :meth:`NodeConnection.open`.
-        :raises UnreachableError: it cannot be reached.
+        :raises UnreachableError: the node cannot be reached.
         """
         port = port or self._ports.pop(node.name, None)
         return await NodeConnection.open(
@@ -80,7 +80,7 @@ async def _query_epmd_ports(host: str, epmd_port: int) -> dict[str, int]:
 
 
 def _all_addresses(node: Node) -> list[str]:
-    """Return all addresses that the source has for a node."""
+    """Return all addresses that discovery found for a node."""
     listed = node.attributes.get(ADDRESSES)
     if not isinstance(listed, (list, tuple)):
         return []
@@ -96,7 +96,10 @@ def _host_of_node(node: Node) -> str:
 
 
 class PortForwardTransport(Transport):
-    """Connections through the API server of strategy ``kubernetes`` into the network of the node's pod."""
+    """A transport that reaches each Erlang node through a Kubernetes port-forward to the node's pod.
+
+    It uses the same API server as the discovery strategy ``kubernetes``.
+    """
 
     def __init__(self, source: Source) -> None:
         require_websockets()
@@ -105,7 +108,7 @@ class PortForwardTransport(Transport):
         self._forwards: set[PortForward] = set()
 
     async def look_up_ports(self, nodes: Sequence[Node], epmd_port: int) -> None:
-        """Do nothing: no two pods share an epmd."""
+        """Do nothing. Port lookups cannot be combined, because each pod has its own epmd (Erlang port mapper)."""
 
     async def open(
         self, node: Node, *, timeout: float, cookie: str, port: Optional[int], **options: Any
@@ -148,7 +151,7 @@ class PortForwardTransport(Transport):
             await asyncio.wait(ending)
 
     async def _api_server(self, deadline: float) -> ApiServer:
-        """Return the API server, which is opened once for all members of a round."""
+        """Return the Kubernetes API client, which is created once per round and shared by all members."""
         if not self._server:
             self._server = asyncio.ensure_future(ApiServer.open(self._config, deadline))
             self._server.add_done_callback(_silence_task_exception)
@@ -176,7 +179,10 @@ class PortForwardTransport(Transport):
         return Pod(str(namespace), str(pod_name))
 
     async def _find_undesired_member_pod(self, name: str, server: ApiServer, deadline: float) -> Pod:
-        """Find the pod of an undesired member from its name, which is untrusted: members can list any name."""
+        """Find the pod of an undesired member from the member's node name.
+
+        The name is untrusted input, because it comes from another member's peer list.
+        """
         trace = pod_hints_from_node_name(name.partition("@")[2], self._config["mode"], self._config["cluster_domain"])
         namespaces = trace.candidate_namespaces(server.connection.namespaces(self._config)) if trace else []
         if not trace or not namespaces:
@@ -200,7 +206,7 @@ class PortForwardTransport(Transport):
 
 
 def _silence_task_exception(server: asyncio.Task[ApiServer]) -> None:
-    """Keep asyncio from logging an exception as never retrieved where all tasks that waited for it are cancelled."""
+    """Mark a task's exception as retrieved, so that asyncio does not log it when all waiters have been cancelled."""
     if not server.cancelled():
         server.exception()
 
@@ -212,7 +218,7 @@ def _format_namespaces(namespaces: list[str]) -> str:
 def _add_port_forward_error(
     error: UnreachableError, name: str, pod: Pod, forwards: list[PortForward], has_epmd: bool
 ) -> UnreachableError:
-    """Add to an error the problem that the pod's end of a port-forward reported, if any."""
+    """Extend a connection error with the error that Kubernetes reported for the port-forward, if any."""
     problem = next((forward.problem for forward in forwards if forward.problem), None)
     if not problem:
         return type(error)(f"{error.reason} (port-forward to {pod})", error.silent, error.answers_as, error.is_down)

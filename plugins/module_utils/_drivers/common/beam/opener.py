@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Opens connections to Erlang nodes with the topology's cookie and transport, and lists the phases that can fail."""
+"""Opens connections to Erlang nodes with the configured cookie and transport, and lists the steps that can fail."""
 
 from __future__ import annotations
 
@@ -42,10 +42,10 @@ _NODE_PHASES = (
 
 
 class ConnectionOpener:
-    """Opens all connections of one topology in the same way.
+    """Opens connections to the Erlang nodes of one topology, all with the same cookie, TLS settings and transport.
 
     :raises OptionError: a file with a cookie, a certificate or a key cannot be used.
-    :raises MissingLibraryError: this Python lacks a library that the transport needs.
+    :raises MissingLibraryError: a Python library that the transport needs is not installed.
     """
 
     def __init__(self, topology: Topology) -> None:
@@ -56,16 +56,16 @@ class ConnectionOpener:
         self.transport = PortForwardTransport(topology.source) if forwards else Transport()
 
     async def look_up_ports(self, nodes: Sequence[Node]) -> None:
-        """Look up the ports of nodes that are about to be opened, with one query for each shared epmd."""
+        """Look up the nodes' ports before connecting, with one query for each epmd that several nodes share."""
         if not self._config["port"]:
             await self.transport.look_up_ports(
                 [node for node in nodes if not node.known_port], self._config["epmd_port"]
             )
 
     async def open(self, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
-        """Connect to a node, trying each spelling of the cookie.
+        """Connect to a node, trying each possible encoding of the cookie.
 
-        :param calls: the first calls, which are sent with the handshake.
+        :param calls: the first remote calls, which are sent with the handshake.
         :raises UnreachableError: the node cannot be reached.
         """
         *others, last = self._cookies
@@ -80,7 +80,7 @@ class ConnectionOpener:
             raise
 
     async def _open_with_cookie(self, cookie: str, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
-        """Connect to a node on its configured port, else through epmd, else on the port that discovery reports."""
+        """Connect to a node with one cookie. The port comes from the options, else from epmd, else from discovery."""
         try:
             return await self._open_at_port(self._config["port"] or node.known_port, cookie, node, calls)
         except EpmdUnreachable as no_epmd:
@@ -111,6 +111,6 @@ class ConnectionOpener:
 
 
 def connection_phases(config: Mapping[str, Any]) -> Sequence[ConnectionPhase]:
-    """Return the phases of reading a member with this driver config."""
+    """Return the steps needed to connect to a member and read it, which depend on the driver's options."""
     forward = (_FORWARD_PHASE,) if config["transport"] == PORT_FORWARD else ()
     return (*forward, *(() if config["port"] else (_EPMD_PHASE,)), *_NODE_PHASES)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The interface through which a driver queries an Erlang node for its view."""
+"""The interface through which a driver queries an Erlang node for its view (its list of peers)."""
 
 from __future__ import annotations
 
@@ -15,26 +15,26 @@ from ...._model.observation import View
 
 
 class ViewQuery:
-    """The base class of all view queries.
+    """The base class of the queries that read an Erlang node's view (its list of peers).
 
-    ``desired``: the names of the desired nodes. ``calls``: sent to each member, together with the handshake if the
-    connection is new.
+    ``desired``: the names of the desired nodes.
+    ``calls``: the remote calls to make on each member. On a new connection they are sent together with the handshake.
     """
 
     desired: frozenset[str]
     calls: Sequence[RemoteCall]
 
     async def view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> View:
-        """Build the member's view from the answers, making further calls if needed.
+        """Build the member's peer list from its replies, making further remote calls if needed.
 
-        :param answers: one for each of ``calls``.
-        :raises UnreachableError: a call failed on the member, or its answer is malformed.
+        :param answers: the member's reply to each of this query's ``calls``.
+        :raises UnreachableError: a call failed on the member, or a reply is malformed.
         """
         raise NotImplementedError
 
 
 def result_or_raise(answer: CallResult) -> Any:
-    """Return the value of a call.
+    """Return the result of a remote call.
 
     :raises UnreachableError: the call failed on the member.
     """

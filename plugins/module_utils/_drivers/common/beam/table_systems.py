@@ -1,11 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Erlang applications that keep a member table, where links alone do not decide membership.
+"""The Erlang applications that keep their own member table, so that being connected does not make a node a member.
 
-The other members treat a disconnected node as a network partition (on RabbitMQ 3.10, ``global:disconnect()`` on a
-member forces a restart of its application). Linking a node that is not in the table, or that was partitioned, does not
-make it a member. A new link is harmless for Mnesia.
+Disconnecting a node does not remove it: the other members see a network partition (on RabbitMQ 3.10,
+``global:disconnect()`` on a member forces a restart of its application). Connecting a node that is not in the table, or
+that was partitioned, does not add it. For Mnesia, a new connection does no harm.
 """
 
 from __future__ import annotations
