@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -19,6 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import MaintenanceRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
 
 from tests.harness.ansible.command import Ansible
@@ -27,6 +29,7 @@ from tests.harness.erlang.clusters import heal, topology
 from tests.harness.erlang.ejabberd import Ejabberd, ejabberds, partition, wait_down
 from tests.harness.loopback import free_port
 from tests.harness.outcomes import problem_of
+from tests.harness.rolling import maintain_once
 from tests.harness.waiting import wait_until
 
 DRIVER: dict[str, Any] = {"driver": "ejabberd"}
@@ -89,6 +92,18 @@ def test_fresh_nodes_form_a_cluster_and_a_second_run_changes_nothing(
     )
     assert outcome(result) == (False, True, {})
     assert result["islands"] == [sorted(node.name for node in three_members)]
+
+
+def test_maintenance_ends_only_when_the_member_is_back(three_members: list[Ejabberd], tmp_path: Path) -> None:
+    *others, member = three_members
+    chat = topology([node.name for node in three_members], member.port, **DRIVER)
+    assert maintain_once(chat, tmp_path, MaintenanceRequest(member.name, True, 60)).get("operations") == ["record"]
+    member.kill()
+    early = maintain_once(chat, tmp_path, MaintenanceRequest(member.name, False, 1))
+    member.start()
+    assert member.name in early["msg"]
+    assert maintain_once(chat, tmp_path, MaintenanceRequest(member.name, False, 60)).get("operations") == ["clear"]
+    assert all(member.name in node.running() for node in others)
 
 
 def test_erlang_driver_with_the_ejabberd_preset_equals_the_ejabberd_driver(three_members: list[Ejabberd]) -> None:

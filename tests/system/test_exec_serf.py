@@ -14,12 +14,14 @@ import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import MaintenanceRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect_cluster
 
 from tests.harness.ansible.command import RUNNER, Ansible
 from tests.harness.clock import within
 from tests.harness.erlang.clusters import with_warnings
 from tests.harness.exec.serf import Agent, agents, documented_inventory, is_whole, join, topology, wait_failed
+from tests.harness.rolling import maintain_once
 
 MEMBERSHIP = "selfheal.cluster.membership"
 
@@ -201,3 +203,20 @@ def test_agent_with_a_different_name_is_neither_connected_nor_pruned() -> None:
         assert result["refused"] == [{"node": "web3", "action": "prune", "operation": None, "reason": "other_name"}]
         assert "another name for it (web3)" in result["unreachable_nodes"]["webX"]
         assert is_whole(nodes)
+
+
+@pytest.mark.long
+def test_agent_is_joined_again_when_its_maintenance_ends(tmp_path: Path) -> None:
+    with agents(3) as nodes:
+        join(nodes)
+        web, old = parse_topology(topology(nodes)), nodes[2]
+        assert maintain_once(web, tmp_path, MaintenanceRequest(old.name, True, 60)).get("operations") == ["record"]
+        old.serf("leave")
+        old.process.wait(60)
+        nodes[2] = new = Agent(old.name, old.address)
+        try:
+            new.wait_ready()
+            ended = maintain_once(web, tmp_path, MaintenanceRequest(new.name, False, 60))
+            assert (ended.get("msg"), statuses(new.name, nodes)) == (None, {"alive"})
+        finally:
+            new.kill()
