@@ -145,6 +145,7 @@ SUITES = {
                 "Knot": "3.4",
                 "BIND": "9.20",
                 "etcd": "3.5",
+                "Valkey": "8",
             },
         ),
         Suite(
@@ -167,7 +168,7 @@ SUITES = {
         ),
         *(
             Suite(f"{name.lower()}-{series}", "conda-forge", {name: series}, from_conda=True)
-            for name, series in (("Redis", "8"), ("Valkey", "8"), ("Valkey", "9"))
+            for name, series in (("Redis", "8"), ("Valkey", "9"))
         ),
     )
 }
