@@ -47,7 +47,7 @@ from .._rules.base import Rules
 OutcomeCallback = Callable[[Action, Outcome], None]
 """The callback that takes the outcome of an action."""
 Problems = Mapping[Action, Optional[str]]
-"""For each action the reason why it failed, or None if it is done."""
+"""A map from each action to its error message, or to None if the action succeeded."""
 _ALWAYS_QUERIED = 64
 NOT_QUERIED = Unreachable(
     "the node was not queried, because the members list too many nodes that the source does not", phase="none"
@@ -70,12 +70,12 @@ class Driver:
     """
 
     preparation: str = ""
-    """What the driver does before the first change of a run, as check mode reports it."""
+    """A description of the driver's preparation for the first change of a run, for check mode to report."""
     phases: Sequence[ConnectionPhase] = (
         ConnectionPhase("view", "check how the driver reads the members", "architecture.rst"),
     )
     listed_as: Mapping[str, str] = MappingProxyType({})
-    """The name under which the source last listed each member of a table, by ID. Runs set it before they observe."""
+    """The name that discovery last gave each member, by member id. A run sets it before reading the cluster."""
 
     _rules: Rules
 

@@ -38,13 +38,13 @@ from .common.polling import observe_until_settled, poll_until
 _POLL_SECONDS = 0.5
 _RETRY_POLL = 0.25
 _FALLBACK_DELAY = 0.25
-"""Seconds after which a member that has not responded is also queried at its own address, so both waits overlap."""
+"""Seconds after which an unresponsive member is also queried at its address in the member list, to overlap timeouts."""
 _ELECTION_TIMEOUT = 8.0
 """Seconds for the election of a leader."""
 _RETRY_TIMEOUT = 8.0
 """Seconds for which a change is retried while the cluster refuses it temporarily."""
 _PROPAGATION_TIMEOUT = 10.0
-"""Seconds for all members to show a change."""
+"""Seconds to wait for a change to appear in the lists of all members."""
 _LISTED_TWICE = (
     "it has the same member id or address as {}: list each server once (with strategy dns, set config.types to A or "
     "AAAA)"

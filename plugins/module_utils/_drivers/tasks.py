@@ -20,9 +20,9 @@ from .base import Driver, OutcomeCallback, Problems, report_action_outcomes
 
 CONNECT, DISCONNECT = "connect", "disconnect"
 MAX_POLLS = 5
-"""How many times the views are read while waiting for an action to take effect."""
+"""The maximum number of times that the member lists are read while waiting for an action to take effect."""
 POLL_INTERVAL = 1.0
-"""Seconds between two reads."""
+"""Seconds between two reads of the member lists."""
 OPTIONS = DriverOptions()
 
 

@@ -93,7 +93,7 @@ class NodePorts(NamedTuple):
 
 _NO_PORTS = NodePorts(None, None)
 _endpoint = lru_cache(maxsize=4096)(try_parse_endpoint)
-"""Parses a URL once. Each observation compares the same few URLs many times."""
+"""A cached URL parser. Each observation compares the same few URLs many times."""
 R = TypeVar("R", bound=MemberReport)
 
 

@@ -12,9 +12,9 @@ from ..._model.observation import Observation
 
 _POLL_SECONDS = 0.1
 SETTLE_TIMEOUT = 15.0
-"""Seconds to wait for a mesh to complete its links. 20 to 50 Erlang nodes need up to 4."""
+"""Seconds to wait for all nodes to connect to each other. 20 to 50 Erlang nodes need up to 4 seconds."""
 UNCHANGED_TIMEOUT = 5.0
-"""Seconds without a change in the views after which the wait ends."""
+"""Seconds after which the driver stops waiting if no member's peer list has changed."""
 
 
 async def poll_until(holds: Callable[[], Awaitable[bool]], seconds: float, poll: float = _POLL_SECONDS) -> bool:

@@ -43,7 +43,7 @@ from .view import IS_LOADED, KNOWN_NODES, RUNNING_NODES, TABLES_WITH_RECORDS
 _JOIN_TIMEOUT = 120.0
 """Seconds for a joining node to copy the whole database. An empty database takes about one second."""
 _LISTED_TIMEOUT = 10.0
-"""Seconds within which both nodes must list each other, counted from when both have loaded their tables."""
+"""Seconds to wait for a joining node and a member to list each other, after both have loaded their tables."""
 _STILL_LISTED = "a member still lists it"
 _FORGET_TIMEOUT = 10.0
 """Seconds for Mnesia to notice that a node has halted, and to remove it from the schema."""

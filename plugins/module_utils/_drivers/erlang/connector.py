@@ -57,11 +57,11 @@ The reconnect covers a run that was killed, or a member that left only after the
 member is linked by then. The code returns the value of ``LEAVE``.
 """
 _CONNECT_TIMEOUT = 8.0
-"""Seconds: connect_node to a host that drops packets blocks for net_setuptime, which is 7 by default."""
+"""Seconds to wait for a connect. It exceeds Erlang's net_setuptime (7 s), the wait for a host that drops packets."""
 _LEAVE_TIMEOUT = 5.0
-"""Seconds within which all desired nodes have to drop a node that left."""
+"""Seconds to wait for all desired nodes to stop listing a node that left."""
 _RECONNECT_DELAY = 15.0
-"""Seconds after which a node that left reconnects by itself. This leaves time to rejoin other nodes first."""
+"""Seconds after which a node that was made to leave reconnects by itself. The delay lets other nodes rejoin first."""
 
 
 class ErlangConnector:

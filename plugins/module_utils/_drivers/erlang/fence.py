@@ -69,7 +69,7 @@ LEAVE = erlang_if(
     erlang_call("global", "disconnect"),
     erlang_atom(_MUST_LEAVE),
 )
-"""Erlang code that makes a member drop all its links; see :func:`needs_fallback_leave_call`."""
+"""Erlang code that makes a member disconnect from all peers, or report that its OTP version is too old for this."""
 _CHANGE_COOKIES_AND_LEAVE = erlang_block(
     erlang_match(
         _BEFORE,

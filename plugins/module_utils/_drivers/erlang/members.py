@@ -26,8 +26,10 @@ from .table_probe import build_table_probe_call, parse_table_report
 from .view import MemberState, StateQuery, view_from_state
 
 _SERVER_TIMEOUT = 2.0
-"""Seconds for a member's ``global`` or RabbitMQ to respond. After that the member is read without that server, and
-does not count as unresponsive."""
+"""Seconds to wait for a member's ``global`` name server or RabbitMQ to respond.
+
+After a timeout, the member is read without that service's data, and still counts as responding.
+"""
 
 
 @dataclass

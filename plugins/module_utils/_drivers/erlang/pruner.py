@@ -32,11 +32,11 @@ from .members import ErlangMembers
 from .mfa import CustomFunction
 
 _SYNC_TIMEOUT = 10.0
-"""Seconds to wait for ``global`` to synchronise on all members before the prune is abandoned."""
+"""Seconds to wait for Erlang's ``global`` server to synchronise on all members, before a removal is abandoned."""
 _DISCONNECT_TIMEOUT = 5.0
-"""Seconds within which a node that drops its links one by one has to drop all of them."""
+"""Seconds to wait for a node to close all its connections, when it has to close them one by one."""
 _FENCE_WATCH_SECONDS = 10.0
-"""Seconds to watch that a fenced node stays out. An unfenced node that reconnects itself takes under a second."""
+"""Seconds to keep checking that a fenced node stays out. Without a fence, a node can reconnect in under a second."""
 _MAX_ATTEMPTS = 3
 _RECONNECTED = "it reconnected by itself: stop the code on the node that reconnects it, or set policy.fence"
 

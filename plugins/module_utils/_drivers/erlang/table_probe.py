@@ -47,7 +47,7 @@ MAY_HAVE_TABLE = erlang_operator(
         for module in ("rabbit", "mnesia")
     ),
 )
-"""A cheap test for RabbitMQ or Mnesia on a member. Once an application has started, its module stays loaded."""
+"""Erlang code that cheaply detects RabbitMQ or Mnesia on a node: their modules stay loaded once they have started."""
 
 _RABBIT_NODE_MONITOR = erlang_atom("rabbit_node_monitor")
 _QUERY_MONITOR = erlang_call(

@@ -35,7 +35,7 @@ _LONG_AGO = 10**9
 _NOW = erlang_call("erlang", "monotonic_time", erlang_atom("second"))
 _REJOIN_MARK_KEY = erlang_atom("selfheal_cluster_rejoined")
 MARK_REJOIN = erlang_call("persistent_term", "put", _REJOIN_MARK_KEY, _NOW)
-"""Erlang code with which a member records that it is about to leave and rejoin. A restart discards the mark."""
+"""Erlang code that records on a member that it is about to leave and rejoin. A restart discards the record."""
 
 _DESIRED, _VISIBLE, _MISSING = (erlang_variable(name) for name in ("Desired", "Visible", "Missing"))
 _COMPARE = (

@@ -22,11 +22,11 @@ from .replies import Status, id_to_decimal, parse_member_list
 
 _FIRST_POLL, _LAST_POLL = 0.01, 0.5
 _STALLED = 8.0
-"""Seconds without a new entry after which a learner counts as cut off. etcd 3.5 can take minutes to report that."""
+"""Seconds without a new log entry after which a learner counts as cut off. etcd 3.5 can take minutes to notice."""
 _NOTHING_DONE_CODES = (3, 5, 7, 9, 12, 16)
-"""The gRPC status codes that prove that nothing was done. After any other code the change may still be committed."""
+"""The gRPC status codes that prove that a change was not made. After any other code it may still be committed."""
 _NOTHING_DONE_TEXTS = ("unhealthy cluster", "no leader", FOR_LEARNER, "not enough started members")
-"""etcd's errors that prove that nothing was done, whatever their code."""
+"""Parts of etcd's error messages that prove that a change was not made, whatever the status code."""
 _LEARNER_BEHIND_TEXT = "in sync with leader"
 
 

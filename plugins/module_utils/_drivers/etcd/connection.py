@@ -25,7 +25,7 @@ CONNECTION, ANSWER = "connection", "answer"
 """The phases of a request."""
 _MAX_BYTES = 16 * 1024 * 1024
 _IDLE_TIMEOUT = 30.0
-"""Seconds without a byte after which a streamed reply counts as interrupted."""
+"""Seconds without any data after which a streamed reply counts as interrupted."""
 
 
 class NotConnectedError(UnreachableError):

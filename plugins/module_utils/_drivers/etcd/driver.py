@@ -38,7 +38,7 @@ _MEMBER_ID = re.compile(r"[0-9A-Fa-f]{1,16}")
 _CATCH_UP_SECONDS = 30.0
 """Seconds for which a run waits for a learner to catch up. A learner with little data takes 0.2 s."""
 _SNAPSHOT_MAX_AGE = 600.0
-"""Seconds after which another snapshot is saved before a change. Only a loop lasts that long."""
+"""Seconds after which a snapshot is too old, so that a long-running loop saves a new one before the next change."""
 
 
 def _check_member_ids(option: str, value: Sequence[str]) -> None:

@@ -40,7 +40,7 @@ _ADVICE = {
     ),
     "HTTP request to an HTTPS server": "Set driver_config.tls",
 }
-"""The advice for the plain-text errors of etcd's HTTP server, by a part of their text."""
+"""A map from part of a plain-text error of etcd's HTTP server to the advice for that error."""
 
 
 class EtcdRefusedError(ClusterError):

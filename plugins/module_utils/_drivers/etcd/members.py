@@ -26,7 +26,7 @@ from .table_builder import MemberStatus
 
 _POLL_SECONDS = 0.25
 _COMMIT = 1.5
-"""Seconds for a request to be committed. A request that was sent to a leader that then died never is."""
+"""Seconds to wait for a request to be committed. If the leader dies after receiving it, the request is lost."""
 
 
 class MemberEndpoint(NamedTuple):

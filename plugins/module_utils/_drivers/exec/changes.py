@@ -21,13 +21,13 @@ from .commands import CommandTemplate
 from .members import POLL_INTERVAL, ExecMembers
 
 _CONNECT_TIMEOUT = 5.0
-"""Seconds within which an observer has to list the node that it connected."""
+"""Seconds to wait for a member to list a node after the connect command."""
 _SPREAD_TIMEOUT = 3.0
-"""Seconds for a removal to spread by itself before the command runs for the other observers as well."""
+"""Seconds to wait for a removal to propagate, before the disconnect command is run for the other members too."""
 _REMOVAL_TIMEOUT = 5.0
-"""Seconds within which all observers have to drop a pruned node."""
+"""Seconds to wait for all members to stop listing a removed node."""
 _WATCH_SECONDS = 1.0
-"""Seconds to keep watching the views after a removal, in case the node comes back."""
+"""Seconds to keep checking the members' lists after a removal, in case the node comes back."""
 _MAY_BE_DESIRED = "it may be a desired node that discovery lists under a different name"
 _NODE_ALIVE_MESSAGE = "nothing was done: the node is alive again"
 _UNRESPONSIVE_MESSAGE = "nothing was done: {} stopped responding"

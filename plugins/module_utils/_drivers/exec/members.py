@@ -26,7 +26,7 @@ from .commands import OBSERVER, CommandTemplate, parse_template
 from .output import ListedNames, build_output_parser
 
 COMMAND, OUTPUT = "command", "output"
-"""The phases in which reading a member can fail before its names are compared."""
+"""The two steps in which reading a member can fail: running the command, and parsing its output."""
 POLL_INTERVAL = 0.25
 """Seconds between two polls of the members. Each poll runs one command for each member."""
 

@@ -25,9 +25,9 @@ from .replies import KHEPRI, RUNNING, RabbitView
 from .script_parts import build_script_call, seconds_to_milliseconds
 
 _CHANGE = 300.0
-"""Seconds for a script that changes something. A node without data joins in 3 to 9 seconds."""
+"""Seconds to wait for a script that changes the cluster. A node without data joins in 3 to 9 seconds."""
 _WAIT = seconds_to_milliseconds(120.0)
-"""Milliseconds for each call that such a script makes on another node."""
+"""Milliseconds to wait for each remote call made by a script that changes the cluster."""
 _REPLICAS = 10.0
 """Seconds for new replicas to start voting."""
 

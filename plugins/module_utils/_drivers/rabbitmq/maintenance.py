@@ -18,7 +18,7 @@ from .replies import RabbitView
 from .script_parts import build_script_call, describe_script_failure, seconds_to_milliseconds
 
 _REPLICA_TIMEOUT = 1.0
-"""Seconds for a replica to respond, and again to catch up."""
+"""Seconds to wait for a replica to respond. The same timeout then applies to the replica catching up."""
 _QUERY_TIMEOUT = 15.0
 _CHANGE_TIMEOUT = 120.0
 _SERVICES = {"coordinator": "the stream coordinator", "metadata": "the metadata store"}

@@ -15,7 +15,7 @@ from ..._model.errors import UnreachableError
 from ..common.beam.forms import eval_script_call
 
 LISTING_TIME = 30.0
-"""Seconds added to the timeout of a script that visits every queue, of which a broker may have tens of thousands."""
+"""Seconds added to the timeout of a script that visits every queue. A broker may have tens of thousands of queues."""
 
 log = logging.getLogger(__name__)
 

@@ -36,7 +36,7 @@ from .replies import NodeReport, has_migrateslots
 from .table_builder import find_unlinked_member_pairs
 
 GOSSIP = 30.0
-"""Seconds for all members to learn of a change. That takes up to half of cluster-node-timeout (15 s by default)."""
+"""Seconds to wait for gossip to spread a change, which takes up to half of cluster-node-timeout (default: 15 s)."""
 _PART = 2.0
 """Seconds after which a migration pauses, so that the cluster is observed again and the run can be interrupted."""
 _FAILOVER = 6.0

@@ -27,7 +27,7 @@ from ..._model.errors import ClusterError, MissingLibraryError, UnreachableError
 CONNECTION, ANSWER = "connection", "answer"
 """The phases of reading a node."""
 BUS_OFFSET = 10000
-"""The default distance between a node's client port and its cluster bus port."""
+"""The default offset from a node's client port to its cluster bus port."""
 _MAX_ERROR_LENGTH = 300
 _IMPORT_LOCK = threading.Lock()
 

@@ -35,7 +35,7 @@ from .table_builder import TableBuilder, is_foreign_node, merge_member_lists
 _MOST_REPLICAS = 100
 _POLL = 0.1
 _SYNC = 20.0
-"""Seconds for which a run waits for new replicas to copy their data. A primary starts to send it after 5 s."""
+"""Seconds to wait for new replicas to copy their data. A primary starts to send the data after 5 s."""
 _CLEAR_BY_GOSSIP = (Reason.UNSTEADY, Reason.PARTITIONED, Reason.NO_ANSWER)
 
 

@@ -17,9 +17,9 @@ from .replies import MigrationJob, find_own_line, parse_keys, parse_migration_jo
 from .table_builder import BATCH
 
 _KEYS_PER_CALL = 100
-"""The most keys in one MIGRATE. The source serves no client during a call."""
+"""The maximum number of keys in one MIGRATE command, which blocks the source node's clients while it runs."""
 _KEYS_PER_PIPELINE = 20
-"""Calls are sent together until they have this many keys, which saves round trips for slots with few keys."""
+"""The number of keys at which a pipeline of MIGRATE commands is sent. Pipelining speeds up slots with few keys."""
 _MIGRATE_TIMEOUT = 60
 """Seconds for which MIGRATE waits for the target, as in redis-cli. A large key takes long to restore."""
 _JOB_POLL = 0.05

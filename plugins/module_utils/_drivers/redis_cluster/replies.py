@@ -23,7 +23,7 @@ _SLOTS = re.compile(r"([0-9]{1,5})(?:-([0-9]{1,5}))?|\[([0-9]{1,5})-([<>])-([0-9
 _ENDED = ("success", "failed", "cancelled", "canceled", "completed")
 
 OpenSlots = Mapping[int, str]
-"""The id of the node at the other end of each open slot."""
+"""A map from each slot that is being migrated to the id of the other node in that migration."""
 
 
 class ClusterNodesLine(NamedTuple):

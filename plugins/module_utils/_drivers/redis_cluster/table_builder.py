@@ -32,7 +32,7 @@ from ..common.member_lists import ClusterSnapshot
 from .replies import ClusterNodesLine, NodeReport
 
 BATCH = 64
-"""The most slots that a run opens at a time."""
+"""The maximum number of slots that a run migrates at a time."""
 _FIX = "run redis-cli --cluster fix"
 _NOT_FLAGGED = "a majority of the primaries has not flagged it as failed, which takes cluster-node-timeout"
 

@@ -20,11 +20,11 @@ from .opener import ConnectionOpener, connection_phases
 from .query import ViewQuery
 
 _SLOT_TIMEOUT = 0.25
-"""Seconds after which a pending connect stops counting towards ``parallel``, so a dead host cannot hold a slot."""
+"""Seconds after which a connection attempt stops counting towards ``parallel``, so dead hosts do not block others."""
 _REMOVAL_TIMEOUT = 5.0
-"""Seconds within which all members have to drop a pruned node."""
+"""Seconds to wait for all members to stop listing a removed node."""
 WATCH_SECONDS = 1.0
-"""Seconds to keep watching the views after a removal. A node that reconnects itself takes under a second."""
+"""Seconds to keep checking that a removed node stays out. A node that reconnects itself takes under a second."""
 
 
 class BeamMembers:

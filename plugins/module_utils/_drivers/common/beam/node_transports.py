@@ -22,7 +22,7 @@ from ...._model.options import Source
 
 PORT_FORWARD = "port_forward"
 _LOOKUP_TIMEOUT = 1.0
-"""Timeout in seconds of the batched epmd lookup, after which each node is looked up separately."""
+"""Seconds to wait for a combined port lookup in epmd. After a timeout, each node's port is looked up separately."""
 _MAX_ADDRESSES = 16
 _LOCALHOST = "127.0.0.1"
 """The address of a port-forward's far end, inside the pod's network."""

@@ -63,7 +63,7 @@ class ConnectionOpener:
             )
 
     async def open(self, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
-        """Connect to a node, trying each possible encoding of the cookie.
+        """Connect to a node, trying the cookie first without and then with any surrounding whitespace.
 
         :param calls: the first remote calls, which are sent with the handshake.
         :raises UnreachableError: the node cannot be reached.
