@@ -112,7 +112,7 @@ class Member:
         self.wait_until_healthy()
 
     def _run(self, options: Mapping[str, object], variables: Mapping[str, str]) -> None:
-        options = {"data-dir": self.directory, **options}
+        options = {"data-dir": self.directory, "bcrypt-cost": 4, **options}
         if self._tls:
             files = {"cert-file": self.certificate, "key-file": self.certificate}
             options = {**files, "trusted-ca-file": self._tls.certificate, "client-cert-auth": "true", **options}

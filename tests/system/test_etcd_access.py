@@ -41,7 +41,7 @@ def _result_or_failure(members: list[Member], **options: Any) -> dict[str, Any]:
 def test_dead_member_is_replaced_with_authentication_and_tls(tmp_path: Path) -> None:
     authority = CertificateAuthority(tmp_path)
     tls = {"ca_cert": str(authority.certificate), "client_cert": str(authority.issue("us", common_name=False))}
-    config = {**ROOT, "tls": tls}
+    config = {**ROOT, "tls": tls, "timeout": 30}
     with etcds(3, authority) as members:
         assert heal(members, driver_config=config)["verdict"] == "whole", "a user name while authentication is off"
         members.enable_authentication(PASSWORD)
