@@ -35,7 +35,7 @@ test-all: ## Run what .ci/run omits (as root): the oldest ansible-core, other se
 	run CORES=$(OLDEST) $(MAKE) long; \
 	run CORES=$(OLDEST) $(MAKE) molecule; \
 	run $(MAKE) extended; \
-	run SYSTEMS=etcd $(MAKE) soak; \
+	run $(MAKE) soak; \
 	run MARKS= $(MAKE) kubernetes; \
 	run $(MAKE) integration; \
 	run $(MAKE) gates; \
