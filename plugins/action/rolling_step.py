@@ -19,9 +19,9 @@ from ..module_utils._private_api import hide_task_source
 from ..plugin_utils._execution.rolling import (
     failure_message,
     find_delegate_host,
+    format_resume_option,
     plan_member_order,
     report_lines,
-    resume_option,
 )
 from ..plugin_utils._report.table import TableLine
 from ..plugin_utils._report.terminal import print_lines
@@ -86,7 +86,7 @@ class ActionModule(ActionBase):
         hosts = [host for host in groups["all"] if host not in groups["topologies"]]
         members = [{**node, "host": find_delegate_host(node, self._topology_name, hosts)} for node in ordered]
         plan = {"members": members, "left_out": left_out, "skip": skipped}
-        return {**plan, "resume": [resume_option(plan, done) for done in range(len(members))]}
+        return {**plan, "resume": [format_resume_option(plan, done) for done in range(len(members))]}
 
     def _print_report(self, plan: Mapping[str, Any], visits: list[Mapping[str, Any]]) -> Mapping[str, Any]:
         lines = (f"  {line}" for line in report_lines(plan, visits, self._task.check_mode))

@@ -67,7 +67,7 @@ def membership_plan(
                 rules_from_facts(
                     DeclaredFacts(**validate_options(topology, _FACTS_SPEC, _require_mapping("facts", facts)))
                 ),
-                _earlier_discoveries(discovery, checked_policy, confirmed),
+                _discoveries_from_confirmed_argument(discovery, checked_policy, confirmed),
             )
         )
     except ClusterError as error:
@@ -117,7 +117,7 @@ def _parse_names_by_observer(argument: str, value: Any) -> dict[str, frozenset[s
     return {str(observer): frozenset(names) for observer, names in by_observer.items()}
 
 
-def _earlier_discoveries(discovery: Discovery, policy: Policy, confirmed: Any) -> tuple[Discovery, ...]:
+def _discoveries_from_confirmed_argument(discovery: Discovery, policy: Policy, confirmed: Any) -> tuple[Discovery, ...]:
     """Return copies of the discovery, to stand in for the earlier polls that confirm a removal.
 
     :param confirmed: the number of polls that agreed, or True for as many as the policy requires.

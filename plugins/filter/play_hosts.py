@@ -28,7 +28,7 @@ def play_hosts(variables: Any, play: str, allow: list[str] | None = None) -> lis
     within_limit = set(variables.get("ansible_play_hosts_all", ()))
     if play == "run":
         sources, limit = variables.get("ansible_inventory_sources", ()), variables.get("ansible_limit")
-        if problem := why_no_topologies(topologies, sources, limit, within_limit):
+        if problem := why_play_has_no_topologies(topologies, sources, limit, within_limit):
             raise AnsibleFilterError(problem)
     elif "hostvars" in variables:  # hostvars is missing before the first play, and in a syntax check
         results = host_results([name for name in topologies if name in within_limit], variables["hostvars"])
@@ -41,7 +41,9 @@ def play_hosts(variables: Any, play: str, allow: list[str] | None = None) -> lis
     return ["topologies"]
 
 
-def why_no_topologies(topologies: list[str], sources: list[str], limit: str | None = None, inside: Any = ()) -> str:
+def why_play_has_no_topologies(
+    topologies: list[str], sources: list[str], limit: str | None = None, inside: Any = ()
+) -> str:
     """Return a message that explains why a playbook has no topology to work on; empty if it has one."""
     if context.CLIARGS.get("syntax"):
         return ""

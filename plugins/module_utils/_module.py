@@ -39,12 +39,12 @@ class CommandRequest(NamedTuple):
     def topology(self) -> str:
         return str(self.params.get("topology") or "default")
 
-    def masked(self, value: Any) -> Any:
+    def mask_secrets(self, value: Any) -> Any:
         return mask(value, self.secrets)
 
     def format_failure(self, problem: str) -> str:
         """Prefix an error message with the topology's name, then mask secrets, including any in that name."""
-        return str(self.masked(f"topology {self.topology!r}: {problem}"))
+        return str(self.mask_secrets(f"topology {self.topology!r}: {problem}"))
 
 
 class Command(NamedTuple):
@@ -66,7 +66,7 @@ def execute_command(command: Command, request: CommandRequest) -> CommandResult:
     """Run the command and return its result. A failure is reported in the result and never raised."""
     if request.verbosity < DEBUG_VERBOSITY:
         return _run_catching_errors(command, request)
-    with capture_log(request.topology, request.masked) as captured:
+    with capture_log(request.topology, request.mask_secrets) as captured:
         result = _run_catching_errors(command, request)
     values, warnings = result.returned
     return result._replace(returned=ModuleResult({**values, "debug_log": captured.captured_lines()}, warnings))
@@ -125,8 +125,8 @@ def run_as_module(command: Command) -> NoReturn:
     """Run the command as a module."""
     module = ClusterModule(argument_spec=command.spec, supports_check_mode=True)  # type: ignore[no-untyped-call]
     done = execute_command(command, module.request)
-    values = module.request.masked(done.returned.values)
-    warnings = [str(module.request.masked(warning)) for warning in done.returned.warnings]
+    values = module.request.mask_secrets(done.returned.values)
+    warnings = [str(module.request.mask_secrets(warning)) for warning in done.returned.warnings]
     for warning in drop_warnings_already_in_result(warnings, values) if os.environ.get(REPORTED_VARIABLE) else warnings:
         module.warn(warning)
     if done.problem is None:

@@ -212,7 +212,7 @@ def run_module(request: CommandRequest) -> ModuleResult:
     if state.store.file_problem:  # it may hold the record of another member
         raise OptionError("memory", state.store.file_problem)
     return run_maintenance(
-        topology, maintenance, state, EventsFile(topology.name, params["events_file"], request.masked).append
+        topology, maintenance, state, EventsFile(topology.name, params["events_file"], request.mask_secrets).append
     )
 
 

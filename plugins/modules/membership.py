@@ -610,7 +610,7 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
     state = open_state(topology, params["memory"], parse_duration("lock_timeout", params["lock_timeout"]))
     if params["memory_settle"]:
         state.table.override_intent(for_later_runs=not request.check_mode)
-    events = EventsFile(topology.name, params["events_file"], request.masked)
+    events = EventsFile(topology.name, params["events_file"], request.mask_secrets)
     if request.check_mode or not timing.duration:
         return converge(topology, request.check_mode, params["max_rounds"], params["full"], state, events.append)
     try:

@@ -134,7 +134,7 @@ def run_module(request: CommandRequest) -> ModuleResult:
             raise OptionError("for", "is required, such as 2h")
         seconds = parse_duration("for", params["for"], most=_MAX_PAUSE_SECONDS)
         if seconds:
-            pause = Pause(time.time() + seconds, str(request.masked(params["why"])), _current_user())
+            pause = Pause(time.time() + seconds, str(request.mask_secrets(params["why"])), _current_user())
     changed = pause is not None or state.pause.is_stored
     if changed and not request.check_mode:
         state.pause.set_or_clear_pause(pause)

@@ -58,7 +58,7 @@ def term(data: bytes) -> bool:
 def view(data: bytes) -> bool:
     """Fuzz the parser of a member's reply to the query for its view."""
     try:
-        StateQuery(_DESIRED, 1.0).parse(decoder.decode(data))
+        StateQuery(_DESIRED, 1.0).parse_member_state(decoder.decode(data))
     except (TermError, ClusterError):
         return False
     return True
@@ -162,9 +162,9 @@ def kubernetes_watch(data: bytes) -> bool:
     decoder = stream.WatchDecoder(_MAX_LINE_BYTES)
     try:
         for start in range(0, len(data), _CHUNK):
-            for event in decoder.feed(data[start : start + _CHUNK]):
+            for event in decoder.decode_chunk(data[start : start + _CHUNK]):
                 assert event.version.isprintable()
-                assert isinstance(event.code, (int, type(None)))
+                assert isinstance(event.http_status_code, (int, type(None)))
     except stream.InvalidStreamError:
         return False
     return True

@@ -106,13 +106,13 @@ def false_absence_rate(members: int, cached: bool, trials: int, seed: int = 7) -
         source, caches, now = SampledSource(members, seed * trials + trial, cached), CacheDetector(), 0.0
         absences = AbsenceCounter(300.0, caches, samples=True)
         all_members = frozenset(name(number) for number in range(1, members + 1))
-        while now <= 420 and not absences.absence(now).samples:
+        while now <= 420 and not absences.build_absence_evidence(now).samples:
             answer = source.answer(now)
             caches.record_answers(answer.answers)
             absences.record_poll(answer, now)
             absences.record_members(all_members, all_members, was_poll=True)
-            found = absences.absence(now)
-            if not found.samples and any(found.seconds(member) >= 300 for member in all_members):
+            found = absences.build_absence_evidence(now)
+            if not found.samples and any(found.seconds_absent(member) >= 300 for member in all_members):
                 at_risk += 1
                 break
             now += INTERVAL
@@ -123,7 +123,7 @@ def false_absence_rate(members: int, cached: bool, trials: int, seed: int = 7) -
 @pytest.mark.parametrize("members", SIZES)
 def test_loop_over_partial_dns_answers_prunes_no_member_in_an_hour(members: int, cached: bool) -> None:
     simulation = Simulation(members, cached)
-    result = simulation.loop(AN_HOUR).result()
+    result = simulation.loop(AN_HOUR).build_module_result()
     expected = false_absence_rate(members, cached, trials=200)
     print(f"{members} members, cached={cached}: {simulation.source.answers} answers, expected residual {expected}")
     assert (result["pruned"], expected) == ([], 0.0)

@@ -127,7 +127,7 @@ def test_node_that_was_fenced_twice_can_be_unfenced() -> None:
         *staying, stray = nodes
         assert heal(staying, policy=FENCE)["converged"]
         fence = _erlang_fence.Fence(COOKIE)
-        again = fence.leave_call(stray.name, [*(node.name for node in staying), "app@127.0.0.99"])
+        again = fence.build_leave_call(stray.name, [*(node.name for node in staying), "app@127.0.0.99"])
         call_on(stray, fence.fence_cookie(stray.name), again)
         assert heal(nodes, policy=FENCE)["converged"]
         wait_whole(nodes)
@@ -140,7 +140,7 @@ def test_connect_is_retried_if_it_fails_right_after_unfencing(
 ) -> None:
     """A handshake that the node began with the fence's cookie can make our connect fail (about one run in sixty)."""
     refused: list[str] = []
-    real = ErlangMembers.call
+    real = ErlangMembers.call_member
 
     async def call(members: ErlangMembers, name: str, call: RemoteCall, extra: float = 0.0) -> Any:
         if not refused and call.text.startswith("lists:map"):
@@ -152,7 +152,7 @@ def test_connect_is_retried_if_it_fails_right_after_unfencing(
         join(nodes)
         *staying, stray = nodes
         assert heal(staying, policy=FENCE)["converged"]
-        monkeypatch.setattr(ErlangMembers, "call", call)
+        monkeypatch.setattr(ErlangMembers, "call_member", call)
         result = heal(nodes, policy=FENCE)
         assert refused
         assert (result["changed"], result["converged"]) == (True, True), result["warnings"]

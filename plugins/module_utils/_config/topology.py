@@ -115,7 +115,7 @@ def parse_topology(params: Mapping[str, Any]) -> Topology:
         preset or driver,
         drivers.get_declared_options(preset).select_own_values(driver_config) if preset else driver_config,
         policy,
-        **{call: _drop_builtin_default(options, call, params.get(call)) for call in CALLS},
+        **{call: _none_if_driver_default(options, call, params.get(call)) for call in CALLS},
         paused_until=parse_paused_until(params.get("paused_until")),
         warnings=(*overridden, *policy_warnings(policy, f"driver {preset or driver!r}", used)),
     )
@@ -254,7 +254,7 @@ def check_driver_supports_options(driver: str, options: DriverOptions, params: M
                 _feature_option_path(word), f"is not supported by {driver} (which supports {choices}). Remove it"
             )
     for reason, without in options.conflicts.items():
-        value = _drop_builtin_default(options, reason, _get_option_value(reason, params))
+        value = _none_if_driver_default(options, reason, _get_option_value(reason, params))
         for word in without if value is not None else ():
             if _get_option_value(word, params) is not None:
                 setting = (
@@ -277,6 +277,6 @@ def _feature_option_path(word: str) -> str:
     return _OPTIONAL_FEATURES.get(word) or f"driver_config.{word}"
 
 
-def _drop_builtin_default(options: DriverOptions, key: str, value: Any) -> Any:
+def _none_if_driver_default(options: DriverOptions, key: str, value: Any) -> Any:
     """Return an option's value, or None if the value equals the driver's default behaviour."""
     return None if key in options.builtin_calls and value == options.builtin_calls[key] else value

@@ -144,7 +144,7 @@ def report_action_outcomes(problems: Problems, report: OutcomeCallback) -> None:
         report(action, Done() if problem is None else Failed(problem))
 
 
-def max_undesired_queries(desired: int) -> int:
+def max_undesired_members_to_query(desired: int) -> int:
     """Return the maximum number of undesired members to query. A list with more undesired peers is implausible.
 
     :param desired: the number of nodes that discovery lists.

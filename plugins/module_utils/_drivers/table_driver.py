@@ -52,7 +52,7 @@ _LISTED_TWICE = (
 
 
 class MembershipChange(NamedTuple):
-    """One membership change for :meth:`TableDriver.apply` to make.
+    """One membership change for :meth:`TableDriver.apply_change` to make.
 
     ``action``: the planned action, which names the operation.
     ``via``: the member to which the request is sent.
@@ -109,15 +109,16 @@ class TableDriver(Driver, Generic[R]):
         """
         raise NotImplementedError
 
-    async def apply(self, step: MembershipChange) -> Outcome:
+    async def apply_change(self, step: MembershipChange) -> Outcome:
         """Send one membership change to the cluster.
 
-        If this method raises ``ClusterError``, ``OSError`` or ``ValueError``, :meth:`classify` decides the outcome.
+        If this method raises ``ClusterError``, ``OSError`` or ``ValueError``, :meth:`classify_change_error` decides
+        the outcome.
         """
         raise NotImplementedError
 
-    def classify(self, error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
-        """Classify an error that :meth:`apply` raised.
+    def classify_change_error(self, error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
+        """Classify an error that :meth:`apply_change` raised.
 
         Return ``Unknown`` unless the error proves that the change has not taken effect and never will.
         """
@@ -125,18 +126,18 @@ class TableDriver(Driver, Generic[R]):
 
     # What a driver may override.
 
-    def connection_key(self, node: Node) -> Hashable:
+    def node_connection_id(self, node: Node) -> Hashable:
         """Return the key of a node's connection, by default host and port. Nodes with the same key are read once."""
         return node_host(node), node.port
 
-    def choose_list(self, reports: Iterable[R]) -> Optional[R]:
+    def choose_authoritative_report(self, reports: Iterable[R]) -> Optional[R]:
         """Return the report whose member list is taken as correct, or None if no report qualifies.
 
         A subclass may merge the lists of several members, or choose an empty node as the start of a new cluster.
         """
         return authoritative_report(reports)
 
-    def is_foreign(self, report: R, main: R) -> bool:
+    def is_from_other_cluster(self, report: R, main: R) -> bool:
         """Return True if the reporting node is not a member of the managed cluster."""
         return is_foreign_node(report, main)
 
@@ -149,20 +150,20 @@ class TableDriver(Driver, Generic[R]):
         """
         return {node.name: NodePorts(node.known_port, node.peer_port) for node in desired}
 
-    def listed_endpoints(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
+    def endpoints_from_member_list(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
         """Return the addresses at which to query a started member, taken from its entry in the member list."""
         return [
             Node(member.name_or_host, one.host, port=one.port) for one in map(try_parse_endpoint, member.clients) if one
         ]
 
-    async def read_connections(self, node: Node, report: R) -> Optional[AbstractSet[str]]:
+    async def read_connected_member_ids(self, node: Node, report: R) -> Optional[AbstractSet[str]]:
         """Return the ids of the members that this member is connected to.
 
         This method is called only if some member is unresponsive, or is reported as disconnected by another member.
         """
         return report.connected
 
-    def annotate(self, table: MemberTable, snapshot: ClusterSnapshot[R]) -> MemberTable:
+    def annotate_member_table(self, table: MemberTable, snapshot: ClusterSnapshot[R]) -> MemberTable:
         """Add driver-specific facts to the member table, such as advice, or alarms that block changes.
 
         The default implementation returns the table unchanged.
@@ -176,19 +177,19 @@ class TableDriver(Driver, Generic[R]):
         results to :meth:`store_reports`.
         """
         reports, unreachable, others = await self._read_desired_and_other_members(desired)
-        main = self.choose_list(reports.values())
+        main = self.choose_authoritative_report(reports.values())
         if not main:
             self.store_reports((), {})
             return Observation(
                 {}, {**unreachable, **dict.fromkeys(reports, Unreachable(_why_no_authoritative_list(reports)))}
             )
         nodes = {node.name: node for node in desired}
-        foreign_reports = {name: report for name, report in reports.items() if self.is_foreign(report, main)}
+        foreign_reports = {name: report for name, report in reports.items() if self.is_from_other_cluster(report, main)}
         inside = {name: report for name, report in reports.items() if name not in foreign_reports}
         responding = {**{report.id: (nodes[name], report) for name, report in inside.items()}, **others}
         silent = [node for node in desired if node.name not in inside]
-        is_complete = responding.keys() >= main.ids and all(
-            report.connected is None or main.ids <= {member_id, *report.connected}
+        is_complete = responding.keys() >= main.member_ids and all(
+            report.connected is None or main.member_ids <= {member_id, *report.connected}
             for member_id, (_node, report) in responding.items()
         )
         hosts = {*map(node_host, desired), *_member_hosts(main.members)} if silent or not is_complete else ()
@@ -212,10 +213,13 @@ class TableDriver(Driver, Generic[R]):
         }
         snapshot = replace(snapshot, ports=ports, silent=places)
         wanted = {node.name for node in desired if node.state != TERMINATING}
-        table = self.annotate(snapshot.table(self.system, wanted, self.needs_leader), snapshot)
+        table = self.annotate_member_table(
+            snapshot.build_member_table(self.system, wanted, self.needs_leader), snapshot
+        )
         blank = {name: (nodes[name], report) for name, report in foreign_reports.items() if report.blank}
         self.store_reports(
-            main.members, {**blank, **{snapshot.names[member_id]: one for member_id, one in responding.items()}}
+            main.members,
+            {**blank, **{snapshot.member_names_by_id[member_id]: one for member_id, one in responding.items()}},
         )
         for entry in table.entries:
             if entry.state == DEAD and entry.start_instructions and entry.name in unreachable:
@@ -224,7 +228,7 @@ class TableDriver(Driver, Generic[R]):
         unreachable.update((name, Unreachable(why)) for name, why in table.foreign_nodes.items())
         for name, other in snapshot.member_names_by_alias.items():
             unreachable[name] = Unreachable(_LISTED_TWICE.format(other), answers_as=other)
-        return Observation(snapshot.views(table), unreachable, table)
+        return Observation(snapshot.build_member_views(table), unreachable, table)
 
     async def close(self) -> None:
         """Close every connection. The base class has no connections to close."""
@@ -247,7 +251,7 @@ class TableDriver(Driver, Generic[R]):
             report(action, outcome)
 
         for action in stage:
-            while action not in latest or _is_partly_done(latest[action]):
+            while action not in latest or _is_change_partly_done(latest[action]):
                 await apply_and_report(
                     action, partial(self._apply_and_verify, action, desired), store_and_report_outcome
                 )
@@ -258,9 +262,9 @@ class TableDriver(Driver, Generic[R]):
 
     def has_timed_out(self, node: Node) -> bool:
         """Return True if a query of the node has timed out in this run. Such a node is not queried again."""
-        return self.connection_key(node) in self._timed_out
+        return self.node_connection_id(node) in self._timed_out
 
-    def responding_node(self, name: str) -> Optional[Node]:
+    def last_responding_endpoint(self, name: str) -> Optional[Node]:
         """Return the node (address and port) at which a member responded in the last observation, or None."""
         return self._responding[name][0] if name in self._responding else None
 
@@ -286,13 +290,13 @@ class TableDriver(Driver, Generic[R]):
             if not table or now() > deadline:
                 return observation
             problems = {entry.id for entry in table.entries if entry.peer_problem}
-            if (table.can_commit or table.tolerance < 0) and problems <= self._peer_problems_seen:
+            if (table.can_commit or table.failure_tolerance < 0) and problems <= self._peer_problems_seen:
                 return observation
             self._peer_problems_seen |= problems
             await asyncio.sleep(_POLL_SECONDS)
 
     async def _read_node(self, node: Node) -> Union[R, Unreachable]:
-        place = self.connection_key(node)
+        place = self.node_connection_id(node)
         if place in self._timed_out:
             return self._timed_out[place]
         now = asyncio.get_running_loop().time
@@ -317,7 +321,7 @@ class TableDriver(Driver, Generic[R]):
         reads: dict[Hashable, asyncio.Future[Union[R, Unreachable]]] = {}
 
         def read_endpoint_once(node: Node) -> asyncio.Future[Union[R, Unreachable]]:
-            place = self.connection_key(node)
+            place = self.node_connection_id(node)
             if place not in reads:
                 reads[place] = asyncio.ensure_future(self._read_node(node))
             return reads[place]
@@ -331,13 +335,15 @@ class TableDriver(Driver, Generic[R]):
                 reports, unreachable = _split_reports_and_failures(
                     (node, task.result()) for node, task in listed if task.done()
                 )
-                main = self.choose_list(reports.values())
-                answered = {report.id for report in reports.values() if main and not self.is_foreign(report, main)}
+                main = self.choose_authoritative_report(reports.values())
+                answered = {
+                    report.id for report in reports.values() if main and not self.is_from_other_cluster(report, main)
+                }
                 absent = [one for one in (main.members if main else ()) if one.started and one.id not in answered]
                 own = [
                     (one.id, node, read_endpoint_once(node))
                     for one in absent
-                    for node in self.listed_endpoints(one, desired)
+                    for node in self.endpoints_from_member_list(one, desired)
                 ]
                 if not pending:
                     break
@@ -348,7 +354,7 @@ class TableDriver(Driver, Generic[R]):
                     main
                     and not isinstance(report, Unreachable)
                     and report.id == member_id
-                    and not self.is_foreign(report, main)
+                    and not self.is_from_other_cluster(report, main)
                 ):
                     others[member_id] = node, report
             return reports, unreachable, others
@@ -371,12 +377,12 @@ class TableDriver(Driver, Generic[R]):
 
     async def _read_peer_connections(self, responding: Mapping[str, tuple[Node, R]]) -> dict[str, AbstractSet[str]]:
         """Read the peer connections of each member that reports them."""
-        found = await asyncio.gather(*(self.read_connections(*one) for one in responding.values()))
+        found = await asyncio.gather(*(self.read_connected_member_ids(*one) for one in responding.values()))
         return {member_id: peers for member_id, peers in zip(responding, found) if peers is not None}
 
     async def _apply_and_verify(self, action: Action, desired: Sequence[Node]) -> Outcome:
         """Apply and verify one action, unless a change in the member list has made the action invalid."""
-        via = self.responding_node(str(action.observer))
+        via = self.last_responding_endpoint(str(action.observer))
         if not via:
             return Failed(f"{action.observer} no longer responds")
         entry = self.table.by_name.get(action.node) if self.table else None
@@ -386,7 +392,9 @@ class TableDriver(Driver, Generic[R]):
         if self._rules.is_action_outdated(action, self.table):
             return Pending("the member list has changed since the step was planned")
         listed = next((node for node in desired if node.name == action.node), Node(action.node))
-        step = MembershipChange(action, via, self.responding_node(action.node) or listed, member, self._members)
+        step = MembershipChange(
+            action, via, self.last_responding_endpoint(action.node) or listed, member, self._members
+        )
         outcome = await self._apply_with_retry(step)
         if isinstance(outcome, Done) or (isinstance(outcome, Pending) and outcome.is_change and action.kind != PRUNE):
             return await self._verify_change(step) or outcome
@@ -397,9 +405,9 @@ class TableDriver(Driver, Generic[R]):
         deadline = now() + _RETRY_TIMEOUT
         while True:
             try:
-                return await self.apply(step)
+                return await self.apply_change(step)
             except (ClusterError, OSError, ValueError) as error:
-                problem = self.classify(error)
+                problem = self.classify_change_error(error)
             if not isinstance(problem, RetryableRefusal):
                 return problem
             if now() > deadline:
@@ -421,14 +429,16 @@ class TableDriver(Driver, Generic[R]):
             for other, (node, report) in self._responding.items()
             # A member that is cut off from the quorum cannot show the change.
             if other != name
-            and report.id in requested_on.ids
-            and requested_on.id in report.ids
+            and report.id in requested_on.member_ids
+            and requested_on.id in report.member_ids
             and report.proven >= requested_on.proven
         ]
 
         async def do_all_members_show_change() -> bool:
             answers = await asyncio.gather(*map(self._read_node, staying))
-            listing = [member_id in one.ids for one in answers if not isinstance(one, Unreachable) and one.members]
+            listing = [
+                member_id in one.member_ids for one in answers if not isinstance(one, Unreachable) and one.members
+            ]
             return bool(listing) and is_removal not in listing
 
         if await poll_until(do_all_members_show_change, _PROPAGATION_TIMEOUT):
@@ -448,7 +458,7 @@ def _split_reports_and_failures(
     return reports, unreachable
 
 
-def _is_partly_done(outcome: Outcome) -> bool:
+def _is_change_partly_done(outcome: Outcome) -> bool:
     return isinstance(outcome, Pending) and outcome.is_partial
 
 

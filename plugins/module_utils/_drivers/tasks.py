@@ -49,7 +49,7 @@ class TaskDriver(Driver):
         self._rules = rules
         self._last: Optional[Observation] = None
 
-    def forget_views(self) -> None:
+    def discard_cached_views(self) -> None:
         """Discard the cached member lists, so that :meth:`settle` reads them again."""
         self._last = None
 
@@ -68,7 +68,7 @@ class TaskDriver(Driver):
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         """Run the user's tasks once for a whole stage, and then report the outcomes of all its actions."""
-        self.forget_views()
+        self.discard_cached_views()
         if stage[0].kind == PRUNE:
             report_action_outcomes(await self._prune(stage, desired), report)
         else:

@@ -51,7 +51,7 @@ class CallBatch:
         self._missing = len(calls)
 
     @property
-    def complete(self) -> bool:
+    def has_all_replies(self) -> bool:
         return not self._missing
 
     def store_reply(self, index: int, term: Any, where: str) -> None:

@@ -107,7 +107,7 @@ class NodeConnection(asyncio.Protocol):
         for target, address_deadline in split_deadline_among_addresses(addresses, deadline):
             try:
                 member_port = port or await epmd.look_up_port(name, target, epmd_port, address_deadline, dial)
-                where = f"{name} ({target.text(member_port)})"
+                where = f"{name} ({target.format_with_port(member_port)})"
                 stream = TlsStream(tls, host, where) if tls else None
                 connection = cls(name, where, cookie, own_name, first, stream)
                 await connection._connect(dial, target, member_port, address_deadline, timeout)
@@ -177,7 +177,7 @@ class NodeConnection(asyncio.Protocol):
             texts = ", ".join(call.text for call in batch.calls)
             raise self._timeout_error(f"answer {texts}", timeout, received_before) from None
         finally:
-            if not batch.complete:
+            if not batch.has_all_replies:
                 calls.abandon_batch(batch)
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
@@ -223,7 +223,7 @@ class NodeConnection(asyncio.Protocol):
         """Decrypt received bytes and advance the TLS handshake. On a TLS error, fail the connection and return b''."""
         was_open = tls.open
         try:
-            data = tls.feed(data)
+            data = tls.process_received_bytes(data)
             if tls.open and not was_open:
                 self._send(self._handshake.start())
         except TlsFailed as error:

@@ -44,7 +44,7 @@ async def look_up_port(
     :raises NotRegistered: the node is not registered with epmd.
     :raises ProtocolError: the service on that port is not epmd.
     """
-    where = f"epmd for {node} on {address.text(epmd_port)}"
+    where = f"epmd for {node} on {address.format_with_port(epmd_port)}"
     name = node.partition("@")[0].encode()
     request = (len(name) + 1).to_bytes(2, "big") + bytes((_PORT2_REQ,)) + name
     response = await _query_epmd(
@@ -53,7 +53,8 @@ async def look_up_port(
     if response[:2] == bytes((_PORT2_RESP, 1)):
         known = await _describe_registered_nodes(where, address, epmd_port, deadline, dial)
         raise NotRegistered(
-            f"{node} is not registered with epmd on {address.text(epmd_port)}{known}: check that it is running"
+            f"{node} is not registered with epmd on {address.format_with_port(epmd_port)}{known}: "
+            "check that it is running"
         )
     port = _parse_port(response, name)
     if not port:
@@ -75,7 +76,7 @@ async def list_registered_nodes(host: str, epmd_port: int, timeout: float) -> li
     for address, address_deadline in split_deadline_among_addresses(
         await resolve_host(host, deadline, EpmdUnreachable), deadline
     ):
-        where = f"epmd on {address.text(epmd_port)}"
+        where = f"epmd on {address.format_with_port(epmd_port)}"
         try:
             response = await _query_epmd(
                 where, address, epmd_port, _NAMES_REQUEST, _MAX_NAMES_RESPONSE, None, address_deadline, open_tcp_socket

@@ -77,10 +77,10 @@ class TlsStream:
 
     def start(self) -> bytes:
         """Start the TLS handshake and return the first bytes to send."""
-        self.feed(b"")
+        self.process_received_bytes(b"")
         return self.pending_output()
 
-    def feed(self, data: bytes) -> bytes:
+    def process_received_bytes(self, data: bytes) -> bytes:
         """Process bytes from the member and return the decrypted data, which is empty during the handshake.
 
         :raises TlsFailed: either side rejects the other.

@@ -30,7 +30,7 @@ class Address:
     ip: str
     flow_and_scope: tuple[int, ...] = ()
 
-    def text(self, port: int) -> str:
+    def format_with_port(self, port: int) -> str:
         return f"[{self.ip}]:{port}" if self.family == socket.AF_INET6 else f"{self.ip}:{port}"
 
 

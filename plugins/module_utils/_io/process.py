@@ -84,7 +84,7 @@ async def run_to_exit(
             await command.close()
     if command.exceeds_output_limit():
         raise UnreachableError(f"{label} printed more than {max_output >> 20} MB")
-    return command.result()
+    return command.build_finished_command()
 
 
 class _OrphanKiller:
@@ -150,7 +150,7 @@ class _RunningCommand(asyncio.SubprocessProtocol):
             return "exited, but a child process did not close its output"
         return "did not finish"
 
-    def result(self) -> FinishedCommand:
+    def build_finished_command(self) -> FinishedCommand:
         code = self._transport.get_returncode() if self._transport else None
         failure = None
         if code:

@@ -134,7 +134,7 @@ def api_server_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
     return configuration.host, namespace
 
 
-def connection_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
+def options_that_identify_connection(config: Mapping[str, Any]) -> tuple[Any, ...]:
     """Return a key made of the connection options. Equal keys mean the same API server and credentials."""
     return tuple(config[option] for option in _VARIABLES_BY_OPTION)
 

@@ -161,7 +161,7 @@ def _load_client_configuration(chosen: KubeContext, user: Mapping[str, Any], con
                 configuration
             )
     except client.ConfigException as error:
-        raise invalid_kubeconfig_error(paths, _strip_quoted_entries(str(error))) from None
+        raise invalid_kubeconfig_error(paths, _strip_kubeconfig_entries_from_error(str(error))) from None
     except (AttributeError, KeyError, TypeError, ValueError) as error:
         raise invalid_kubeconfig_error(paths, f"{type(error).__name__} in context {name!r}") from None
     except Exception as error:  # the client's auth providers pass on any exception from their libraries
@@ -170,7 +170,7 @@ def _load_client_configuration(chosen: KubeContext, user: Mapping[str, Any], con
         ) from None
 
 
-def _strip_quoted_entries(text: str) -> str:
+def _strip_kubeconfig_entries_from_error(text: str) -> str:
     return text.split("{", 1)[0].strip()
 
 

@@ -79,7 +79,7 @@ class ListRequest:
     def describe(self, verb: str = "list") -> str:
         return f"{verb} {self.resource.plural} in namespace {self.namespace!r}"
 
-    def path(self, continue_token: str = "") -> str:
+    def list_path(self, continue_token: str = "") -> str:
         # Without resourceVersion the server reads the current state; with 0 it may answer from a stale cache.
         return self._path_with_query({"limit": str(self.page_size)}, continue_token)
 
@@ -141,7 +141,7 @@ def _read_pages(
         token = ""
         next_page: Optional[Future[ApiResponse]] = None
         for page in range(1, MAX_PAGES + 1):
-            answer = next_page.result() if next_page else get(listing.path(token), budget)
+            answer = next_page.result() if next_page else get(listing.list_path(token), budget)
             if answer.status == _HTTP_GONE and token:
                 break
             if answer.status != 200:
@@ -149,7 +149,9 @@ def _read_pages(
             budget -= len(answer.body)
             # Prefetch the next page: the server needs as long to produce it as this page needs to be decoded.
             peeked_token = "" if page in (pages, MAX_PAGES) else peek_continue_token(answer.body)
-            next_page = start_daemon_thread(partial(get, listing.path(peeked_token), budget)) if peeked_token else None
+            next_page = (
+                start_daemon_thread(partial(get, listing.list_path(peeked_token), budget)) if peeked_token else None
+            )
             items, token = read_page(listing, answer, parse_list_page)
             if next_page and token != peeked_token:
                 raise ApiError(

@@ -23,7 +23,7 @@ from typing import AbstractSet, Any, Callable, Iterator, Mapping, NamedTuple, Op
 from urllib.parse import quote
 
 from .._model.errors import ClusterError
-from .auth import connection_key
+from .auth import options_that_identify_connection
 from .list_requests import ListRequest
 from .watch import Callback, ErrorListener, LabelValues, Watch, run_until_first_error
 
@@ -115,7 +115,7 @@ class _SharedWatch:
         self._watched = frozenset(subscriber.values for subscriber in self._subscribers)
         listings = [
             replace(self._listing, label_selector=one)
-            for one in _selectors_covering_all_values(self._labels, self._watched)
+            for one in _build_combined_label_selectors(self._labels, self._watched)
         ]
         try:
             await run_until_first_error(
@@ -140,7 +140,7 @@ class _SharedWatch:
             subscriber.report_recovery(what)
 
 
-def _selectors_covering_all_values(labels: Sequence[str], watched: AbstractSet[LabelValues]) -> Iterator[str]:
+def _build_combined_label_selectors(labels: Sequence[str], watched: AbstractSet[LabelValues]) -> Iterator[str]:
     """Yield label selectors that together match every subscriber's labels, and possibly other objects too."""
     ordered = sorted(watched)
     for start in range(0, len(ordered), _MAX_TOPOLOGIES):
@@ -210,7 +210,7 @@ async def watch_list(
     # setdefault is atomic, so concurrent threads get the same watch.
     candidate = _SharedWatch(_registry.loop, config, listing, labels)
     shared = _registry.watches.setdefault(
-        (*connection_key(config), replace(listing, label_selector=None), labels), candidate
+        (*options_that_identify_connection(config), replace(listing, label_selector=None), labels), candidate
     )
     return await shared.subscribe(values, changed, reporter)
 

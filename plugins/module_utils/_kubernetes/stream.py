@@ -39,7 +39,7 @@ class WatchEvent(NamedTuple):
     labels: Mapping[str, Any] = {}
 
     @property
-    def code(self) -> Optional[int]:
+    def http_status_code(self) -> Optional[int]:
         """The HTTP status code of an ERROR event."""
         code = self.status.get("code")
         return code if isinstance(code, int) else None
@@ -52,7 +52,7 @@ class WatchDecoder:
         self._limit = limit
         self._line = bytearray()
 
-    def feed(self, data: bytes) -> Iterator[WatchEvent]:
+    def decode_chunk(self, data: bytes) -> Iterator[WatchEvent]:
         """Add a chunk of the stream, and yield the events that it completes.
 
         :raises InvalidStreamError: a line is too long or is not an event. The decoder cannot be used afterwards.

@@ -111,7 +111,7 @@ class WatchAttempt:
         deadline = time.monotonic() + listing.timeout
         timeout = urllib3.Timeout(total=listing.timeout)
         translated = translate_request_errors(connection, listing.describe(), listing.timeout)
-        with translated, send_get_request(connection, listing.path(), timeout) as response:
+        with translated, send_get_request(connection, listing.list_path(), timeout) as response:
             answer = read_response(listing, response, MAX_BYTES, deadline)
         if answer.status != 200:
             raise error_for_response(connection, self._config, listing, answer)
@@ -144,7 +144,7 @@ class WatchAttempt:
         what = f"{self._listing.describe('watch')}: {connection.host}"
         try:
             while data := read():
-                for event in decoder.feed(data):
+                for event in decoder.decode_chunk(data):
                     self._handle_event(connection, event)
         except InvalidStreamError as error:
             raise ApiError(f"{what}: {error}; check that config.host is the API server and not a proxy", 200) from None
@@ -153,9 +153,12 @@ class WatchAttempt:
 
     def _handle_event(self, connection: ApiConnection, event: WatchEvent) -> None:
         if event.type == ERROR:
-            problem = f"{self._listing.describe('watch')}: {connection.host} ended the watch with {event.code}: "
+            problem = (
+                f"{self._listing.describe('watch')}: {connection.host} ended the watch with {event.http_status_code}: "
+            )
             raise ApiError(
-                problem + sanitize_server_message(connection, event.status.get("message")), event.code or 500
+                problem + sanitize_server_message(connection, event.status.get("message")),
+                event.http_status_code or 500,
             )
         self.version = event.version
         if event.type != BOOKMARK:

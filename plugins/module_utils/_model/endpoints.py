@@ -26,7 +26,7 @@ class Endpoint(NamedTuple):
     scheme: Optional[str] = None
 
     @property
-    def authority(self) -> str:
+    def host_and_port(self) -> str:
         """The endpoint formatted as ``host``, ``host:port`` or ``[v6]:port``."""
         if self.port is None:
             return self.host

@@ -35,7 +35,7 @@ def _nodes_reachable_from(start: str, views: Mapping[str, View], counted: frozen
     reached = {start}
     frontier = {start}
     while frontier and len(reached) < len(counted):
-        frontier = set().union(*(views[name].linked for name in frontier if name in views)) & counted
+        frontier = set().union(*(views[name].connected_peers for name in frontier if name in views)) & counted
         frontier -= reached
         reached |= frontier
     return reached
@@ -51,7 +51,7 @@ def missing_links(views: Mapping[str, View], among: Collection[str]) -> dict[str
     missing: dict[str, set[str]] = {}
     for name in answering:
         view = views[name]
-        established = view.linked if view.synced is None else view.linked & view.synced
+        established = view.connected_peers if view.synced is None else view.connected_peers & view.synced
         for peer in answering - established - {name}:
             missing.setdefault(name, set()).add(peer)
             missing.setdefault(peer, set()).add(name)

@@ -161,26 +161,26 @@ class MemberTable:
         return tuple(entry for entry in self.entries if entry.voter)
 
     @cached_property
-    def running(self) -> tuple[MemberEntry, ...]:
+    def running_voters(self) -> tuple[MemberEntry, ...]:
         """The voters that are running."""
         return tuple(entry for entry in self.voters if entry.state == RUNS)
 
     @cached_property
-    def alive(self) -> frozenset[str]:
+    def running_member_names(self) -> frozenset[str]:
         """The names of all running members, including non-voters."""
         return frozenset(entry.name for entry in self.entries if entry.state == RUNS)
 
     @property
     def can_commit(self) -> bool:
         """Whether the cluster can commit a change: it has a leader, or a quorum if the system has no leader."""
-        return self.leader is not None if self.needs_leader else self.tolerance >= 0
+        return self.leader is not None if self.needs_leader else self.failure_tolerance >= 0
 
     @property
     def quorum(self) -> int:
         return quorum_size(len(self.voters))
 
     @property
-    def tolerance(self) -> int:
+    def failure_tolerance(self) -> int:
         """The number of further voter failures that the cluster tolerates. Negative if the quorum is lost."""
         # A shard also fails with its last copy.
         replicas = (
@@ -188,7 +188,7 @@ class MemberTable:
             if self.shards
             else []
         )
-        return min([len(self.running) - self.quorum, *replicas])
+        return min([len(self.running_voters) - self.quorum, *replicas])
 
 
 def quorum_size(voters: int) -> int:

@@ -102,14 +102,14 @@ class Discovery:
     @classmethod
     def complete(cls, nodes: Sequence[Node], authoritative: bool = True) -> Discovery:
         """Build a discovery for a source that was read in full."""
-        return cls(_first_of_each_name(nodes), COMPLETE, (), authoritative)
+        return cls(_deduplicate_nodes_by_name(nodes), COMPLETE, (), authoritative)
 
     @classmethod
     def partial(cls, nodes: Sequence[Node], reasons: Sequence[str], authoritative: bool = True) -> Discovery:
         """Build a discovery with an incomplete node list. It allows adding members, but never removing them."""
         if not reasons:
             raise ValueError("a partial discovery needs at least one reason")
-        return cls(_first_of_each_name(nodes), PARTIAL, tuple(reasons), authoritative)
+        return cls(_deduplicate_nodes_by_name(nodes), PARTIAL, tuple(reasons), authoritative)
 
     @classmethod
     def failed(cls, reasons: Sequence[str], authoritative: bool = True) -> Discovery:
@@ -123,7 +123,7 @@ class Discovery:
         return frozenset(node.name for node in self.nodes)
 
 
-def _first_of_each_name(nodes: Sequence[Node]) -> tuple[Node, ...]:
+def _deduplicate_nodes_by_name(nodes: Sequence[Node]) -> tuple[Node, ...]:
     by_name: dict[str, Node] = {}
     for node in nodes:
         by_name.setdefault(node.name, node)

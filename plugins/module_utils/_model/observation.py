@@ -43,7 +43,7 @@ class View:
     busy: str = ""
 
     @cached_property
-    def linked(self) -> frozenset[str]:
+    def connected_peers(self) -> frozenset[str]:
         return self.peers - self.down if self.down else self.peers
 
 
@@ -104,18 +104,18 @@ class Observation:
         return frozenset().union(*(view.down for view in self.views.values()))
 
     @cached_property
-    def alive(self) -> frozenset[str]:
+    def responding_or_linked_nodes(self) -> frozenset[str]:
         """All nodes that responded, and all peers that they are linked to."""
-        running = self.member_table.alive if self.member_table else ()
-        return frozenset(self.views).union(running, *(view.linked for view in self.views.values()))
+        running = self.member_table.running_member_names if self.member_table else ()
+        return frozenset(self.views).union(running, *(view.connected_peers for view in self.views.values()))
 
     @cached_property
-    def unsettled(self) -> Mapping[str, str]:
+    def nodes_with_unsynchronised_links(self) -> Mapping[str, str]:
         """Map each node that is still synchronising with a peer to the first member (by name) that reports so."""
         reported_by: dict[str, str] = {}
         for name, view in sorted(self.views.items()):
             if view.synced is not None:
-                for node in view.linked - view.synced:
+                for node in view.connected_peers - view.synced:
                     reported_by.setdefault(node, name)
         return reported_by
 
@@ -147,7 +147,7 @@ class Observation:
     def _do_views_disagree(one: View, other: View) -> bool:
         if other.observer not in one.peers and one.observer not in other.peers:
             return False
-        both_run = other.observer in one.linked and one.observer in other.linked
+        both_run = other.observer in one.connected_peers and one.observer in other.connected_peers
         return not both_run or one.peers | {one.observer} != other.peers | {other.observer}
 
     def with_added_members(self, ids: AbstractSet[str]) -> Observation:
@@ -158,6 +158,6 @@ class Observation:
         return replace(self, member_table=replace(self.member_table, entries=entries))
 
     @cached_property
-    def tables(self) -> Mapping[str, TableReport]:
+    def table_reports_by_observer(self) -> Mapping[str, TableReport]:
         """The reports of the nodes that run a system with its own member table, sorted by node name."""
         return {name: view.table for name, view in sorted(self.views.items()) if view.table}

@@ -100,7 +100,7 @@ class Options:
         return {name: value for name, value in values.items() if name in self.options}
 
 
-def unchanged_config(config: dict[str, Any]) -> dict[str, Any]:
+def return_config_unchanged(config: dict[str, Any]) -> dict[str, Any]:
     """Return the config unchanged. This is the default for a strategy that has no checks across several options."""
     return config
 
@@ -147,7 +147,7 @@ class StrategyOptions(Options):
     """
 
     source: tuple[str, ...] = ()
-    check_combination: Callable[[dict[str, Any]], dict[str, Any]] = unchanged_config
+    check_combination: Callable[[dict[str, Any]], dict[str, Any]] = return_config_unchanged
     authoritative: bool = True
     watchable: bool = False
     has_ttl: bool = False

@@ -47,7 +47,7 @@ class AbsenceEvidence:
     clock: Optional[Callable[[float], str]] = field(default=None, repr=False, compare=False)
     state_problem: str = ""
 
-    def seconds(self, name: str) -> float:
+    def seconds_absent(self, name: str) -> float:
         """Return the seconds for which the node counts as absent, or 0 if it is listed."""
         return self.missing.get(name, 0.0)
 
@@ -98,7 +98,7 @@ class Policy:
         basenames = {name.partition("@")[0] for name in discovery.names if "@" in name}
         return replace(self, scope=tuple(f"{basename}@*" for basename in sorted(basenames)))
 
-    def in_scope(self, *names: str) -> bool:
+    def is_member_in_scope(self, *names: str) -> bool:
         """Return True if any of a member's names matches the scope."""
         return any(fnmatchcase(name, pattern) for name in names for pattern in self.scope)
 

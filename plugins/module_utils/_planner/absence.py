@@ -80,7 +80,7 @@ class PollHistory:
     proof: str = ""
 
     @property
-    def listed(self) -> frozenset[str]:
+    def nodes_in_last_poll(self) -> frozenset[str]:
         """The nodes that the last poll listed."""
         return self.lists[-1].names if self.lists else frozenset()
 
@@ -114,22 +114,22 @@ class AbsenceCounter:
         if discovery.status != COMPLETE or not (discovery.nodes or self._may_be_empty):
             return
         polls = self.polls
-        if self._caches.may_predate_earlier_answers(discovery.answers, polls.answers):
+        if self._caches.may_be_older_than_earlier_answers(discovery.answers, polls.answers):
             # A cached answer is not a poll, but it still resets the absence of the nodes that it lists.
-            for name in discovery.names - polls.listed:
+            for name in discovery.names - polls.nodes_in_last_poll:
                 absent = polls.missing.get(name, MissingMember(0.0, now, False))
                 polls.missing[name] = absent._replace(counted_from=polls.counted)
             return
-        if polls.listed and discovery.names and polls.listed.isdisjoint(discovery.names):
+        if polls.nodes_in_last_poll and discovery.names and polls.nodes_in_last_poll.isdisjoint(discovery.names):
             # Two lists with no node in common may belong to two clusters whose topologies have the same name.
             self.polls = polls = PollHistory(sampled_until=polls.sampled_until, proof=polls.proof)
         if polls.last is not None:
             polls.counted += seconds_counted_as_absent(now - polls.last, self._period)
         polls.last, polls.answers = now, discovery.answers
-        for name in polls.listed - discovery.names:
+        for name in polls.nodes_in_last_poll - discovery.names:
             polls.missing[name] = MissingMember(polls.counted, now)
         back = {name: polls.missing.pop(name) for name in polls.missing.keys() & discovery.names}
-        if not polls.lists or polls.listed != discovery.names:
+        if not polls.lists or polls.nodes_in_last_poll != discovery.names:
             polls.lists.append(ListedNodes(now, discovery.names))
         self._drop_old_history(now)
         if self._samples and self._period:
@@ -158,10 +158,10 @@ class AbsenceCounter:
             if name in members
         }
         if was_poll:
-            for name in members - polls.listed - polls.missing.keys():
+            for name in members - polls.nodes_in_last_poll - polls.missing.keys():
                 polls.missing[name] = MissingMember(polls.counted, polls.last, False)
 
-    def absence(self, now: float) -> AbsenceEvidence:
+    def build_absence_evidence(self, now: float) -> AbsenceEvidence:
         """Return how long each unlisted member has been absent from the source, according to the recorded polls."""
         polls = self.polls
         return AbsenceEvidence(
@@ -185,7 +185,7 @@ class AbsenceCounter:
             return
         polls = self.polls
         for one in returns:
-            other = next((other for other in polls.returns if self._were_absent_alternately(one, other)), None)
+            other = next((other for other in polls.returns if self._did_nodes_alternate_in_polls(one, other)), None)
             if other:
                 polls.sampled_until = now + _DAY
                 polls.proof = (
@@ -197,7 +197,7 @@ class AbsenceCounter:
                 return
             polls.returns.append(one)
 
-    def _were_absent_alternately(self, one: Reappearance, other: Reappearance) -> bool:
+    def _did_nodes_alternate_in_polls(self, one: Reappearance, other: Reappearance) -> bool:
         return self._was_listed_during_absence(one, other.name) and self._was_listed_during_absence(other, one.name)
 
     def _was_listed_during_absence(self, one: Reappearance, other: str) -> bool:

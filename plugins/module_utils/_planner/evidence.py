@@ -48,27 +48,30 @@ class CacheDetector:
             counts = older.ttl > newer.ttl and newer.asked - older.asked < _DAY
             self.longest[one.question] = older if counts else newer
 
-    def may_predate_earlier_answers(self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]) -> bool:
+    def may_be_older_than_earlier_answers(self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]) -> bool:
         """Return True if a ``later`` answer may have been cached before the ``before`` queries were sent.
 
         Such an answer cannot confirm the earlier ones. Pass both sets of answers to :meth:`record_answers` first.
         """
         return any(
-            self._may_predate_answer(one, other) for one in later for other in before if one.question == other.question
+            self._may_be_older_than_answer(one, other)
+            for one in later
+            for other in before
+            if one.question == other.question
         )
 
-    def _may_predate_answer(self, one: SourceAnswer, other: SourceAnswer) -> bool:
+    def _may_be_older_than_answer(self, one: SourceAnswer, other: SourceAnswer) -> bool:
         if one.asked - other.asked >= _MIN_QUERY_GAP and one.ttl == other.ttl and not self._may_be_stale(one):
             return False
         left_source = one.asked + one.ttl - max(self.longest[one.question].ttl, _ASSUMED_TTL)
         return left_source < other.asked + _MIN_QUERY_GAP
 
-    def is_fresh_confirmation(self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]) -> bool:
+    def are_answers_fresh(self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]) -> bool:
         """Return True if the ``later`` answers certainly came from the source after the ``before`` answers.
 
         An answer that may be stale never counts, because its age is unknown.
         """
-        return not self.may_predate_earlier_answers(later, before) and not any(map(self._may_be_stale, later))
+        return not self.may_be_older_than_earlier_answers(later, before) and not any(map(self._may_be_stale, later))
 
     def _may_be_stale(self, one: SourceAnswer) -> bool:
         """Return True if the answer may be a stale record from a cache that cannot reach the source."""
@@ -89,7 +92,7 @@ class CacheDetector:
         )
 
 
-def delay_until_fresh(later: Discovery, before: Discovery) -> float:
+def seconds_until_cache_expires(later: Discovery, before: Discovery) -> float:
     """Return the seconds to wait until cached copies of the ``later`` answers have expired."""
     since = max(one.asked for one in later.answers) - min(one.asked for one in before.answers)
     if since < _MIN_QUERY_GAP:
@@ -98,7 +101,7 @@ def delay_until_fresh(later: Discovery, before: Discovery) -> float:
     return max(_MIN_QUERY_GAP, *(one.ttl for one in later.answers)) + _MARGIN_SECONDS
 
 
-def merge_if_partial_answers(discoveries: Sequence[Discovery]) -> Optional[Discovery]:
+def merge_discoveries_if_answers_are_partial(discoveries: Sequence[Discovery]) -> Optional[Discovery]:
     """Merge discoveries if they show that the source lists only some of its nodes in each answer.
 
     The evidence is two complete discoveries that each list a node which the other omits.

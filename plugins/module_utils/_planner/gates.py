@@ -37,7 +37,7 @@ class ChangeBlockers:
     maintenance: Mapping[str, str] = field(default_factory=dict)
     table_maintenance: Optional[str] = None
 
-    def check(self, action: Action) -> Action:
+    def refuse_action_if_blocked(self, action: Action) -> Action:
         """Return the action unchanged, or a refusal if one of the blocking conditions applies to it."""
         if action.kind not in (CONNECT, PRUNE):
             return action

@@ -21,9 +21,9 @@ from .._rules.base import Rules
 
 def why_disconnect_is_unsafe(observation: Observation, rules: Rules) -> Optional[str]:
     """Return why no member may be disconnected, or None if disconnecting is allowed."""
-    if not observation.tables or "disconnect" not in rules.by_link:
+    if not observation.table_reports_by_observer or "disconnect" not in rules.by_link:
         return None
-    return f"{_describe_table_owners(observation)}: {_strictest_system(observation).to_leave}"
+    return f"{_describe_table_owners(observation)}: {_strictest_member_table_system(observation).to_leave}"
 
 
 def refuse_harmful_connects(actions: Iterable[Action], observation: Observation, rules: Rules) -> Iterator[Action]:
@@ -31,10 +31,10 @@ def refuse_harmful_connects(actions: Iterable[Action], observation: Observation,
 
     If the system that keeps the table tolerates new links, only connects that first disconnect the node are refused.
     """
-    if not observation.tables or "connect" not in rules.by_link:
+    if not observation.table_reports_by_observer or "connect" not in rules.by_link:
         yield from actions
         return
-    system = _strictest_system(observation)
+    system = _strictest_member_table_system(observation)
     detail = f"{_describe_table_owners(observation)}: {system.to_connect}"
     refused = set()
     for action in actions:
@@ -49,12 +49,12 @@ def refuse_harmful_connects(actions: Iterable[Action], observation: Observation,
 
 def describe_member_table_faults(observation: Observation, rules: Rules) -> Iterator[str]:
     """Yield the problems, such as partitions, in the member table of a system that runs on fully linked nodes."""
-    if observation.tables and "list_nodes" in rules.by_link:
+    if observation.table_reports_by_observer and "list_nodes" in rules.by_link:
         yield (
             f"links do not show whether this cluster is whole: {_describe_table_owners(observation)}; "
-            f"{_strictest_system(observation).to_configure}"
+            f"{_strictest_member_table_system(observation).to_configure}"
         )
-    for name, table in observation.tables.items():
+    for name, table in observation.table_reports_by_observer.items():
         if table.partitions is None:
             yield f"{table.system.name} on {name} did not report in time whether it is partitioned"
         elif table.partitions:
@@ -62,12 +62,15 @@ def describe_member_table_faults(observation: Observation, rules: Rules) -> Iter
             yield f"{table.system.name} on {name} reports that it is partitioned from {peers}: {table.system.to_heal}"
 
 
-def _strictest_system(observation: Observation) -> TableSystem:
-    return min((table.system for table in observation.tables.values()), key=lambda system: system.allows_connects)
+def _strictest_member_table_system(observation: Observation) -> TableSystem:
+    return min(
+        (table.system for table in observation.table_reports_by_observer.values()),
+        key=lambda system: system.allows_connects,
+    )
 
 
 def _describe_table_owners(observation: Observation) -> str:
     """Return message text that names the most restrictive system with a member table, and the nodes that run it."""
-    system = _strictest_system(observation)
-    names = [name for name, table in observation.tables.items() if table.system == system]
+    system = _strictest_member_table_system(observation)
+    names = [name for name, table in observation.table_reports_by_observer.items() if table.system == system]
     return f"{system.name} keeps its own member table on {abbreviate_names(names)}"

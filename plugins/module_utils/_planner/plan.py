@@ -54,8 +54,8 @@ def plan(
         *_find_prune_blockers(discovery, observation, policy),
         *describe_member_table_faults(observation, rules),
     )
-    actions = tuple(rules.assign_operations(map(gates.check, (*prunes, *linked)), observation))
-    return Plan(actions, find_islands(observation.views, members), blockers, rules.stages)
+    actions = tuple(rules.assign_operations(map(gates.refuse_action_if_blocked, (*prunes, *linked)), observation))
+    return Plan(actions, find_islands(observation.views, members), blockers, rules.group_into_stages)
 
 
 def _plan_connects(
@@ -113,4 +113,6 @@ def _desired_and_in_scope_nodes(discovery: Discovery, observation: Observation, 
     undesired = undesired_members(discovery, observation)
     if not policy.scope:
         return discovery.names | undesired
-    return discovery.names.union(name for name in undesired if policy.in_scope(*observation.member_aliases(name)))
+    return discovery.names.union(
+        name for name in undesired if policy.is_member_in_scope(*observation.member_aliases(name))
+    )

@@ -39,7 +39,7 @@ def prune_actions(
     unmatched = {spelling_insensitive_key(name): name for name in sorted(discovery.names - observation.members)}
     for name in sorted(undesired_members(discovery, observation)):
         verdict = (
-            _keep_if_exempt(name, observation, policy)
+            _keep_member_if_exempt_from_pruning(name, observation, policy)
             or (_refuse_prune(name, Reason.MAINTENANCE, maintenance[name]) if name in maintenance else None)
             or _refuse_if_removal_unproven(
                 observation.name_in_source(name, absence.known), name, discovery, policy, absence
@@ -93,13 +93,15 @@ def prune_candidates(discovery: Discovery, observation: Observation, policy: Pol
     """Return the undesired members that a plan would prune or refuse to prune."""
     policy = policy.with_resolved_scope(discovery)
     return [
-        name for name in undesired_members(discovery, observation) if not _keep_if_exempt(name, observation, policy)
+        name
+        for name in undesired_members(discovery, observation)
+        if not _keep_member_if_exempt_from_pruning(name, observation, policy)
     ]
 
 
-def _keep_if_exempt(name: str, observation: Observation, policy: Policy) -> Optional[Action]:
+def _keep_member_if_exempt_from_pruning(name: str, observation: Observation, policy: Policy) -> Optional[Action]:
     names = observation.member_aliases(name)
-    if policy.scope and not policy.in_scope(*names):
+    if policy.scope and not policy.is_member_in_scope(*names):
         return Action(
             KEEP, name, Reason.OUT_OF_SCOPE, detail=f"the member is outside policy.scope ({', '.join(policy.scope)})"
         )
@@ -209,7 +211,7 @@ def _refuse_for_member_state(
     unsteady = rules.member_removal_obstacle(name, observation)
     if unsteady:
         return _refuse_prune(name, *unsteady)
-    if name not in observation.alive:
+    if name not in observation.responding_or_linked_nodes:
         # For a member table, the rules have already checked that a majority of voters is running and agrees.
         return None if rules.keeps_table else _refuse_without_majority(name, discovery, observation)
     if not (rules.reversible if policy.prune_live is None else policy.prune_live):
@@ -242,9 +244,9 @@ def _refuse_until_absent_long_enough(
                 "the option memory to a directory"
             ),
         )
-    needed = policy.absent_for_live if name in observation.alive else policy.absent_for
+    needed = policy.absent_for_live if name in observation.responding_or_linked_nodes else policy.absent_for
     listed_as = observation.name_in_source(name, absence.known)
-    missing = absence.seconds(listed_as)
+    missing = absence.seconds_absent(listed_as)
     if missing >= needed:
         return None
     counted = f"counted as absent for {missing:.0f} s of the {needed:.0f} s that policy.absent_for requires"
@@ -291,7 +293,7 @@ def _refuse_if_over_prune_limits(
             "the source lists no nodes at all. Check the source, or set policy.allow_empty: true if that is expected",
         )
     members = undesired_members(discovery, observation) | (discovery.names & observation.members)
-    in_scope = frozenset(name for name in members if policy.in_scope(*observation.member_aliases(name)))
+    in_scope = frozenset(name for name in members if policy.is_member_in_scope(*observation.member_aliases(name)))
     leaving = frozenset(candidates) | recently_pruned
     limit = policy.prune_limit(len(in_scope | recently_pruned))
     if len(leaving) > limit:
@@ -358,12 +360,12 @@ def _find_other_listed_spelling(names: Sequence[str], unmatched: Mapping[str, st
     """
     for name in names:
         listed = unmatched.get(spelling_insensitive_key(name))
-        if listed and listed not in names and not _differ_in_port(name, listed):
+        if listed and listed not in names and not _have_different_ports(name, listed):
             return listed
     return None
 
 
-def _differ_in_port(one: str, other: str) -> bool:
+def _have_different_ports(one: str, other: str) -> bool:
     """Return True if the names have different ports, which makes them two members on one host."""
     return one.count(":") == other.count(":") == 1 and one.partition(":")[2] != other.partition(":")[2]
 

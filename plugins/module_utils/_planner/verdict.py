@@ -36,8 +36,8 @@ def find_verdicts(
         Verdict.EMPTY: not discovery.nodes,
         Verdict.PARTITIONED: answered and _is_partitioned(observation, plan),
         Verdict.NO_QUORUM: is_locked_out or (answered and _lacks_quorum(observation)),
-        Verdict.SPLIT: answered and _is_split(discovery, plan),
-        Verdict.CHANGING: under_way or _is_changing(plan, observation),
+        Verdict.SPLIT: answered and _is_cluster_split(discovery, plan),
+        Verdict.CHANGING: under_way or _is_change_in_progress(plan, observation),
         Verdict.NOT_WHOLE: not plan.converged
         or _is_information_incomplete(discovery, observation)
         or _has_voter_down(observation),
@@ -49,7 +49,7 @@ def _is_partitioned(observation: Observation, plan: Plan) -> bool:
     """Return True if members report a partition, or their member lists disagree."""
     if observation.member_table and observation.member_table.is_partitioned:
         return True
-    return any(table.partitions for table in observation.tables.values()) or any(
+    return any(table.partitions for table in observation.table_reports_by_observer.values()) or any(
         action.reason == Reason.PARTITIONED for action in plan.refusals
     )
 
@@ -61,10 +61,10 @@ def _lacks_quorum(observation: Observation) -> bool:
 def _has_voter_down(observation: Observation) -> bool:
     """Return True if a voter is down, even one that the plan keeps because it is protected or not ready."""
     table = observation.member_table
-    return table is not None and len(table.running) < len(table.voters)
+    return table is not None and len(table.running_voters) < len(table.voters)
 
 
-def _is_changing(plan: Plan, observation: Observation) -> bool:
+def _is_change_in_progress(plan: Plan, observation: Observation) -> bool:
     """Return True if a change is in progress, or an action is waiting for a change that needs no operator."""
     if observation.member_table and observation.member_table.in_progress:
         return True
@@ -73,7 +73,7 @@ def _is_changing(plan: Plan, observation: Observation) -> bool:
     return bool(reasons & _IN_PROGRESS) or (Reason.CHANGING in reasons and progresses)
 
 
-def _is_split(discovery: Discovery, plan: Plan) -> bool:
+def _is_cluster_split(discovery: Discovery, plan: Plan) -> bool:
     """Return True if the ready nodes form several disconnected groups. Other nodes may simply not have joined yet."""
     ready = frozenset(node.name for node in discovery.nodes if node.state == READY)
     return sum(1 for island in plan.islands if not ready.isdisjoint(island)) > 1

@@ -112,13 +112,19 @@ def log_observation(observation: Observation) -> None:
     for name, view in sorted(observation.views.items()):
         down = f"; down: {_join_names(view.down)}" if view.down else ""
         log.debug(
-            "%s reports peers: %s%s%s", name, _join_names(view.linked), down, "; stopping" if view.stopping else ""
+            "%s reports peers: %s%s%s",
+            name,
+            _join_names(view.connected_peers),
+            down,
+            "; stopping" if view.stopping else "",
         )
     for name, why in sorted(observation.unreachable.items()):
         log.debug("%s is unreachable: %s", name, why.reason)
     table = observation.member_table
     if table:
-        log.debug("member table: leader %s, quorum %d, tolerance %d", table.leader, table.quorum, table.tolerance)
+        log.debug(
+            "member table: leader %s, quorum %d, tolerance %d", table.leader, table.quorum, table.failure_tolerance
+        )
         for entry in table.entries:
             log.debug(
                 "member %s (%s): %s, %s", entry.name, entry.id, entry.state, "voter" if entry.voter else "no vote"

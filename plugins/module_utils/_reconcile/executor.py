@@ -38,7 +38,7 @@ class PlanExecutor:
         """Forget the recent connects of all nodes except ``nodes``, because the other nodes have stayed connected."""
         self._connects = [(at, node) for at, node in self._connects if node in nodes]
 
-    async def apply(
+    async def apply_plan(
         self, plan: Plan, desired: Sequence[Node], record: RunRecord, observe: Callable[[], Awaitable[Observation]]
     ) -> Outcomes:
         """Apply the stages until one does not finish. Return the outcomes of the actions that were started."""

@@ -48,7 +48,11 @@ def run_loop(
         return ReconcileLoop(reconciler, history, topology.source, max_rounds, timing).run()
 
     return run_reconciler(
-        topology, history.record, run_rounds, lambda: ModuleResult(history.result(), history.warnings), state
+        topology,
+        history.record,
+        run_rounds,
+        lambda: ModuleResult(history.build_module_result(), history.warnings),
+        state,
     )
 
 
@@ -70,7 +74,7 @@ class ReconcileLoop:
 
         :raises RoundAborted: the last run was aborted, or did not finish in time.
         """
-        self._history.emit_loop_event("started", self._timing.text)
+        self._history.emit_loop_event("started", self._timing.description)
         heartbeat = asyncio.ensure_future(self._emit_heartbeats())
         why = "interrupted"
         try:

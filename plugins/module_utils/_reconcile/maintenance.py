@@ -111,7 +111,7 @@ def run_maintenance(topology: Topology, request: MaintenanceRequest, state: Topo
         finally:
             await driver.close()
 
-    return run_in_new_event_loop(run_and_close_driver, run.result)
+    return run_in_new_event_loop(run_and_close_driver, run.build_module_result)
 
 
 class MaintenanceRun:
@@ -159,7 +159,7 @@ class MaintenanceRun:
             self._state.lock.release()
             self._waited = _event_loop_time() - self._start
 
-    def result(self) -> ModuleResult:
+    def build_module_result(self) -> ModuleResult:
         last = self._last
         record = (
             self._state.maintenance.unexpired_records(last.observation.member_table).get(last.name) if last else None
@@ -240,7 +240,7 @@ class MaintenanceRun:
         discovery = await self._get_recent_discovery()
         policy = self._topology.policy.with_resolved_scope(discovery)
         self._driver.start_run()  # so that a member that has timed out is queried again
-        observation = await self._driver.observe(discovery.nodes, policy.in_scope)
+        observation = await self._driver.observe(discovery.nodes, policy.is_member_in_scope)
         log_observation(observation)
         table, records = observation.member_table, self._state.maintenance
         readiness = await self._driver.read_readiness(observation)
@@ -376,7 +376,10 @@ class MaintenanceRun:
 
     async def _reconnect_mesh_node(self, poll: _ClusterPoll, why: str) -> str:
         """Make the planner's connects that link this node to running nodes. Return what it still lacks."""
-        nodes, in_scope = poll.discovery.nodes, self._topology.policy.with_resolved_scope(poll.discovery).in_scope
+        nodes, in_scope = (
+            poll.discovery.nodes,
+            self._topology.policy.with_resolved_scope(poll.discovery).is_member_in_scope,
+        )
 
         def is_settled(observation: Observation) -> bool:
             return not any(action.rejoin for action in self._plan_link_actions(poll, observation))
@@ -394,8 +397,10 @@ class MaintenanceRun:
             return ""
         record, outcomes = RunRecord(self._topology.name, False), cast(Outcomes, {})
         if not await self._state.lock.acquire(_POLL_SECONDS) and not self._state.lock.was_contended:
-            planned = Plan(connects, order=self._driver.rules.stages)
-            outcomes = await self._executor.apply(planned, nodes, record, lambda: self._driver.observe(nodes, in_scope))
+            planned = Plan(connects, order=self._driver.rules.group_into_stages)
+            outcomes = await self._executor.apply_plan(
+                planned, nodes, record, lambda: self._driver.observe(nodes, in_scope)
+            )
         self._state.lock.release()
         failures = [outcome.reason for outcome in outcomes.values() if not isinstance(outcome, Done)]
         return ": ".join([why or "it lacks links to other nodes", *failures[:1]])

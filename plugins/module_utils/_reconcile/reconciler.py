@@ -19,7 +19,11 @@ from .._model.options import Topology
 from .._model.outcomes import Unknown
 from .._model.plan import Plan
 from .._model.reasons import Reason
-from .._planner.evidence import MAX_FRESH_ANSWER_WAIT, delay_until_fresh, merge_if_partial_answers
+from .._planner.evidence import (
+    MAX_FRESH_ANSWER_WAIT,
+    merge_discoveries_if_answers_are_partial,
+    seconds_until_cache_expires,
+)
 from .._planner.gates import ChangeBlockers
 from .._planner.plan import plan
 from .._planner.prune import prune_candidates
@@ -91,9 +95,9 @@ class Reconciler:
             await self._reconcile(RunMode.INSPECT)
             await self._record_ok_to_stop()
         finally:
-            self.record.past_changes = self._state.run_log.changes()
+            self.record.past_changes = self._state.run_log.read_recent_changes()
             with suppress(StateError):
-                self.record.lock_holder = self._state.lock.holder()
+                self.record.lock_holder = self._state.lock.describe_current_holder()
             self._report_state()
 
     async def converge(self, check_mode: bool, max_rounds: int) -> None:
@@ -114,7 +118,7 @@ class Reconciler:
                 )
             self._report_state()
         self._executor.trim_connect_history(self.record.nodes_with_pending_actions)
-        if self._policy.on_unreachable == "fail" and self.record.has_unreachable(READY):
+        if self._policy.on_unreachable == "fail" and self.record.has_unreachable_desired_node(READY):
             raise RoundAborted("policy.on_unreachable is 'fail': " + self.record.unreachable_text())
 
     async def _reconcile(self, mode: RunMode) -> bool:
@@ -127,16 +131,16 @@ class Reconciler:
         while True:
             discovery = await self._discover()
             observation = await self._observe(discovery)
-            draft = self._plan(discovery, (), observation)
+            draft = self._build_plan(discovery, (), observation)
             if not _is_settled(draft.plan):
-                draft = self._plan(discovery, (), await self._wait_until_settled(discovery, ()))
+                draft = self._build_plan(discovery, (), await self._wait_until_settled(discovery, ()))
             self._record_initial_plan(draft)
             had_work = _plan_has_work(draft.plan)
 
             # One discovery does not prove that a member is gone.
-            if mode is not RunMode.INSPECT and _needs_confirmation(draft.plan):
-                discovery, earlier = await self._confirm_discovery(discovery)
-                draft = self._plan(discovery, earlier, await self._wait_until_settled(discovery, earlier))
+            if mode is not RunMode.INSPECT and _has_unconfirmed_prunes(draft.plan):
+                discovery, earlier = await self._repeat_discovery_before_pruning(discovery)
+                draft = self._build_plan(discovery, earlier, await self._wait_until_settled(discovery, earlier))
 
             # A round with nothing to change waits for no other run.
             may_change = mode is RunMode.APPLY and bool(draft.plan.stages or self._state.table.has_intent)
@@ -148,7 +152,7 @@ class Reconciler:
 
         # The final plan has the inputs that other runs change, so it is made under the lock.
         if may_change:
-            self._state.table.resolve_intent(
+            self._state.table.clear_intent_if_change_is_over(
                 self._build_is_settled_check(draft.observation), draft.observation.member_table
             )
         self._read_other_topology_claims(draft, exact=may_change or (mode is RunMode.CHECK and bool(draft.plan.prunes)))
@@ -160,14 +164,14 @@ class Reconciler:
             # A resolved intent or a released claim can reveal work that the draft did not have.
             return mode is RunMode.APPLY and _plan_has_work(final.plan) and not had_work
 
-        outcomes = await self._executor.apply(
+        outcomes = await self._executor.apply_plan(
             final.plan, discovery.nodes, self.record, lambda: self._read_views(discovery)
         )
         remaining = await self._verify_changes(final, outcomes)
         return _may_make_progress(remaining, outcomes)
 
     async def _discover(self) -> Discovery:
-        self._state.store.allow_file_retry()
+        self._state.store.retry_file_on_next_update()
         self._state.lock.note_last_acquired_time()
         with self.record.time_phase("discover"):
             discovery = await self._query_source(0, 0.0)
@@ -191,7 +195,7 @@ class Reconciler:
         return observation
 
     async def _read_views(self, discovery: Discovery) -> Observation:
-        in_scope = self._policy.with_resolved_scope(discovery).in_scope
+        in_scope = self._policy.with_resolved_scope(discovery).is_member_in_scope
         self.driver.listed_as = self._state.table.source_names_by_member_id
         with self.record.time_phase("observe"), log_duration("observe"):
             observation = await self.driver.observe(discovery.nodes or self._nodes, in_scope)
@@ -200,7 +204,7 @@ class Reconciler:
             self._state.table.record_member_names(observation.member_table, discovery.names)
         return observation.with_added_members(self._state.table.added_members)
 
-    def _plan(
+    def _build_plan(
         self, discovery: Discovery, earlier: Sequence[Discovery], observation: Observation, is_final: bool = False
     ) -> PlanWithInputs:
         """Call the planner with the stored state, and return the plan together with its inputs.
@@ -232,10 +236,10 @@ class Reconciler:
         """Observe until the mesh has completed itself and ``until`` holds, or the driver's time limit is reached."""
 
         def is_done(observation: Observation) -> bool:
-            draft = self._plan(discovery, earlier, observation).plan
+            draft = self._build_plan(discovery, earlier, observation).plan
             return _is_settled(draft) and until(draft)
 
-        in_scope = self._policy.with_resolved_scope(discovery).in_scope
+        in_scope = self._policy.with_resolved_scope(discovery).is_member_in_scope
         with self.record.time_phase("settle"), log_duration("settle"):
             observation = await self.driver.settle(discovery.nodes or self._nodes, in_scope, is_done)
         log_observation(observation)
@@ -243,7 +247,9 @@ class Reconciler:
 
     def _record_initial_plan(self, draft: PlanWithInputs) -> None:
         discovery, _earlier, observation, planned = draft
-        self.record.record_returned_members(self._state.run_log.departure_times(observation.alive - discovery.names))
+        self.record.record_returned_members(
+            self._state.run_log.departure_times(observation.responding_or_linked_nodes - discovery.names)
+        )
         self.record.record_plan(discovery, observation, planned, self.driver.rules)
         if discovery.nodes and not observation.views:
             raise RoundAborted(
@@ -251,7 +257,7 @@ class Reconciler:
                 + self.record.unreachable_text()
             )
 
-    async def _confirm_discovery(self, first: Discovery) -> tuple[Discovery, Sequence[Discovery]]:
+    async def _repeat_discovery_before_pruning(self, first: Discovery) -> tuple[Discovery, Sequence[Discovery]]:
         """Poll until there are ``policy.confirmations`` complete discoveries in a row.
 
         An answer that may come from a cache does not count, but its nodes still count as listed.
@@ -271,12 +277,12 @@ class Reconciler:
                     )
                     return first, ()
                 discoveries.append(latest)
-                if caches.is_fresh_confirmation(latest.answers, counted[-1].answers):
+                if caches.are_answers_fresh(latest.answers, counted[-1].answers):
                     counted.append(latest)
                     delay, waited = self._confirmation_interval, 0.0
                     continue
                 log.debug("this discovery may come from a cache, so it confirms nothing")
-                delay = delay_until_fresh(latest, counted[-1])
+                delay = seconds_until_cache_expires(latest, counted[-1])
                 waited += delay
                 if waited > MAX_FRESH_ANSWER_WAIT:
                     # A loop that follows the TTL starts its next run in time to wait for the cached answer to expire.
@@ -284,7 +290,7 @@ class Reconciler:
                     why = caches.explain_caching(latest.answers)
                     self.record.warn(f"nothing is pruned, because the discovery is not confirmed: {why}")
                     return first, ()
-        union = merge_if_partial_answers(discoveries)
+        union = merge_discoveries_if_answers_are_partial(discoveries)
         return (union, ()) if union else (discoveries[-1], tuple(discoveries[:-1]))
 
     async def _acquire_lock(self) -> bool:
@@ -311,7 +317,7 @@ class Reconciler:
         self, discovery: Discovery, earlier: Sequence[Discovery], observation: Observation
     ) -> PlanWithInputs:
         """Make the plan that will be applied or reported, and record and log it."""
-        final = self._plan(discovery, earlier, observation, is_final=True)
+        final = self._build_plan(discovery, earlier, observation, is_final=True)
         self.record.record_plan(discovery, final.observation, final.plan, self.driver.rules)
         log_plan(final.plan)
         return final
@@ -347,7 +353,7 @@ class Reconciler:
         self.record.record_ok_to_stop({name: rules.may_stop(name) for name in sorted(rules.members)}, expiries)
 
     def _report_state(self) -> None:
-        self.record.state_summary = self._state.summary(self.record.observation)
+        self.record.state_summary = self._state.build_state_summary(self.record.observation)
         self.state_problems = self._state.pop_warnings()
         for warning in (*self._warnings, *self.state_problems):
             self.record.warn(warning)
@@ -363,12 +369,12 @@ def _is_settled(draft: Plan) -> bool:
     return not any(action.rejoin or action.reason in (Reason.UNSTEADY, Reason.PARTITIONED) for action in draft.actions)
 
 
-def _needs_confirmation(planned: Plan) -> bool:
+def _has_unconfirmed_prunes(planned: Plan) -> bool:
     return any(action.reason == Reason.UNCONFIRMED for action in planned.refusals)
 
 
 def _plan_has_work(planned: Plan) -> bool:
-    return bool(planned.connects or planned.prunes) or _needs_confirmation(planned)
+    return bool(planned.connects or planned.prunes) or _has_unconfirmed_prunes(planned)
 
 
 def _has_unknown_outcome(outcomes: Outcomes) -> bool:
@@ -385,4 +391,4 @@ def _may_make_progress(remaining: Plan, outcomes: Outcomes) -> bool:
         return False
     dead_ends = failed_nodes(outcomes)
     changes = (*remaining.prunes, *remaining.connects)
-    return any(action.node not in dead_ends for action in changes) or _needs_confirmation(remaining)
+    return any(action.node not in dead_ends for action in changes) or _has_unconfirmed_prunes(remaining)

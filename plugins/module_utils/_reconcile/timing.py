@@ -50,7 +50,7 @@ class LoopTiming:
         return INTERVAL if ttl is None else min(max(ttl, _MIN_TTL), _MAX_TTL)
 
     @property
-    def text(self) -> str:
+    def description(self) -> str:
         """A description of when the loop ends and how often it polls."""
         end = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(time.time() + self.duration))
         frequency = "whenever the DNS records expire" if self.interval is None else f"every {self.interval:g} s"

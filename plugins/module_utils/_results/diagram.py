@@ -76,8 +76,8 @@ def _describe_member_problems(name: str, desired: frozenset[str], observation: O
         yield from ["unreachable"] if name in observation.unreachable else []
     if name not in desired:
         yield "not desired"
-    if name in observation.tables:
-        yield from _describe_partitions(observation.tables[name])
+    if name in observation.table_reports_by_observer:
+        yield from _describe_partitions(observation.table_reports_by_observer[name])
 
 
 def _matrix_lines(groups: Sequence[Sequence[str]], desired: frozenset[str], observation: Observation) -> Iterator[str]:
@@ -94,7 +94,9 @@ def _summary_lines(
     groups: Sequence[Sequence[str]], unseen: Sequence[str], desired: frozenset[str], observation: Observation
 ) -> Iterator[str]:
     for number, group in enumerate(groups, start=1):
-        complete = [n for n in group if n in observation.views and observation.views[n].linked >= set(group) - {n}]
+        complete = [
+            n for n in group if n in observation.views and observation.views[n].connected_peers >= set(group) - {n}
+        ]
         yield f"  island {number}: {len(group)} members, {len(complete)} of them list all the others ({group[0]}, …)"
     for name in [*(name for group in groups for name in group), *unseen]:
         remark = _describe_node_problems(name, desired, observation)
@@ -105,7 +107,7 @@ def _summary_lines(
 def _link_symbol(name: str, peer: str, views: Mapping[str, View]) -> str:
     if name == peer:
         return _SELF
-    listed = [other in views[one].linked for one, other in ((name, peer), (peer, name)) if one in views]
+    listed = [other in views[one].connected_peers for one, other in ((name, peer), (peer, name)) if one in views]
     if not listed:
         return _UNKNOWN
     if all(listed):
@@ -123,8 +125,11 @@ def _describe_node_problems(name: str, desired: frozenset[str], observation: Obs
         remarks.append("stopping")
     if name in observation.down:
         remarks.append("down")
-    if name in observation.tables:
-        remarks += [observation.tables[name].system.name, *_describe_partitions(observation.tables[name])]
+    if name in observation.table_reports_by_observer:
+        remarks += [
+            observation.table_reports_by_observer[name].system.name,
+            *_describe_partitions(observation.table_reports_by_observer[name]),
+        ]
     return ", ".join(remarks)
 
 

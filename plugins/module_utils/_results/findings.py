@@ -57,10 +57,10 @@ def drop_warnings_already_in_result(warnings: Iterable[str], result: Mapping[str
         *node_warnings(refusals, unreachable),
     }
 
-    def is_in_result(text: str) -> bool:
+    def is_warning_in_result(text: str) -> bool:
         if text.startswith(PARTIAL_DISCOVERY):
             return result.get("status") == "partial"
         # A step that waits for a member to start has the same instructions as the refusal that follows it.
         return text in known or text.endswith(quoted) or any(f"{IS_UNDER_WAY}{todo}" in text for todo in starts)
 
-    return [warning for warning in warnings if not is_in_result(warning.partition(": ")[2])]
+    return [warning for warning in warnings if not is_warning_in_result(warning.partition(": ")[2])]

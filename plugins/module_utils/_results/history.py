@@ -77,7 +77,7 @@ class LoopHistory:
         self._steps.extend(done["steps"])
         self._counts[CONNECT] += len(done["connected"])
         self._counts[PRUNE] += len(done["pruned"])
-        for event in self._presence.lost_and_back_events(self.record.discovery, self.record.observation):
+        for event in self._presence.build_node_lost_and_back_events(self.record.discovery, self.record.observation):
             self._add_event(event)
         self._emit_new_events(done["events"])
         self._emit_state_problems(state_problems)
@@ -106,7 +106,7 @@ class LoopHistory:
         """A short summary of the changes made since the loop started."""
         return f"connected {self._counts[CONNECT]}, pruned {self._counts[PRUNE]} in {self._rounds} rounds"
 
-    def result(self) -> MembershipResult:
+    def build_module_result(self) -> MembershipResult:
         """The result of ``membership``, with a ``time`` in each event."""
         last = self._last or self.record.membership_result()
         connected, pruned = list(self._connected), list(self._pruned)
@@ -182,7 +182,9 @@ class ResponseTracker:
         self._answered: frozenset[str] = frozenset()
         self._lost: frozenset[str] = frozenset()
 
-    def lost_and_back_events(self, discovery: Optional[Discovery], observation: Observation) -> Iterator[RunEvent]:
+    def build_node_lost_and_back_events(
+        self, discovery: Optional[Discovery], observation: Observation
+    ) -> Iterator[RunEvent]:
         """Yield ``lost`` for each node that stopped responding, and ``back`` for each lost node that responds again."""
         answering = frozenset(observation.views)
         if not discovery or discovery.status == FAILED or not answering:

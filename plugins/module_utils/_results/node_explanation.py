@@ -174,7 +174,7 @@ def _failed_connection_phase(
 
 def _peer_link_lines(name: str, observed: Observation) -> Iterator[ExplanationLine]:
     others = {other: view for other, view in observed.views.items() if other != name}
-    linked = [other for other, view in others.items() if name in view.linked]
+    linked = [other for other, view in others.items() if name in view.connected_peers]
     down = [other for other, view in others.items() if name in view.down]
     lacking = set(others).difference(linked, down)
     if linked or not down:
@@ -229,7 +229,7 @@ def _advice_lines(advice: Advice) -> List[ExplanationLine]:
 
 def _display_address(name: str, node: Optional[Node]) -> str:
     if node and node.address and node.known_port and not has_port(node.address) and "/" not in node.address:
-        return Endpoint(node.address, node.known_port).authority
+        return Endpoint(node.address, node.known_port).host_and_port
     return (node.address if node else None) or name.partition("@")[2] or "none"
 
 

@@ -11,30 +11,30 @@ from .._model.plan import CONNECT, PRUNE
 from .._model.reasons import Operation
 
 
-class Verb(NamedTuple):
+class VerbForms(NamedTuple):
     """The infinitive and the past tense of a verb that describes an action. Messages append a node's name."""
 
     infinitive: str
     past: str
 
 
-_VERBS: dict[str, Verb] = {
-    CONNECT: Verb("connect", "connected"),
-    PRUNE: Verb("prune", "pruned"),
-    Operation.ADD_LEARNER: Verb("add learner", "added learner"),
-    Operation.PROMOTE: Verb("promote", "promoted"),
-    Operation.UPDATE_PEER_URL: Verb("update the peer URL of", "updated the peer URL of"),
-    Operation.JOIN: Verb("join", "joined"),
-    Operation.ADD_REPLICA: Verb("add replicas on", "added replicas on"),
-    Operation.REMOVE: Verb("remove", "removed"),
-    Operation.FORGET: Verb("forget", "forgot"),
-    Operation.MEET: Verb("meet", "met"),
-    Operation.ADD_SLOTS: Verb("assign slots via", "assigned slots via"),
-    Operation.REPLICATE: Verb("attach replica", "attached replica"),
-    Operation.MIGRATE_SLOTS: Verb("migrate slots to", "migrated slots to"),
-    Operation.FINISH_MIGRATION: Verb("finish the migration from", "finished the migration from"),
-    Operation.FAILOVER: Verb("fail over to", "failed over to"),
-    Operation.DRAIN: Verb("drain and forget", "drained and forgot"),
+_VERBS: dict[str, VerbForms] = {
+    CONNECT: VerbForms("connect", "connected"),
+    PRUNE: VerbForms("prune", "pruned"),
+    Operation.ADD_LEARNER: VerbForms("add learner", "added learner"),
+    Operation.PROMOTE: VerbForms("promote", "promoted"),
+    Operation.UPDATE_PEER_URL: VerbForms("update the peer URL of", "updated the peer URL of"),
+    Operation.JOIN: VerbForms("join", "joined"),
+    Operation.ADD_REPLICA: VerbForms("add replicas on", "added replicas on"),
+    Operation.REMOVE: VerbForms("remove", "removed"),
+    Operation.FORGET: VerbForms("forget", "forgot"),
+    Operation.MEET: VerbForms("meet", "met"),
+    Operation.ADD_SLOTS: VerbForms("assign slots via", "assigned slots via"),
+    Operation.REPLICATE: VerbForms("attach replica", "attached replica"),
+    Operation.MIGRATE_SLOTS: VerbForms("migrate slots to", "migrated slots to"),
+    Operation.FINISH_MIGRATION: VerbForms("finish the migration from", "finished the migration from"),
+    Operation.FAILOVER: VerbForms("fail over to", "failed over to"),
+    Operation.DRAIN: VerbForms("drain and forget", "drained and forgot"),
 }
 
 
@@ -43,7 +43,7 @@ def event_display_name(event: str, operation: Optional[str]) -> str:
     return verb_for_action(event, operation).past if operation and event in ("added", "joined", "left") else event
 
 
-def verb_for_action(action: str, operation: Optional[str] = None) -> Verb:
+def verb_for_action(action: str, operation: Optional[str] = None) -> VerbForms:
     """Return the verb of the operation, or of the action if there is no operation."""
     word = operation or action
-    return _VERBS.get(word) or Verb(word.replace("_", " "), f"ran {word} on")
+    return _VERBS.get(word) or VerbForms(word.replace("_", " "), f"ran {word} on")

@@ -200,7 +200,7 @@ class RunRecord:
     @property
     def baseline_for_next_run(self) -> EarlierRun:
         """The cluster state with which the next run is compared. Values not observed in this run are carried over."""
-        return EarlierRun(self.events.islands, self._stable_verdict or self._verdict_before)
+        return EarlierRun(self.events.islands, self._verdict_unless_transient or self._verdict_before)
 
     @property
     def nodes_with_pending_actions(self) -> frozenset[str]:
@@ -226,7 +226,7 @@ class RunRecord:
     def feasible_plan(self) -> Optional[Plan]:
         return without_impossible_connects(self._plan, self.observation) if self._plan else None
 
-    def has_unreachable(self, state: str) -> bool:
+    def has_unreachable_desired_node(self, state: str) -> bool:
         """Return True if any listed node with the given state, such as ready, is unreachable."""
         nodes = self.discovery.nodes if self.discovery else ()
         return any(node.name in self.observation.unreachable for node in nodes if node.state == state)
@@ -297,16 +297,16 @@ class RunRecord:
         return sorted(self.observation.members)
 
     @property
-    def verdicts(self) -> Sequence[str]:
+    def applicable_verdicts(self) -> Sequence[str]:
         """All verdicts that apply, the main verdict first; empty if the run ended before its source answered."""
         return [one.value for one in find_verdicts(self.discovery, self.observation, self._plan, self._under_way)]
 
     @property
     def verdict(self) -> Optional[str]:
-        return next(iter(self.verdicts), None)
+        return next(iter(self.applicable_verdicts), None)
 
     @property
-    def _stable_verdict(self) -> Optional[str]:
+    def _verdict_unless_transient(self) -> Optional[str]:
         """The verdict, or None if it is ``not_whole`` only because the source's answers vary between queries.
 
         Reporting that verdict would emit a ``verdict_changed`` event each time the answer varies.
@@ -316,7 +316,7 @@ class RunRecord:
         return None if flaps and self.verdict == Verdict.NOT_WHOLE else self.verdict
 
     def _verdict_change_events(self) -> Iterator[RunEvent]:
-        before, after = self._verdict_before, self._stable_verdict
+        before, after = self._verdict_before, self._verdict_unless_transient
         if before and after and before != after:
             changed: VerdictEvent = {
                 "event": "verdict_changed",
@@ -341,7 +341,7 @@ class RunRecord:
         return {
             "time": utc_now(),
             "verdict": self.verdict,
-            "verdict_reasons": list(self.verdicts),
+            "verdict_reasons": list(self.applicable_verdicts),
             "converged": self._plan is not None and plan.converged and not self._under_way,
             "status": discovery.status,
             "reasons": [*discovery.reasons, *plan.blockers, *filter(None, [self._lock_held_message])],
@@ -450,7 +450,7 @@ def _member_table_to_dict(table: Optional[MemberTable]) -> Optional[TableResult]
         "system": table.system,
         "leader": table.leader,
         "quorum": table.quorum,
-        "tolerance": table.tolerance,
+        "tolerance": table.failure_tolerance,
         "shards": _shards_to_dicts(table.shards) if table.shards else None,
         "members": [_member_to_dict(entry, table) for entry in table.entries],
     }

@@ -114,14 +114,16 @@ class Rules:
 
     def member_removal_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
         """Return an obstacle if another member is still in the middle of adding or dropping this node."""
-        reported_by = observation.unsettled.get(name)
+        reported_by = observation.nodes_with_unsynchronised_links.get(name)
         if not reported_by:
             return None
         view = observation.views[reported_by]
         unfinished = f"{reported_by} has not finished adding or dropping the node. This clears when it has"
         return Obstacle(Reason.UNSTEADY, unresponsive_member_message(view) if view.busy else unfinished)
 
-    def _refuse_connects_in_transition(self, wanted: frozenset[str], observation: Observation) -> Iterator[Action]:
+    def _refuse_connects_of_joining_or_leaving_nodes(
+        self, wanted: frozenset[str], observation: Observation
+    ) -> Iterator[Action]:
         """Refuse to connect nodes that a member is still adding or dropping, because a connect would have no effect."""
         for node in sorted(wanted):
             obstacle = self.member_removal_obstacle(node, observation)
@@ -135,7 +137,7 @@ class Rules:
 
         :param leaving: all members that the plan removes.
         """
-        if self.leaves_itself and name in observation.alive:
+        if self.leaves_itself and name in observation.responding_or_linked_nodes:
             yield Action(PRUNE, name, Reason.NOT_DESIRED, name, detail=detail)
             return
         listing = [one for one, view in sorted(observation.views.items()) if name in view.peers and one != name]
@@ -148,7 +150,7 @@ class Rules:
         """Return the actions, each labelled with its member table operation. In a mesh they are returned unchanged."""
         return actions
 
-    def stages(self, actions: Sequence[Action]) -> tuple[Stage, ...]:
+    def group_into_stages(self, actions: Sequence[Action]) -> tuple[Stage, ...]:
         """Group the actions into a stage of prunes and a stage of connects.
 
         Prunes come first, because right after a connect the mesh is still synchronising.
@@ -169,12 +171,12 @@ class Rules:
         """Predict the links that each remaining member would report if the whole plan succeeded."""
         gone = frozenset(action.node for action in plan.prunes)
         staying = {name: view for name, view in observation.views.items() if name not in gone}
-        linked = {name: set(view.linked - gone) for name, view in staying.items()}
+        linked = {name: set(view.connected_peers - gone) for name, view in staying.items()}
         for action in plan.connects:
             for one, other in ((action.observer, action.node), (action.node, action.observer)):
                 if one in linked and other:
                     linked[one].add(other)
-        views = {name: _view_with_links(view, linked[name], gone) for name, view in staying.items()}
+        views = {name: _copy_view_with_links(view, linked[name], gone) for name, view in staying.items()}
         return Observation(self._views_after_auto_connect(views, gone), observation.unreachable)
 
     def _views_after_auto_connect(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
@@ -182,11 +184,13 @@ class Rules:
         predicted = dict(views)
         for island in find_islands(views, Observation(views).members):
             for name in views.keys() & frozenset(island):
-                predicted[name] = _view_with_links(views[name], views[name].linked.union(island) - {name}, gone)
+                predicted[name] = _copy_view_with_links(
+                    views[name], views[name].connected_peers.union(island) - {name}, gone
+                )
         return predicted
 
 
-def _view_with_links(view: View, linked: AbstractSet[str], gone: frozenset[str]) -> View:
+def _copy_view_with_links(view: View, linked: AbstractSet[str], gone: frozenset[str]) -> View:
     """Return a copy of a member's view (its list of peers) with exactly these links, all marked as synchronised."""
     peers = frozenset(linked)
     down = view.down - peers - gone

@@ -62,7 +62,7 @@ class StopRules:
         """The cluster's members. For a mesh, these are the nodes that the source lists or ``policy.scope`` matches."""
         if self._table:
             return frozenset(self._table.by_name)
-        return self._desired.union(filter(self._policy.in_scope, self._observation.members - self._desired))
+        return self._desired.union(filter(self._policy.is_member_in_scope, self._observation.members - self._desired))
 
     def is_down(self, name: str) -> bool:
         """Return True if there is evidence that the member takes no part in the cluster."""
@@ -76,7 +76,7 @@ class StopRules:
             # The members that respond may be the minority of a partition, so their word proves nothing.
             why = observation.unreachable.get(name)
             return bool(why and (why.is_down or why.refused))
-        return name not in observation.alive
+        return name not in observation.responding_or_linked_nodes
 
     def may_stop(self, name: str) -> StopDecision:
         if not self._observation.views:
@@ -160,7 +160,7 @@ class StopRules:
         voters = {entry.name for entry in table.voters}
         if name not in voters:
             return
-        staying = {entry.name for entry in table.running} - {name}
+        staying = {entry.name for entry in table.running_voters} - {name}
         tolerance = len(staying) - table.quorum
         failed = voters - staying - {name}
         cause = f"Down or behind: {abbreviate_names(failed)}" if failed else ""
@@ -192,7 +192,7 @@ class StopRules:
         The mesh stays connected as long as one of these nodes keeps running.
         """
         views, serving = self._observation.views, self._serving_nodes
-        return frozenset(name for name in serving if len(serving - views[name].linked) <= 1)
+        return frozenset(name for name in serving if len(serving - views[name].connected_peers) <= 1)
 
     def _count_islands_without_node(self, name: str) -> int:
         """Return the number of disconnected groups that the serving nodes would form if the node ``name`` stopped.
@@ -227,10 +227,10 @@ class StopRules:
         if views[name].stopping:
             return "it is stopping"
         others = self._serving_nodes - {name}
-        if others and not any(name in views[other].linked for other in others):
+        if others and not any(name in views[other].connected_peers for other in others):
             return "it is not connected to the other nodes"
-        if name in self._observation.unsettled:
-            return f"{self._observation.unsettled[name]} has not finished synchronising with it"
+        if name in self._observation.nodes_with_unsynchronised_links:
+            return f"{self._observation.nodes_with_unsynchronised_links[name]} has not finished synchronising with it"
         return ""
 
     def _stop_warnings(self, name: str, at_risk: Sequence[ReplicaGroup]) -> Iterator[str]:

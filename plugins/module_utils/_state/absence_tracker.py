@@ -47,7 +47,9 @@ class AbsenceTracker:
             state.began = now.seconds if state.ran is None else state.began
             state.ran = now.seconds
             state.left = {name: at for name, at in state.left.items() if name not in discovery.names}
-            proves_absence = discovery.status == COMPLETE and self._count_poll(discovery, state, now.seconds)
+            proves_absence = discovery.status == COMPLETE and self._record_discovery_as_poll(
+                discovery, state, now.seconds
+            )
             cross_checked = attempt > 0 or not self._has_cross_check
             kept = replace(
                 discovery, still_running=discovery.still_running | source_names_in_maintenance(state, now.wall)
@@ -57,25 +59,25 @@ class AbsenceTracker:
         self._store.update(store_poll_and_claims, now)
         self._last_discovery_counted = self._store.state.polls.last == now.seconds
 
-    def _count_poll(self, discovery: Discovery, state: State, now: float) -> bool:
+    def _record_discovery_as_poll(self, discovery: Discovery, state: State, now: float) -> bool:
         """Add a discovery to the poll history. Return False if it may be cached, wrongly empty or incomplete."""
         self.caches.record_answers(state.longest.values())
         state.longest = dict(self.caches.longest)
         absences = self._absence_counter(state)
         absences.record_poll(discovery, now)
         state.polls = absences.polls
-        return state.polls.last == now and not absences.absence(now).samples
+        return state.polls.last == now and not absences.build_absence_evidence(now).samples
 
     def record_members(self, observation: Observation) -> None:
         """Record which nodes are members and which are running, right after a discovery."""
         state = self._store.state
         members, alive = (
             frozenset(observation.name_in_source(name, state.known) for name in names)
-            for names in (observation.members, observation.alive)
+            for names in (observation.members, observation.responding_or_linked_nodes)
         )
         if state.maintenance:
             members -= source_names_in_maintenance(state, self._store.clock().wall)  # so their absence is not counted
-        if state.polls.missing or members - state.polls.listed:
+        if state.polls.missing or members - state.polls.nodes_in_last_poll:
             self._store.update(
                 lambda state: self._absence_counter(state).record_members(members, alive, self._last_discovery_counted)
             )
@@ -84,7 +86,9 @@ class AbsenceTracker:
         """Return how long each member has been missing from the source, and which nodes other topologies claim."""
         store, now = self._store, self._store.clock()
         absence = replace(
-            self._absence_counter(store.state).absence(now.seconds), claimed=claimed, known=store.state.known
+            self._absence_counter(store.state).build_absence_evidence(now.seconds),
+            claimed=claimed,
+            known=store.state.known,
         )
         if store.file:
             return replace(absence, clock=lambda ago: format_utc(now.wall - ago))

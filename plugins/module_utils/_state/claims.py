@@ -73,7 +73,7 @@ class ForeignClaims:
             this must be True before a prune.
         """
         self.found = {}
-        if self._folder and names and (exact or _may_other_topology_claim(self._folder, names)):
+        if self._folder and names and (exact or _may_other_topology_claim_nodes(self._folder, names)):
             for claim in self._read(self._folder, names, members, self._clock()):
                 self.found[claim.node] = claim.topology
                 if claim.problem:
@@ -142,17 +142,17 @@ def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str],
                     NodeClaim(name, os.path.basename(path), _UNREADABLE_STATE_MESSAGE.format(path)) for name in names
                 )
             continue
-        if not _is_recent(_DAY, state.ran, now) or len(members & {*state.members, *state.nodes}) < 2:
+        if not _is_timestamp_recent(_DAY, state.ran, now) or len(members & {*state.members, *state.nodes}) < 2:
             continue
         own = own or _read_own_state(folder, now)
-        is_other_cluster = _is_recent(_ADDRESS_COMPARISON_WINDOW, state.polls.last, now) and _have_different_addresses(
-            own.nodes, state.nodes
-        )
-        if not (is_other_cluster or _is_outdated_own_state(own, state, now)):
+        is_other_cluster = _is_timestamp_recent(
+            _ADDRESS_COMPARISON_WINDOW, state.polls.last, now
+        ) and _have_different_addresses(own.nodes, state.nodes)
+        if not (is_other_cluster or _is_old_state_of_same_topology(own, state, now)):
             yield from (NodeClaim(name, state.topology) for name in names & state.nodes.keys())
 
 
-def _is_recent(seconds: float, at: Optional[float], now: Moment) -> bool:
+def _is_timestamp_recent(seconds: float, at: Optional[float], now: Moment) -> bool:
     return at is not None and now.seconds - at < seconds
 
 
@@ -163,7 +163,7 @@ def _read_own_state(folder: str, now: Moment) -> State:
         return State()
 
 
-def _is_outdated_own_state(own: State, other: State, now: Moment) -> bool:
+def _is_old_state_of_same_topology(own: State, other: State, now: Moment) -> bool:
     """Return True if ``other`` is this topology's own state from before its source, driver or scope was edited.
 
     A matching topology name is not enough, because two inventories may each manage a part of the cluster under that
@@ -173,7 +173,7 @@ def _is_outdated_own_state(own: State, other: State, now: Moment) -> bool:
     if own.topology != other.topology or own.began is None or other.ran is None:
         return False
     # Being older is not enough: on a second inventory's first run, all runs of the first inventory are older too.
-    has_stopped = other.ran < own.began and not _is_recent(_HOUR, other.ran, now)
+    has_stopped = other.ran < own.began and not _is_timestamp_recent(_HOUR, other.ran, now)
     both = own.nodes.keys() & other.nodes.keys()
     return has_stopped and 2 * len(both) > min(len(own.nodes), len(other.nodes))
 
@@ -188,7 +188,7 @@ def _have_different_addresses(ours: Mapping[str, Optional[str]], theirs: Mapping
     return len(known) > 1 and all(one != other for one, other in known)
 
 
-def _may_other_topology_claim(folder: str, names: AbstractSet[str]) -> bool:
+def _may_other_topology_claim_nodes(folder: str, names: AbstractSet[str]) -> bool:
     index = get_shared_instance(_ClaimIndex)
     claimants = index.find_claiming_topologies(os.path.dirname(folder)) if index else None
     return claimants is None or any(path != folder for name in names for path in claimants.get(name, ()))

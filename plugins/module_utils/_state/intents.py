@@ -97,7 +97,7 @@ class TableState:
             f"run the module membership once with memory_settle: true"
         )
 
-    def resolve_intent(self, is_settled: IsSettled, table: Optional[MemberTable]) -> None:
+    def clear_intent_if_change_is_over(self, is_settled: IsSettled, table: Optional[MemberTable]) -> None:
         """Delete the record of a pending change once the change is over, and record any member that the change added.
 
         The caller must hold the cluster lock, because another run might otherwise be about to make the change.

@@ -40,7 +40,7 @@ class ClusterLock:
         """Note when the lock was last acquired. Call this before reading the cluster."""
         self.was_contended = False
         with contextlib.suppress(StateError):  # acquire() reports it
-            self._marked = None if self.holder() else _read_last_acquired_time(self._path)
+            self._marked = None if self.describe_current_holder() else _read_last_acquired_time(self._path)
 
     async def acquire(self, timeout: float) -> Optional[str]:
         """Wait for the lock. Return None once this run holds it, or a description of the holder after the timeout.
@@ -72,7 +72,7 @@ class ClusterLock:
             os.ftruncate(file, len(holder))
         return None
 
-    def holder(self) -> Optional[str]:
+    def describe_current_holder(self) -> Optional[str]:
         """Describe the run that holds the lock at this moment, if any.
 
         :raises StateError: the directory does not support locks.

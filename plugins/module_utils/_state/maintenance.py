@@ -65,7 +65,7 @@ class MaintenanceRecords:
                 state.maintenance[name] = record
             state.polls.missing.pop(state.known.get(member_id, name), None)
 
-        self._store.allow_file_retry()
+        self._store.retry_file_on_next_update()
         has_file = self._store.file is not None
         self._store.update(apply_record_change, synced=True)
         if has_file and not self._store.file:

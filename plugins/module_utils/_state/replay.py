@@ -74,10 +74,10 @@ class _ReplayedLock(ClusterLock):
         """Do nothing. A replayed run detects the changes of other runs from the state file, not from the lock."""
 
     async def acquire(self, timeout: float) -> Optional[str]:
-        return self.holder()
+        return self.describe_current_holder()
 
-    def holder(self) -> Optional[str]:
-        return self._replay.run_once_and_cache(super().holder)
+    def describe_current_holder(self) -> Optional[str]:
+        return self._replay.run_once_and_cache(super().describe_current_holder)
 
 
 class _ReplayedStateFile(StateFile):

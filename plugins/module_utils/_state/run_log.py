@@ -45,7 +45,7 @@ class RunLog:
         now = self._store.clock()
         return {name: format_utc(now.to_unix_time(at)) for name, at in self._store.state.left.items() if name in names}
 
-    def changes(self) -> list[PastChange]:
+    def read_recent_changes(self) -> list[PastChange]:
         """Return the newest changes of the last _RETENTION_DAYS days, skipping damaged lines."""
         if not self._store.file:
             return []

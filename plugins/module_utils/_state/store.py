@@ -92,10 +92,10 @@ class StateFile:
                 replace_file(self._path, encode_state(state, now), synced)
             return state
         except StateError:
-            self._mark_as_outdated()
+            self._mark_file_as_outdated()
             raise
         except OSError as error:
-            self._mark_as_outdated()
+            self._mark_file_as_outdated()
             raise StateError(
                 f"state directory {self.folder} (option memory) cannot be written to: {error.strerror}"
             ) from error
@@ -114,7 +114,7 @@ class StateFile:
     def _hold_state_lock(self) -> ContextManager[None]:
         return hold_file_lock(os.path.join(self.folder, "state.lock"))
 
-    def _mark_as_outdated(self) -> None:
+    def _mark_file_as_outdated(self) -> None:
         with contextlib.suppress(OSError):
             os.utime(self._path, (_OUTDATED_MTIME, _OUTDATED_MTIME))
 
@@ -140,7 +140,7 @@ class StateStore:
         except StateError as error:
             self._continue_without_file(error)
 
-    def allow_file_retry(self) -> None:
+    def retry_file_on_next_update(self) -> None:
         """Make the next update try the state file again after an earlier failure."""
         self.file = self._configured_file
 

@@ -71,7 +71,7 @@ class TopologyState:
         """The topology's state directory, or None if the state is kept only in memory."""
         return self.store.file.folder if self.store.file else None
 
-    def summary(self, observation: Observation) -> StateSummary:
+    def build_state_summary(self, observation: Observation) -> StateSummary:
         """Return the result key ``memory``."""
         return {
             "folder": self.folder,

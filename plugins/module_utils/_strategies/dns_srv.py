@@ -76,7 +76,7 @@ def nodes_from_srv_records(
         if target == _ROOT:
             left_out.append("DNS record SRV '.': means that there are no nodes, but other records list some")
             continue
-        host = _preferred_target_case(records)
+        host = _choose_target_spelling(records)
         try:
             name = build_node_name("SRV", basename, host)
         except OptionError as error:
@@ -98,7 +98,7 @@ def nodes_from_srv_records(
     return nodes, left_out
 
 
-def _preferred_target_case(records: Sequence[SrvRecord]) -> str:
+def _choose_target_spelling(records: Sequence[SrvRecord]) -> str:
     """Choose one spelling of a target, preferring lower case. Case does not distinguish names (RFC 4343)."""
     if len(records) == 1:
         return records[0].target[:-1]

@@ -49,7 +49,7 @@ class MembershipDiff:
         last = self._last
         return last is not None and last.status == COMPLETE and self._authoritative and not last.nodes
 
-    def update(self, discovery: Discovery) -> SourceEvent | None:
+    def record_discovery(self, discovery: Discovery) -> SourceEvent | None:
         """Record a discovery, and return the event for its differences from the previous one, or None."""
         was_failing, was_empty, self._last = self.is_failing, self.is_empty, discovery
         if discovery.status == FAILED:
@@ -60,7 +60,7 @@ class MembershipDiff:
         self._known = current if can_remove_nodes else {**(before or {}), **current}
         if before is None:
             return self._build_event(STARTED)
-        differences = self._differences(before)
+        differences = self._find_node_differences(before)
         if was_failing:
             return self._build_event(RECOVERED, **differences)
         return self._build_event(CHANGED, **differences) if differences or self.is_empty != was_empty else None
@@ -69,7 +69,7 @@ class MembershipDiff:
         """Return an event that repeats the known nodes; None before the first poll or while the source is failing."""
         return None if self._known is None or self.is_failing else self._build_event(UNCHANGED)
 
-    def _differences(self, before: Mapping[str, Node]) -> dict[str, list[dict[str, Any]]]:
+    def _find_node_differences(self, before: Mapping[str, Node]) -> dict[str, list[dict[str, Any]]]:
         now = self._known or {}
         joined = [_node_as_dict(node) for name, node in now.items() if name not in before]
         left = [_node_as_dict(node) for name, node in before.items() if name not in now] if self._authoritative else []

@@ -13,7 +13,7 @@ from ...module_utils._reconcile.timing import Backoff
 from ...module_utils._strategies.registry import watch
 
 
-async def keep_watching(
+async def watch_source_with_restarts(
     source: Source, changed: Callable[[], None], on_message: Callable[[str], None], longest: float
 ) -> None:
     """Watch a source until cancelled, and restart the watch whenever it ends. Report each problem and recovery once.

@@ -25,7 +25,7 @@ from ...module_utils._model.options import Source
 from ...module_utils._reconcile.timing import Backoff, LoopTiming, parse_loop_timing, wait_until_due
 from .._inventory.source_options import PluginError, masked_error, run_discovery, strip_ansible_tags
 from .membership_changes import EMPTY_SOURCE_MESSAGE, MembershipDiff, SourceEvent
-from .restarting_watch import keep_watching
+from .restarting_watch import watch_source_with_restarts
 from .topologies import parse_topology_source, read_inventory_sources
 
 SPEC: dict[str, dict[str, Any]] = {
@@ -128,7 +128,9 @@ class TopologyWatcher:
             self._warn(warning)
         coroutines = [self._discover_repeatedly()]
         if self._timing.loop.watch:
-            coroutines.append(keep_watching(self._source, self._changed.set, self._warn, self._timing.loop.pause(None)))
+            coroutines.append(
+                watch_source_with_restarts(self._source, self._changed.set, self._warn, self._timing.loop.pause(None))
+            )
         await run_until_first_error(coroutines)
 
     async def _discover_repeatedly(self) -> None:
@@ -139,7 +141,7 @@ class TopologyWatcher:
             # A change from here on may be missing from this discovery, so it has to trigger the next one.
             self._changed.clear()
             discovery = await self._poll_source()
-            event = self._diff.update(discovery)
+            event = self._diff.record_discovery(discovery)
             self._log_discovery_problem(discovery)
             if event is None and self._timing.repeat and now() >= last_event + self._timing.repeat:
                 event = self._diff.build_repeat_event()

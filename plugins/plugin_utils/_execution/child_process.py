@@ -55,7 +55,7 @@ class ChildProcess:
         code = self._process.exitcode or 0
         self.killed_by = signal.Signals(-code).name if code < 0 else None
 
-    def results(self) -> Iterator[tuple[str, dict[str, Any]]]:
+    def iter_results(self) -> Iterator[tuple[str, dict[str, Any]]]:
         """Yield ``(key, result)`` as each run finishes."""
         with suppress(EOFError, OSError):  # the child was killed while sending
             while True:

@@ -88,7 +88,7 @@ def report_lines(plan: Result, visits: Sequence[Result], check_mode: bool) -> It
         yield make_printable("  ".join(map(str.ljust, row, widths)).rstrip())
 
 
-def resume_option(plan: Result, done: int) -> str:
+def format_resume_option(plan: Result, done: int) -> str:
     """Return the ``-e rolling_skip=...`` option that resumes after the finished members; empty if none is skipped."""
     names = [*plan["skip"], *(node["name"] for node in plan["members"][:done])]
     return f"-e {shlex.quote('rolling_skip=' + ','.join(names))}" if names else ""
@@ -99,7 +99,7 @@ def failure_message(plan: Result, visits: Sequence[Result]) -> str:
     name, visit = plan["members"][len(visits) - 1]["name"], visits[-1]
     until = (visit.get("end") or visit["begin"]).get("until")
     state = f"{name} stays in maintenance until {until}" if until else f"{name} is not in maintenance"
-    option = resume_option(plan, len(visits) - 1)
+    option = format_resume_option(plan, len(visits) - 1)
     return (
         f"the rolling run stopped at {name} ({_describe_outcome(visit, False)}); see the error above. {state}. To "
         f"resume, fix the cause and run the same command again{option and f' with {option}'}"

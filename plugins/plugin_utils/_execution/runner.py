@@ -65,7 +65,7 @@ def run_topologies(
 
         child = ChildProcess(run_worker)
         with child, events, forward_interrupts_to_runner():
-            results = dict(child.results())
+            results = dict(child.iter_results())
     lost = (
         f"the runner process was ended by {child.killed_by or 'an error'} before this run finished. It is safe to run"
         " again. If the system ran out of memory, add memory or select fewer topologies with --limit"
@@ -77,7 +77,7 @@ def run_in_threads(
     command: Command, requests: Mapping[str, CommandRequest], send: Send, restart_loops: bool = False
 ) -> None:
     """Run the command for each request, and send each result as soon as it is ready."""
-    has_loops = any(map(_is_loop, requests.values()))
+    has_loops = any(map(_is_loop_request, requests.values()))
     open_files = _raise_open_files_limit()
     limit = len(requests) if has_loops else max(1, min(_MAX_THREADS, open_files // _OPEN_FILES_PER_RUN))
     first, waiting = list(requests.items())[:limit], deque(list(requests.items())[limit:])
@@ -90,7 +90,7 @@ def run_in_threads(
         def run_request(request: CommandRequest) -> dict[str, Any]:
             if is_interrupted():
                 return _failed_result(request, "interrupted before the run started")
-            if restart_loops and _is_loop(request):
+            if restart_loops and _is_loop_request(request):
                 return supervise_loop(partial(run_command, command), request, is_interrupted)
             return run_command(command, request)
 
@@ -108,7 +108,7 @@ def run_in_threads(
                 thread.start()
                 threads.append(thread)
             except RuntimeError as error:
-                if restart_loops and _is_loop(request):
+                if restart_loops and _is_loop_request(request):
                     advice = "Raise the process or memory limit, or select fewer topologies"
                     failed = _failed_result(request, f"the loop could not start: {error}. {advice}")
                     report_failure(request.params["events_file"], request.topology, failed["msg"], is_final=True)
@@ -124,9 +124,9 @@ def run_command(command: Command, request: CommandRequest) -> dict[str, Any]:
     """Run the command, and return what the module would have returned."""
     done = execute_command(command, request)
     values, warnings = done.returned
-    result: dict[str, Any] = request.masked(values)
+    result: dict[str, Any] = request.mask_secrets(values)
     if warnings:
-        result["warnings"] = [str(request.masked(warning)) for warning in warnings]
+        result["warnings"] = [str(request.mask_secrets(warning)) for warning in warnings]
     return result if done.problem is None else {**result, **_failed_result(request, done.problem)}
 
 
@@ -158,7 +158,7 @@ def _failed_result(request: CommandRequest, problem: str) -> dict[str, Any]:
     return {"failed": True, "msg": request.format_failure(problem)}
 
 
-def _is_loop(request: CommandRequest) -> bool:
+def _is_loop_request(request: CommandRequest) -> bool:
     return loop_seconds(request.params.get("duration")) > 0 and not request.check_mode
 
 

@@ -74,7 +74,7 @@ def next_step(
     driver = TaskDriver(logged, rules)
 
     async def discover_from_log(attempt: int, pause: float) -> Discovery:
-        driver.forget_views()
+        driver.discard_cached_views()
         return discovery_from_result(logged.discover(attempt, pause), topology.source.authoritative)
 
     reconciler = Reconciler(topology, driver, record, discover_from_log, state)

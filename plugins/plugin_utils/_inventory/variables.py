@@ -85,7 +85,7 @@ def check_variables(subject: str, variables: Collection[str], own: Callable[[], 
     :returns: the error message, with one line per variable, or None.
     """
     warn_of_typos(variables, own)
-    errors = _without_own_variables(
+    errors = _exclude_variables_declared_by_user(
         {name: _topology_variable_error(name) for name in variables if name not in TOPOLOGY}, own
     )
     if not errors:
@@ -99,7 +99,7 @@ def check_variables(subject: str, variables: Collection[str], own: Callable[[], 
 
 def warn_of_typos(variables: Iterable[str], own: Callable[[], Any] = list) -> list[str]:
     """Warn about each variable that looks like a misspelt role variable, and return their names."""
-    typos = _without_own_variables({name: _suggest_role_variable(name) for name in variables}, own)
+    typos = _exclude_variables_declared_by_user({name: _suggest_role_variable(name) for name in variables}, own)
     for name, suggestion in typos.items():
         Display().warning(
             f"variable {name} is ignored: did you mean {suggestion}? "
@@ -108,7 +108,7 @@ def warn_of_typos(variables: Iterable[str], own: Callable[[], Any] = list) -> li
     return list(typos)
 
 
-def _without_own_variables(findings: Mapping[str, str | None], own: Callable[[], Any]) -> dict[str, str]:
+def _exclude_variables_declared_by_user(findings: Mapping[str, str | None], own: Callable[[], Any]) -> dict[str, str]:
     suspects = {name: finding for name, finding in findings.items() if finding}
     globs = _parse_patterns(own()) if suspects else []
     return {name: suspects[name] for name in sorted(suspects) if not any(fnmatchcase(name, glob) for glob in globs)}

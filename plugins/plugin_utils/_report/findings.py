@@ -75,13 +75,13 @@ def omitted_findings(result: TopologyResult, shown: str) -> Iterator[str]:
     """Yield a warning for each problem that the printed output omits or truncates."""
     words = " ".join(shown.split())
 
-    def missing_from_output(findings: Iterator[Finding]) -> list[str]:
+    def findings_missing_from_output(findings: Iterator[Finding]) -> list[str]:
         return [one.text for one in findings if " ".join(make_printable(one.fact).split()) not in words]
 
     for text in (
-        "; ".join(missing_from_output(reason_findings(result))),
-        *missing_from_output(refusal_findings(result)),
-        *missing_from_output(unreachable_findings(result)),
+        "; ".join(findings_missing_from_output(reason_findings(result))),
+        *findings_missing_from_output(refusal_findings(result)),
+        *findings_missing_from_output(unreachable_findings(result)),
     ):
         if text:
             yield make_printable(f"topology {result.topology!r}: {text}")

@@ -44,7 +44,7 @@ def _graph_legend(result: TopologyResult) -> Iterator[LegendItem]:
         yield LegendItem(
             "would be connected", build_element("path", d="M1 7H27", class_=f"link {graph.PLANNED_LINK}"), 28
         )
-    if result.undesired:
+    if result.undesired_members:
         yield LegendItem("not desired", build_element("path", d="M7 1l6 6l-6 6l-6 -6z", class_="node i"), 14)
     if result.unreachable or result.nodes_in_no_island:
         yield LegendItem("unreachable", build_element("circle", cx="7", cy="7", r="5.5", class_="node i dark"), 14)

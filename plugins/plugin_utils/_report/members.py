@@ -55,7 +55,7 @@ def member_rows(result: TopologyResult, table: MemberList) -> list[MemberRow]:
     return rows
 
 
-def used_headings(rows: list[MemberRow]) -> list[str]:
+def non_empty_column_headings(rows: list[MemberRow]) -> list[str]:
     """Return the headings of the columns that have a value."""
     return [heading for heading in _HEADINGS if any(heading in row.cells for row in rows)]
 
@@ -101,7 +101,7 @@ def _drop_unknown_cells(cells: dict[str, object]) -> dict[str, str]:
 
 
 def _member_notes(member: Member, result: TopologyResult) -> Iterator[str]:
-    if member.name in result.undesired:
+    if member.name in result.undesired_members:
         since = result.missing_since.get(member.name)
         yield f"not desired since {format_time(since)}" if since else "not desired"
     elif member.name != member.display_name and member.name in result.desired and member.name not in member.endpoint:

@@ -132,7 +132,7 @@ def _draw_node(result: TopologyResult, number: int, name: str, point: Point) -> 
     x, y = _svg_number(point.x), _svg_number(point.y)
     place = next((at for at, island in enumerate(result.islands, start=1) if name in island), 0)
     classes = f"node {island_colour_class(place)}{' dark' if name in result.unreachable or not place else ''}"
-    if name not in result.undesired:
+    if name not in result.undesired_members:
         shape = build_element("circle", cx=x, cy=y, r=_svg_number(NODE_RADIUS), class_=classes)
     else:
         side = NODE_RADIUS - 0.4

@@ -82,49 +82,51 @@ def _format_labels(sample: _Sample) -> str:
 def _topology_samples(result: TopologyResult) -> Iterator[_Sample]:
     topology = ("topology", result.topology)
 
-    def sample(metric: str, value: int, *labels: tuple[str, str]) -> _Sample:
+    def build_sample(metric: str, value: int, *labels: tuple[str, str]) -> _Sample:
         return _Sample(metric, (topology, *labels), value)
 
-    yield sample("failed", int(bool(result.failure)))
-    yield sample("converged", int(result.converged))
+    yield build_sample("failed", int(bool(result.failure)))
+    yield build_sample("converged", int(result.converged))
     if result.verdict in VERDICTS:
-        yield from (sample("verdict", int(result.verdict == one), ("verdict", one)) for one in VERDICTS)
+        yield from (build_sample("verdict", int(result.verdict == one), ("verdict", one)) for one in VERDICTS)
     if result.status in _STATUSES:
-        yield from (sample("discovery_status", int(result.status == one), ("status", one)) for one in _STATUSES)
+        yield from (build_sample("discovery_status", int(result.status == one), ("status", one)) for one in _STATUSES)
     if result.has_desired_nodes:
-        yield sample("desired_nodes", len(result.desired))
+        yield build_sample("desired_nodes", len(result.desired))
     if result.missing_links is not None:
-        yield sample("missing_links", result.missing_links)
+        yield build_sample("missing_links", result.missing_links)
     if result.has_queried_members:
-        yield sample("actual_nodes", len(result.members))
-        yield sample("islands", len(result.islands))
+        yield build_sample("actual_nodes", len(result.members))
+        yield build_sample("islands", len(result.islands))
         if result.table:
-            yield sample("tolerated_failures", result.table.tolerance)
+            yield build_sample("tolerated_failures", result.table.tolerance)
         if result.table and result.table.is_sharded:
-            yield sample("unserved_slots", slot_count(unserved_slots(result.table)))
+            yield build_sample("unserved_slots", slot_count(unserved_slots(result.table)))
             for shard in result.table.shards:
-                yield sample("shard_slots", slot_count(shard.slots), ("primary", shard.primary))
-                yield sample("shard_replicas", len(shard.synced_replicas), ("primary", shard.primary))
-        yield sample("unreachable_nodes", len(result.unreachable))
+                yield build_sample("shard_slots", slot_count(shard.slots), ("primary", shard.primary))
+                yield build_sample("shard_replicas", len(shard.synced_replicas), ("primary", shard.primary))
+        yield build_sample("unreachable_nodes", len(result.unreachable))
         for action in ("connect", "prune"):
             if result.plan is not None:
-                yield sample("planned_nodes", _count_nodes(result.plan, action), ("action", action))
-            yield sample("refused_nodes", _count_nodes(result.refused, action), ("action", action))
+                yield build_sample("planned_nodes", _count_nodes(result.plan, action), ("action", action))
+            yield build_sample("refused_nodes", _count_nodes(result.refused, action), ("action", action))
         if (seconds := _parse_timestamp(result.time)) is not None:
-            yield sample(_TIMESTAMP_METRIC, seconds)
+            yield build_sample(_TIMESTAMP_METRIC, seconds)
             for node, time in result.missing_since.items():
-                yield sample(_ABSENCE_METRIC, max(0, seconds - (_parse_timestamp(time) or seconds)), ("node", node))
+                yield build_sample(
+                    _ABSENCE_METRIC, max(0, seconds - (_parse_timestamp(time) or seconds)), ("node", node)
+                )
     for node, answer in result.ok_to_stop.items():
-        yield sample("ok_to_stop", int(answer.ok), ("node", node))
+        yield build_sample("ok_to_stop", int(answer.ok), ("node", node))
         if answer.maintenance_until:
-            yield sample("maintenance", 1, ("node", node))
+            yield build_sample("maintenance", 1, ("node", node))
     if result.paused is not None:
-        yield sample("paused", int(bool(result.paused)))
+        yield build_sample("paused", int(bool(result.paused)))
     if (changed := _parse_timestamp(result.changed)) is not None:
-        yield sample("changed_timestamp_seconds", changed)
+        yield build_sample("changed_timestamp_seconds", changed)
     for metric, done in (("connected_nodes", result.connected), ("pruned_nodes", result.pruned)):
         if done is not None:
-            yield sample(metric, len({line.node for line in done}))
+            yield build_sample(metric, len({line.node for line in done}))
 
 
 def _count_nodes(lines: Sequence[ActionRow], action: str) -> int:

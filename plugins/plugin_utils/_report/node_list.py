@@ -85,14 +85,14 @@ class _NodeRemarks:
     def build_row(self, name: str, bare: bool = False) -> NodeRow:
         island = self._island.get(name, 0)
         dark = name in self._result.unreachable or not island
-        undesired = name in self._result.undesired
+        undesired = name in self._result.undesired_members
         classes = f"chip {graph.island_colour_class(island)}{' stray' if undesired else ''}{' dark' if dark else ''}"
         return NodeRow(self._number[name], name, classes, [] if bare else self.remarks_for_node(name))
 
     def remarks_for_node(self, name: str) -> list[str]:
         result = self._result
         texts = []
-        if name in result.undesired:
+        if name in result.undesired_members:
             since = result.missing_since.get(name)
             texts.append(f"not desired since {format_time(since)}" if since else "not desired")
         if name in result.unreachable:

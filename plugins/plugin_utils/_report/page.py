@@ -46,7 +46,7 @@ def render_page(
         title=title,
         time=time,
         refresh=refresh,
-        headline=_headline(ranked) if len(ranked) > 1 else None,
+        headline=_summarize_overall_status(ranked) if len(ranked) > 1 else None,
         sections=[
             build_section(result, f"t{number}", commands.get(result.topology, ""))
             for number, result in enumerate(ranked, start=1)
@@ -71,7 +71,7 @@ def _favicon_url(colour: str) -> str:
     return "data:image/svg+xml," + quote(f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16">{circle}</svg>')
 
 
-def _headline(results: Sequence[TopologyResult]) -> Status:
+def _summarize_overall_status(results: Sequence[TopologyResult]) -> Status:
     """Return the overall status of several topologies."""
     unhealthy = [status for status in map(topology_status, results) if status.level in (BAD, WARN)]
     if not unhealthy:

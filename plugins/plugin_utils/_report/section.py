@@ -18,7 +18,7 @@ from .findings import explain_action
 from .legend import LegendItem, legend_items
 from .markup import format_time, truncate
 from .matrix import draw_matrix
-from .members import MemberRow, member_rows, used_headings
+from .members import MemberRow, member_rows, non_empty_column_headings
 from .node_list import NodeGroup, node_groups
 from .slot_bar import shard_letter, slot_ranges_by_shard
 from .topology_result import ActionRow, EventRow, MemberList, TopologyResult
@@ -180,10 +180,12 @@ def _build_mesh_drawing(result: TopologyResult) -> MeshDrawing:
 
 def _build_member_table(result: TopologyResult, table: MemberList) -> MemberTableView:
     rows = member_rows(result, table)
-    votes = [number < table.running for number in range(len(table.voters))]
+    votes = [number < table.running_voter_count for number in range(len(table.voters))]
     quorum = describe_quorum(result, table)
     outlook = quorum._replace(label=quorum.label.rpartition(": ")[2])
-    return MemberTableView(used_headings(rows), rows, votes, table.quorum, outlook, list(_slot_segments(result, table)))
+    return MemberTableView(
+        non_empty_column_headings(rows), rows, votes, table.quorum, outlook, list(_slot_segments(result, table))
+    )
 
 
 def _slot_segments(result: TopologyResult, table: MemberList) -> Iterator[SlotSegment]:

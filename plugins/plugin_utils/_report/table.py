@@ -76,7 +76,7 @@ def detail_lines(result: TopologyResult, would: bool = False, with_quorum: bool 
 def _member_list_lines(result: TopologyResult, listed: MemberList, width: int) -> Iterator[TableLine]:
     rows = members.member_rows(result, listed)
     cells = [{heading.upper(): make_printable(text) for heading, text in row.cells.items()} for row in rows]
-    headings = members.used_headings(rows)
+    headings = members.non_empty_column_headings(rows)
     for dropped in range(len(_OPTIONAL_COLUMNS) + 1):
         texts = _align_columns([one.upper() for one in headings if one not in _OPTIONAL_COLUMNS[:dropped]], cells)
         if not width or max(map(len, texts)) + 2 <= width:

@@ -14,7 +14,7 @@ from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.names import abbreviate_names, natural_sorted
 from ...module_utils._model.reasons import Operation, Role
 from ...module_utils._model.shards import SLOT_COUNT, slot_set
-from ...module_utils._results.operations import Verb, verb_for_action
+from ...module_utils._results.operations import VerbForms, verb_for_action
 
 BOTH, ONE_END, NONE, UNKNOWN = "both", "one", "none", "unknown"
 UNDER_WAY = "under way"
@@ -32,7 +32,7 @@ class ActionRow(NamedTuple):
     detail: str = ""
 
     @property
-    def verb(self) -> Verb:
+    def verb(self) -> VerbForms:
         return verb_for_action(self.action, self.operation)
 
 
@@ -126,7 +126,7 @@ class MemberList:
         return [member for member in self.members if member.votes]
 
     @property
-    def running(self) -> int:
+    def running_voter_count(self) -> int:
         """The number of running voters."""
         return sum(member.state == RUNS for member in self.voters)
 
@@ -245,7 +245,7 @@ class TopologyResult:
         return sum(1 for _link in self.iter_missing_links()) if self.views and self.has_desired_nodes else None
 
     @cached_property
-    def undesired(self) -> frozenset[str]:
+    def undesired_members(self) -> frozenset[str]:
         """The members that the source does not list. Empty if the discovery failed."""
         return self.members - self.desired if self.has_desired_nodes else frozenset()
 

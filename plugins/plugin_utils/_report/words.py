@@ -83,9 +83,13 @@ def summarize_cluster(result: TopologyResult, with_causes: bool = True) -> str:
 def describe_quorum(result: TopologyResult, table: MemberList) -> Status:
     """Describe the quorum of a member table. The level is WARN if the cluster cannot tolerate another failure."""
     has_leader = not table.is_sharded and all(member.role != Role.MEMBER for member in table.members)
-    running = f"{table.running} of {format_count(table.voters, 'voter' if has_leader else 'member')} running"
+    running = (
+        f"{table.running_voter_count} of {format_count(table.voters, 'voter' if has_leader else 'member')} running"
+    )
     if table.is_sharded:
-        running = f"{describe_slot_coverage(table)}, {table.running} of {len(table.voters)} primaries running"
+        running = (
+            f"{describe_slot_coverage(table)}, {table.running_voter_count} of {len(table.voters)} primaries running"
+        )
     if table.is_sharded and not table.shards:
         level, outlook = BAD, "there is no cluster yet"
     elif table.tolerance < 0:
@@ -121,7 +125,7 @@ def _describe_faults(result: TopologyResult) -> Iterator[tuple[str, Iterable[str
         answering = set(result.islands[0] if result.islands else ()) - result.unreachable.keys()
         yield "Outside the largest island", outsiders
         yield "Missing links between", {name for link in result.iter_missing_links(answering) for name in link}
-    yield "Not desired", result.undesired
+    yield "Not desired", result.undesired_members
 
 
 def _describe_unreachable(result: TopologyResult, with_causes: bool) -> str:

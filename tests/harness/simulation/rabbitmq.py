@@ -67,7 +67,7 @@ class SimulatedRabbitMQ(SimulatedTable):
         self.history.append(f"{len(self.listed)} members, grow {self.driver_config['grow']}")
         monkeypatch.setattr(driver, "ClusterQueries", lambda *_arguments: self)
         monkeypatch.setattr(driver, "MembershipChanger", lambda *_arguments: self)
-        monkeypatch.setattr(driver.BeamMembers, "read", lambda _members, node: self.read(node))
+        monkeypatch.setattr(driver.BeamMembers, "read_view_or_disconnect", lambda _members, node: self.read(node))
 
     def listed_nodes(self) -> list[Node]:
         return [Node(broker.name) for broker in self.listed]
@@ -195,10 +195,10 @@ class SimulatedRabbitMQ(SimulatedTable):
         cluster_id = _CLUSTER_ID if broker.members else f"that of {broker.name}"
         return replace(view, cluster_id=cluster_id, data=frozenset(data), definitions=frozenset())
 
-    async def prove_quorum(self, member: RabbitView, running: AbstractSet[str]) -> RabbitView:
+    async def probe_reachable_peers(self, member: RabbitView, running: AbstractSet[str]) -> RabbitView:
         return replace(member, reached=self._reached_by(self.brokers[member.observer]).intersection(running))
 
-    async def definitions(self, _member: RabbitView) -> frozenset[Definition]:
+    async def read_definitions(self, _member: RabbitView) -> frozenset[Definition]:
         return frozenset({Definition("queue", "orders", 0)})
 
     async def find_queues_at_risk(

@@ -56,7 +56,9 @@ def test_topologies_load_their_state_from_a_version_1_directory(tmp_path, monkey
     assert str(chat.pause.pause_message()).endswith("until 2027-01-15 09:00 UTC (upgrade, ops)")
     assert chat.absence.absence_evidence({}).missing.keys() == {"app@10.0.0.3"}
     assert (chat.prune_budget.recently_pruned_nodes(), chat.run_log.verdict) == ({"app@10.0.0.4"}, "not_whole")
-    assert [(change["event"], change["node"]) for change in chat.run_log.changes()] == [("left", "app@10.0.0.4")]
+    assert [(change["event"], change["node"]) for change in chat.run_log.read_recent_changes()] == [
+        ("left", "app@10.0.0.4")
+    ]
     assert (kv.table.has_intent, kv.table.added_members, kv.table.source_names_by_member_id) == (
         True,
         {"b2"},

@@ -68,12 +68,12 @@ class MemberReport:
     details: MemberDetails = MemberDetails()  # noqa: RUF009 - it is immutable
 
     @cached_property
-    def ids(self) -> frozenset[str]:
+    def member_ids(self) -> frozenset[str]:
         return frozenset(member.id for member in self.members)
 
-    def shares_cluster(self, other: MemberReport) -> bool:
+    def is_from_same_cluster(self, other: MemberReport) -> bool:
         """Return True if both reports have the same cluster id or, if there are no such ids, list a common member."""
-        return self.cluster == other.cluster and bool(self.cluster or self.ids & other.ids)
+        return self.cluster == other.cluster and bool(self.cluster or self.member_ids & other.member_ids)
 
 
 class NodePorts(NamedTuple):
@@ -132,15 +132,19 @@ class ClusterSnapshot(Generic[R]):
         return {report.id: report for report in (*self.reports.values(), *self.others.values())}
 
     @cached_property
-    def names(self) -> Mapping[str, str]:
+    def member_names_by_id(self) -> Mapping[str, str]:
         """The name that plans use for each member, by id. A member that matches a desired node gets the node's name."""
         members = self.main.members
         names = {report.id: name for name, report in sorted(self.reports.items(), reverse=True)}
         unnamed = [one for one in members if one.id not in self.responding_reports and one.id not in self.lost]
-        for fits in (_has_client_port, _has_peer_port, partial(_is_alone_on_host, members)):
+        for fits in (_has_client_port, _has_peer_port, partial(_is_only_member_on_host, members)):
             for member in (one for one in unnamed if one.id not in names):
                 node = next(
-                    (name for name in self._unresponsive_on_hosts(member.hosts) if fits(member, self.node_ports(name))),
+                    (
+                        name
+                        for name in self._unresponsive_nodes_on_hosts(member.hosts)
+                        if fits(member, self.node_ports(name))
+                    ),
                     None,
                 )
                 if node and node not in names.values():
@@ -159,14 +163,14 @@ class ClusterSnapshot(Generic[R]):
 
         Adding such a node would add the same server twice.
         """
-        member_names = {node: self.names[report.id] for node, report in self.reports.items()}
+        member_names = {node: self.member_names_by_id[report.id] for node, report in self.reports.items()}
         for member in self.main.members if self.silent else ():
             if member.id not in self.lost or member.id in self.responding_reports:
                 # Members may share the URL for clients, such as that of a proxy.
-                for node in self._unresponsive_on_hosts(hosts_in_urls(member.peers)):
+                for node in self._unresponsive_nodes_on_hosts(hosts_in_urls(member.peers)):
                     if node not in self.foreign_nodes and _has_client_port(member, self.node_ports(node)):
-                        member_names[node] = self.names[member.id]
-        return {node: name for node, name in member_names.items() if node not in self.names.values()}
+                        member_names[node] = self.member_names_by_id[member.id]
+        return {node: name for node, name in member_names.items() if node not in self.member_names_by_id.values()}
 
     @cached_property
     def isolated_member_ids(self) -> frozenset[str]:
@@ -187,7 +191,7 @@ class ClusterSnapshot(Generic[R]):
     def node_ports(self, node: str) -> NodePorts:
         return self.ports.get(node, _NO_PORTS)
 
-    def table(self, system: str, desired: AbstractSet[str], needs_leader: bool = True) -> MemberTable:
+    def build_member_table(self, system: str, desired: AbstractSet[str], needs_leader: bool = True) -> MemberTable:
         """Build the member table.
 
         :param desired: the nodes that are to be members.
@@ -202,22 +206,26 @@ class ClusterSnapshot(Generic[R]):
         return MemberTable(
             system,
             entries,
-            self.names.get(leader) if leader else None,
+            self.member_names_by_id.get(leader) if leader else None,
             self._why_list_may_be_stale(entries),
-            frozenset(desired).difference(self.names.values(), foreign_nodes, self.member_names_by_alias),
+            frozenset(desired).difference(self.member_names_by_id.values(), foreign_nodes, self.member_names_by_alias),
             foreign_nodes,
             needs_leader,
-            details={self.names[member.id]: self._member_details(member, leader) for member in self.main.members},
+            details={
+                self.member_names_by_id[member.id]: self._member_details(member, leader) for member in self.main.members
+            },
         )
 
-    def views(self, table: MemberTable) -> dict[str, View]:
+    def build_member_views(self, table: MemberTable) -> dict[str, View]:
         """Return each responding member's list of peers, for the run's result. Learners are shown as down."""
         learners = {entry.name for entry in table.entries if not entry.voter and not table.shards}
         down = frozenset(entry.name for entry in table.entries if entry.state in (DEAD, UNSTARTED)) | learners
         views = {}
         for report in self.responding_reports.values():
-            name = self.names[report.id]
-            peers = frozenset(self.names.get(member_id, member_id) for member_id in report.ids) - {name}
+            name = self.member_names_by_id[report.id]
+            peers = frozenset(self.member_names_by_id.get(member_id, member_id) for member_id in report.member_ids) - {
+                name
+            }
             if report.members:
                 views[name] = View(name, peers, down=peers & down)
         return views
@@ -225,12 +233,12 @@ class ClusterSnapshot(Generic[R]):
     def _table_entry(self, member: Member, desired: AbstractSet[str]) -> MemberEntry:
         endpoints = (url.rpartition("://")[2] for url in (*member.peers, *member.clients))
         return MemberEntry(
-            self.names[member.id],
+            self.member_names_by_id[member.id],
             member.id,
             self._member_state(member),
             (*filter(None, [member.name]), *member.hosts, *endpoints, member.id),
             member.voter,
-            self._possible_desired_node(member, desired),
+            self._find_desired_node_that_may_be_member(member, desired),
             lost=member.id in self.lost,
             peer_problem="the other members cannot reach it" if member.id in self.isolated_member_ids else "",
         )
@@ -252,12 +260,12 @@ class ClusterSnapshot(Generic[R]):
         lost_by = [member_id for member_id in credible & voters if member.id not in self.connected[member_id]]
         return DEAD if 2 * len(lost_by) > len(voters) else SILENT
 
-    def _possible_desired_node(self, member: Member, desired: AbstractSet[str]) -> Optional[str]:
+    def _find_desired_node_that_may_be_member(self, member: Member, desired: AbstractSet[str]) -> Optional[str]:
         """Return the name of an unresponsive desired node that might be the same server as this undesired member.
 
         The node might be the member if both have the same address, or if the address of either is unknown.
         """
-        if self.names[member.id] in desired or member.id in self.lost:
+        if self.member_names_by_id[member.id] in desired or member.id in self.lost:
             return None
         places = hosts_and_ports_in_urls((*member.clients, *member.peers))
         places |= {(address, port) for host, port in places for address in self.addresses.get(host, ())}
@@ -266,24 +274,25 @@ class ClusterSnapshot(Generic[R]):
                 return node
         # A node with the client port of a started member is that member. Any other port may be a typing error.
         identified = {
-            self.names[one.id]
+            self.member_names_by_id[one.id]
             for one in self.main.members
-            if self.node_ports(self.names[one.id]).client in ports_in_urls(one.clients) - ports_in_urls(member.clients)
+            if self.node_ports(self.member_names_by_id[one.id]).client
+            in ports_in_urls(one.clients) - ports_in_urls(member.clients)
         }
-        on_its_host = set(self._unresponsive_on_hosts(member.hosts)) - identified
+        on_its_host = set(self._unresponsive_nodes_on_hosts(member.hosts)) - identified
         is_unknown = not member.hosts or not all(self.addresses.get(host) for host in member.hosts)
         for node, addresses in sorted(self.silent.items()):
             if node in on_its_host:
                 return node
-            is_unmatched = node not in self.names.values() and not (
+            is_unmatched = node not in self.member_names_by_id.values() and not (
                 node in self.foreign_nodes and self.foreign_nodes[node].blank
             )
             lacks_address = is_unknown or not any(map(canonical_ip, addresses))
-            if is_unmatched and lacks_address and not self._is_another_server(node, member):
+            if is_unmatched and lacks_address and not self._is_node_distinct_from_member(node, member):
                 return node
         return None
 
-    def _is_another_server(self, node: str, member: Member) -> bool:
+    def _is_node_distinct_from_member(self, node: str, member: Member) -> bool:
         """Return True if an unreachable desired node is certainly a different server than this member.
 
         Two conditions must hold: the node's host refuses the connection, and the node's name differs from the name that
@@ -305,7 +314,7 @@ class ClusterSnapshot(Generic[R]):
             _first_dns_labels([name]) & _first_dns_labels([one.name, *one.hosts]) for name, one in pairs
         )
 
-    def _unresponsive_on_hosts(self, hosts: Iterable[str]) -> list[str]:
+    def _unresponsive_nodes_on_hosts(self, hosts: Iterable[str]) -> list[str]:
         """Return the desired nodes that did not respond as members and are on one of the given hosts."""
         places = {normalize_host(place) for host in hosts for place in (host, *self.addresses.get(host, ()))}
         return [
@@ -333,8 +342,9 @@ class ClusterSnapshot(Generic[R]):
         if not any(report.proven for report in listing):
             return f"no member can prove a quorum: {describe_responding_voters(entries)}"
         for report in listing:
-            if report.ids != self.main.ids:
-                return f"{self.names[report.id]} and {self.names[self.main.id]} list different members"
+            if report.member_ids != self.main.member_ids:
+                names = self.member_names_by_id
+                return f"{names[report.id]} and {names[self.main.id]} list different members"
         return ""
 
 
@@ -349,9 +359,9 @@ def authoritative_report(reports: Iterable[R]) -> Optional[R]:
     sizes = [(sum(member.voter for member in one.members), one) for one in reports if one.members and not one.blank]
     most = max((size for size, _report in sizes), default=0)
     largest = [one for size, one in sizes if size == most]
-    if not most or not all(map(largest[0].shares_cluster, largest)):
+    if not most or not all(map(largest[0].is_from_same_cluster, largest)):
         return None
-    inside = (one for _size, one in sizes if one.shares_cluster(largest[0]))
+    inside = (one for _size, one in sizes if one.is_from_same_cluster(largest[0]))
     return max(inside, key=lambda one: (one.proven, one.leader == one.id, len(one.id), one.id))
 
 
@@ -360,7 +370,7 @@ def is_foreign_node(report: MemberReport, main: MemberReport) -> bool:
 
     The cluster ids are compared too, because members of two clusters can have the same member id.
     """
-    return report.blank or report.cluster != main.cluster or report.id not in main.ids
+    return report.blank or report.cluster != main.cluster or report.id not in main.member_ids
 
 
 def describe_responding_voters(entries: Sequence[MemberEntry]) -> str:
@@ -407,7 +417,7 @@ def _has_peer_port(member: Member, ports: NodePorts) -> bool:
     return ports.peer in ports_in_urls(member.peers)
 
 
-def _is_alone_on_host(members: Sequence[Member], member: Member, _ports: NodePorts) -> bool:
+def _is_only_member_on_host(members: Sequence[Member], member: Member, _ports: NodePorts) -> bool:
     """Return True if no other member runs on this member's host.
 
     A desired node on such a host is matched to the member even if the ports differ, because a port may be forwarded.

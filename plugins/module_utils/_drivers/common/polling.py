@@ -37,11 +37,11 @@ async def poll_until_stable(
     needs.
     """
 
-    async def is_violated() -> bool:
+    async def has_condition_failed() -> bool:
         return not await holds()
 
     if await poll_until(holds, seconds, poll):
-        await poll_until(is_violated, stable_seconds, poll)
+        await poll_until(has_condition_failed, stable_seconds, poll)
 
 
 async def observe_until_settled(

@@ -109,8 +109,8 @@ class NodeJoiner:
         return has_ended
 
     async def _join_node(self, node: Node, member: Node) -> Optional[str]:
-        await self._members.view(member)  # Joining a member that does not run returns ok and does nothing.
-        answer = await self._members.call(
+        await self._members.try_read_view(member)  # Joining a member that does not run returns ok and does nothing.
+        answer = await self._members.call_member(
             node.name, eval_call(_JOIN_UNDER_LOCK, {"Member": Atom(member.name)}), _JOIN_TIMEOUT
         )
         problem = parse_join_error(answer)
@@ -129,12 +129,12 @@ class NodeJoiner:
 
     async def _do_nodes_list_each_other(self, one: Node, other: Node) -> bool:
         views = await self._views_if_all_respond(one, other)
-        return bool(views) and other.name in views[0].linked and one.name in views[1].linked
+        return bool(views) and other.name in views[0].connected_peers and one.name in views[1].connected_peers
 
     async def _views_if_all_respond(self, *nodes: Node) -> Sequence[View]:
         """Return the peer list of every node, or an empty result if any node fails to respond."""
         try:
-            return [await self._members.view(node) for node in nodes]
+            return [await self._members.try_read_view(node) for node in nodes]
         except UnreachableError:
             return []
 
@@ -150,7 +150,7 @@ class NodeRemover:
         after. If the run is interrupted, the current node's removal finishes first.
         """
         staying = [node for node in desired if self._members.is_responding(node.name)]
-        current = Observation(await self._members.views(staying, frozenset(node.name for node in staying)))
+        current = Observation(await self._members.read_views(staying, frozenset(node.name for node in staying)))
         if current.disagreement:
             report_action_outcomes(
                 dict.fromkeys(
@@ -194,11 +194,11 @@ class NodeRemover:
         names = frozenset(node.name for node in staying)
 
         async def are_all_nodes_forgotten() -> bool:
-            views = await self._members.views(staying, names)
+            views = await self._members.read_views(staying, names)
             listed = [(name, node) for name, view in views.items() for node in sorted(left & view.peers)]
             for observer, node in listed:
                 with suppress(UnreachableError, BadRpc):
-                    await self._members.call(observer, build_forget_node_call(node))
+                    await self._members.call_member(observer, build_forget_node_call(node))
             return not listed
 
         await poll_until(are_all_nodes_forgotten, _FORGET_TIMEOUT)
@@ -206,8 +206,8 @@ class NodeRemover:
     async def _call_leave_or_forget(self, action: Action) -> Optional[str]:
         try:
             if action.observer == action.node:
-                return parse_leave_error(await self._members.call(action.node, eval_call(_LEAVE, {})))
-            answer = await self._members.call(str(action.observer), build_forget_node_call(action.node))
+                return parse_leave_error(await self._members.call_member(action.node, eval_call(_LEAVE, {})))
+            answer = await self._members.call_member(str(action.observer), build_forget_node_call(action.node))
             return parse_forget_error(answer)
         except ConnectionLost as error:
             return None if action.observer == action.node else error.reason

@@ -95,7 +95,7 @@ class EjabberdQuery(ViewQuery):
     def __init__(self, desired: frozenset[str]) -> None:
         self.desired = desired
 
-    async def view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> View:
+    async def build_view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> View:
         return parse_view(connection.name, result_or_raise(answers[0]))
 
 

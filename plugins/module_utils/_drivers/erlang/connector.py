@@ -120,7 +120,7 @@ class ErlangConnector:
 
     async def _unfence_node(self, fencing: FencedNodeOpener, name: str) -> Optional[str]:
         try:
-            answer = await self._members.call(name, fencing.fence.unfence_call(name))
+            answer = await self._members.call_member(name, fencing.fence.build_unfence_call(name))
         except (UnreachableError, BadRpc) as error:
             return error.reason
         if answer != "true":
@@ -131,23 +131,23 @@ class ErlangConnector:
     async def _leave_if_links_missing(self, name: str, desired: Sequence[Node]) -> Optional[str]:
         """Disconnect a node so that it can rejoin, unless another node's rejoin has already restored its links."""
         names = frozenset(node.name for node in desired)
-        views = await self._members.views(desired, names)
+        views = await self._members.read_views(desired, names)
         if name not in missing_links_inside_islands(views, names):
             return None
         self._members.mesh.rejoined.add(name)
         bindings = {"Milliseconds": int(_RECONNECT_DELAY * 1000), "Connect": _CONNECT_NODE}
         try:
-            answer = await self._members.call(name, eval_call(_LEAVE_AND_RECONNECT, bindings))
+            answer = await self._members.call_member(name, eval_call(_LEAVE_AND_RECONNECT, bindings))
         except (UnreachableError, BadRpc) as error:
             return error.reason
-        problem = await self._pruner.leave(name) if needs_fallback_leave_call(answer) else None
+        problem = await self._pruner.make_node_leave_mesh(name) if needs_fallback_leave_call(answer) else None
         if problem:
             return problem
         await poll_until(partial(self._is_dropped_by_all_peers, name, desired, names), _LEAVE_TIMEOUT)
         return None
 
     async def _is_dropped_by_all_peers(self, name: str, desired: Sequence[Node], names: frozenset[str]) -> bool:
-        views = await self._members.views(desired, names)
+        views = await self._members.read_views(desired, names)
         return not any(name in view.peers for view in views.values())
 
     async def _connect_from_observer(self, observer: str, actions: Sequence[Action]) -> Problems:
@@ -170,7 +170,7 @@ class ErlangConnector:
             return {}
         call = RemoteCall("lists", "map", [_CONNECT_NODE, [Atom(action.node) for action in actions]])
         try:
-            answers = await self._members.call(observer, call, _CONNECT_TIMEOUT)
+            answers = await self._members.call_member(observer, call, _CONNECT_TIMEOUT)
         except (UnreachableError, BadRpc) as error:
             return dict.fromkeys(actions, error.reason)
         if not isinstance(answers, list) or len(answers) != len(actions):
@@ -186,9 +186,15 @@ class ErlangConnector:
         return dict(zip(actions, results))
 
     async def _connect_node(self, observer: str, name: str) -> Optional[str]:
-        call = self._connect.call(name) if self._connect else RemoteCall("net_kernel", "connect_node", [Atom(name)])
+        call = (
+            self._connect.build_remote_call(name)
+            if self._connect
+            else RemoteCall("net_kernel", "connect_node", [Atom(name)])
+        )
         try:
-            return self._why_connect_failed(await self._members.call(observer, call, _CONNECT_TIMEOUT), observer, name)
+            return self._why_connect_failed(
+                await self._members.call_member(observer, call, _CONNECT_TIMEOUT), observer, name
+            )
         except UnreachableError as error:
             return error.reason
         except BadRpc as error:

@@ -111,7 +111,7 @@ class Fence:
         """Derive a fenced node's cookie from the cluster's cookie and the node's name (hexadecimal HMAC-SHA-256)."""
         return hmac.new(self._cookie, _HMAC_PREFIX + name.encode(), hashlib.sha256).hexdigest()
 
-    def leave_call(self, name: str, members: Sequence[str]) -> RemoteCall:
+    def build_leave_call(self, name: str, members: Sequence[str]) -> RemoteCall:
         """Build the remote call that makes a node change the cookies it uses for all other nodes, and then disconnect.
 
         If any cookie cannot be changed, the node restores all cookies and stays connected, because a node that can
@@ -122,14 +122,14 @@ class Fence:
         return eval_call(_FENCE, {"Members": names, "New": Atom(self.fence_cookie(name))})
 
     @staticmethod
-    def leave_problem(answer: Any) -> Optional[str]:
+    def describe_leave_failure(answer: Any) -> Optional[str]:
         return (
             "the node's cookies could not all be changed, so it was neither fenced nor disconnected"
             if answer == _NOT_FENCED
             else None
         )
 
-    def unfence_call(self, name: str) -> RemoteCall:
+    def build_unfence_call(self, name: str) -> RemoteCall:
         """Build the remote call that makes a fenced node restore its original cookies.
 
         The call returns ``true`` if the cookies were restored, by this call or an earlier one.

@@ -82,9 +82,9 @@ class _MeshQuery(ViewQuery):
         self._timeout: float = config["timeout"]
         self._server_timeout = min(_SERVER_TIMEOUT, self._timeout / 2)
         self._query = query = StateQuery(desired, self._server_timeout, config["mesh_only"])
-        self.calls = (query.without_global, list_nodes.call()) if list_nodes else (query.with_global,)
+        self.calls = (query.without_global, list_nodes.build_remote_call()) if list_nodes else (query.with_global,)
 
-    async def view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> View:
+    async def build_view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> View:
         if self._list_nodes:
             return await self._view_from_custom_list_function(connection, self._list_nodes, *answers)
         busy = isinstance(answers[0], BadRpc)
@@ -101,7 +101,9 @@ class _MeshQuery(ViewQuery):
     ) -> View:
         state = self._record_mesh_settings(answer)
         if isinstance(listing, BadRpc):
-            raise UnreachableError(list_nodes.describe_failure(connection.name, list_nodes.call(), listing))
+            raise UnreachableError(
+                list_nodes.describe_failure(connection.name, list_nodes.build_remote_call(), listing)
+            )
         peers = parse_node_names(listing, "list_nodes") - {connection.own_name, connection.name}
         return View(
             connection.name,
@@ -111,7 +113,7 @@ class _MeshQuery(ViewQuery):
         )
 
     def _record_mesh_settings(self, answer: CallResult) -> MemberState:
-        state = self._query.parse(result_or_raise(answer))
+        state = self._query.parse_member_state(result_or_raise(answer))
         self._mesh.global_mesh |= state.global_mesh
         self._mesh.exclusive |= state.exclusive
         self._mesh.by_hand |= state.by_hand

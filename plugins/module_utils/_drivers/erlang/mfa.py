@@ -23,7 +23,7 @@ class CustomFunction:
     function: str
     args: tuple[Any, ...]
 
-    def call(self, *nodes: str) -> RemoteCall:
+    def build_remote_call(self, *nodes: str) -> RemoteCall:
         """Build the remote call, appending the node names as atoms to the configured arguments."""
         return RemoteCall(self.module, self.function, [*self.args, *(Atom(node) for node in nodes)])
 
@@ -46,7 +46,7 @@ def parse_mfa(option: str, value: Optional[Sequence[Any]]) -> Optional[CustomFun
     args = tuple(_to_erlang_term(f"{option}[2][{index}]", arg) for index, arg in enumerate(value[2]))
     mfa = CustomFunction(option, value[0], value[1], args)
     try:
-        mfa.call()
+        mfa.build_remote_call()
     except TermError as error:
         raise OptionError(option, str(error)) from None
     return mfa

@@ -102,24 +102,24 @@ class ErlangPruner:
         if self._members.fencing:
             calls = [self._fence_and_leave(self._members.fencing, name, members) for name in names]
         else:
-            calls = [self.leave(name) for name in names]
+            calls = [self.make_node_leave_mesh(name) for name in names]
         return dict(zip(names, await asyncio.gather(*calls)))
 
     async def _fence_and_leave(self, fencing: FencedNodeOpener, name: str, members: Sequence[str]) -> Optional[str]:
         fence = fencing.fence
         try:
-            answer = await self._members.call(name, fence.leave_call(name, members))
+            answer = await self._members.call_member(name, fence.build_leave_call(name, members))
         except (UnreachableError, BadRpc) as error:
             return error.reason
-        problem = fence.leave_problem(answer)
+        problem = fence.describe_leave_failure(answer)
         if not problem:
             fencing.fenced.add(name)
-        return await self.leave(name) if needs_fallback_leave_call(answer) else problem
+        return await self.make_node_leave_mesh(name) if needs_fallback_leave_call(answer) else problem
 
-    async def leave(self, name: str) -> Optional[str]:
+    async def make_node_leave_mesh(self, name: str) -> Optional[str]:
         """Make a node drop all its links at once. Return an error message, or None on success."""
         try:
-            await self._members.call(name, _LEAVE)
+            await self._members.call_member(name, _LEAVE)
         except UnreachableError as error:
             return error.reason
         except BadRpc as error:
@@ -132,18 +132,18 @@ class ErlangPruner:
         """Disconnect a node with its ``global`` server suspended, as OTP before 25.1 lacks ``global:disconnect``."""
         try:
             try:
-                await self._members.call(name, _SUSPEND)
-                peers = await self._members.call(name, _NODES)
-                await self._members.call(name, RemoteCall("lists", "foreach", [_DISCONNECT_NODE, peers]))
+                await self._members.call_member(name, _SUSPEND)
+                peers = await self._members.call_member(name, _NODES)
+                await self._members.call_member(name, RemoteCall("lists", "foreach", [_DISCONNECT_NODE, peers]))
                 await poll_until(partial(self._has_no_peers, name), _DISCONNECT_TIMEOUT)
             finally:
-                await self._members.call(name, _RESUME)
+                await self._members.call_member(name, _RESUME)
         except (UnreachableError, BadRpc) as error:
             return error.reason
         return None
 
     async def _has_no_peers(self, name: str) -> bool:
-        return not await self._members.call(name, _NODES)
+        return not await self._members.call_member(name, _NODES)
 
     async def _disconnect_on_observers(self, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
         """Make the members disconnect the nodes, and return the errors by node.
@@ -159,7 +159,7 @@ class ErlangPruner:
         names = [action.node for action in actions]
         if self._disconnect:
             reasons = await asyncio.gather(
-                *(self._call_and_return_error(observer, self._disconnect.call(name)) for name in names)
+                *(self._call_and_return_error(observer, self._disconnect.build_remote_call(name)) for name in names)
             )
             return dict(zip(names, reasons))
         call = RemoteCall("lists", "foreach", [_DISCONNECT_NODE, [Atom(name) for name in names]])
@@ -167,7 +167,7 @@ class ErlangPruner:
 
     async def _call_and_return_error(self, observer: str, call: RemoteCall) -> Optional[str]:
         try:
-            await self._members.call(observer, call)
+            await self._members.call_member(observer, call)
         except UnreachableError as error:
             return error.reason
         except BadRpc as error:
@@ -177,7 +177,7 @@ class ErlangPruner:
     async def _is_global_synchronised(self, nodes: Sequence[Node]) -> bool:
         """Return True if Erlang's ``global`` name server on every member has synchronised with all listed peers."""
         names = frozenset(node.name for node in nodes)
-        return not missing_links_inside_islands(await self._members.views(nodes, names), names)
+        return not missing_links_inside_islands(await self._members.read_views(nodes, names), names)
 
 
 def group_by_observer(actions: Sequence[Action]) -> Iterable[tuple[str, list[Action]]]:

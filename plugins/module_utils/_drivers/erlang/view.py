@@ -92,7 +92,7 @@ class StateQuery:
         names = [Atom(name) for name in sorted(self.desired)]
         return eval_call(expression, {"Desired": names, "Milliseconds": self._milliseconds})
 
-    def parse(self, answer: Any) -> MemberState:
+    def parse_member_state(self, answer: Any) -> MemberState:
         """Parse a member's answer.
 
         :raises UnreachableError: the answer is malformed.

@@ -36,7 +36,9 @@ async def add_learner(members: EtcdMembers, step: MembershipChange, layout: Memb
         urls = layout.peer_urls(step.node)
     except ValueError as error:
         return Failed(str(error))
-    reply = await members.gateway(step.via).call("cluster/member/add", members.seconds, peerURLs=urls, isLearner=True)
+    reply = await members.gateway_for_node(step.via).call(
+        "cluster/member/add", members.seconds, peerURLs=urls, isLearner=True
+    )
     listed = parse_member_list(reply)
     added = next((member for member in listed if set(member.peers) == set(urls)), None)
     if not added:
@@ -51,7 +53,7 @@ async def promote_learner(members: EtcdMembers, step: MembershipChange, learner:
     The learner must first have all entries that are committed now. etcd's own check is weaker: it accepts a learner
     with 90 % of the log, even if the learner has just been cut off from the cluster.
     """
-    via, own = members.gateway(step.via), members.gateway(step.node)
+    via, own = members.gateway_for_node(step.via), members.gateway_for_node(step.node)
     now = asyncio.get_running_loop().time
     start = advanced_at = now()
     poll, index = _FIRST_POLL, 0
@@ -92,20 +94,22 @@ async def update_peer_urls(
 
     Never call this for a learner: etcd's update also clears the learner flag in the member list.
     """
-    via = members.gateway(step.via)
+    via = members.gateway_for_node(step.via)
     await via.call("cluster/member/update", members.seconds, ID=id_to_decimal(member.id), peerURLs=urls)
 
-    async def is_connected() -> bool:
+    async def is_peer_connected_or_unknown() -> bool:
         return await _is_peer_connected(members, via, member) is not False
 
-    await poll_until(is_connected, members.seconds)
+    await poll_until(is_peer_connected_or_unknown, members.seconds)
     return Done()
 
 
 async def remove_member(members: EtcdMembers, step: MembershipChange, member: Member) -> Outcome:
     """Remove a member. If it is running, its process exits."""
     try:
-        await members.gateway(step.via).call("cluster/member/remove", members.seconds, ID=id_to_decimal(member.id))
+        await members.gateway_for_node(step.via).call(
+            "cluster/member/remove", members.seconds, ID=id_to_decimal(member.id)
+        )
     except EtcdRefusedError as refused:
         if refused.code != NOT_FOUND:
             raise
@@ -118,7 +122,7 @@ async def transfer_leadership(members: EtcdMembers, step: MembershipChange, succ
     Without the transfer the members elect a new leader themselves, which takes about a second longer.
     """
     with contextlib.suppress(UnreachableError, EtcdRefusedError):
-        gateway = members.gateway(step.node)
+        gateway = members.gateway_for_node(step.node)
         await gateway.call("maintenance/transfer-leadership", members.seconds, targetID=id_to_decimal(successor))
 
 
@@ -137,7 +141,7 @@ def classify_error(error: Exception) -> Union[Failed, RetryableRefusal, Unknown]
 
 async def _try_read_status(gateway: Gateway, seconds: float) -> Optional[Status]:
     try:
-        return await gateway.status(seconds)
+        return await gateway.read_status(seconds)
     except (UnreachableError, EtcdRefusedError, ValueError, KeyError):
         return None
 

@@ -229,7 +229,7 @@ class Connection:
             return response.status, content
 
     def __str__(self) -> str:
-        return Endpoint(self.host, self.port).authority
+        return Endpoint(self.host, self.port).host_and_port
 
 
 def _is_closed_by_peer(sock: socket.socket) -> bool:

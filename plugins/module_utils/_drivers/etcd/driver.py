@@ -97,9 +97,9 @@ class EtcdDriver(TableDriver[MemberStatus]):
         self._awaited_learners.clear()
 
     async def read_member(self, node: Node) -> MemberStatus:
-        return await self._etcd.read(node)
+        return await self._etcd.read_member_status(node)
 
-    async def apply(self, step: MembershipChange) -> Outcome:
+    async def apply_change(self, step: MembershipChange) -> Outcome:
         if not step.member:
             return await add_learner(self._etcd, step, self._layout)
         if step.action.operation == Operation.PROMOTE:
@@ -115,11 +115,11 @@ class EtcdDriver(TableDriver[MemberStatus]):
             await transfer_leadership(self._etcd, step, self.table.by_name[str(step.action.observer)].id)
         return await remove_member(self._etcd, step, step.member)
 
-    def classify(self, error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
+    def classify_change_error(self, error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
         return classify_error(error)
 
-    def connection_key(self, node: Node) -> MemberEndpoint:
-        return self._etcd.connection_key(node)
+    def node_connection_id(self, node: Node) -> MemberEndpoint:
+        return self._etcd.node_connection_id(node)
 
     async def desired_node_ports(self, desired: Sequence[Node], snapshot: Snapshot) -> Mapping[str, NodePorts]:
         """Return the ports and hosts that each desired node has, or would have, in the member list.
@@ -145,19 +145,22 @@ class EtcdDriver(TableDriver[MemberStatus]):
             if member not in self._http_ports:
                 self._http_ports[member] = await self._etcd.split_client_ports(node, member)
             self._layout = replace(self._layout, http_port=self._http_ports[member])
-        return {node.name: self._layout.ports(node, self._etcd.gateway(node).port) for node in desired}
+        return {
+            node.name: self._layout.ports_and_hosts_of_node(node, self._etcd.gateway_for_node(node).port)
+            for node in desired
+        }
 
-    def listed_endpoints(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
-        return self._etcd.listed_endpoints(member, desired)
+    def endpoints_from_member_list(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
+        return self._etcd.endpoints_from_member_list(member, desired)
 
-    async def read_connections(self, node: Node, report: MemberStatus) -> Optional[frozenset[str]]:
-        return await self._etcd.read_connected_peer_ids(self._etcd.gateway(node))
+    async def read_connected_member_ids(self, node: Node, report: MemberStatus) -> Optional[frozenset[str]]:
+        return await self._etcd.read_connected_peer_ids(self._etcd.gateway_for_node(node))
 
-    def annotate(self, table: MemberTable, snapshot: Snapshot) -> MemberTable:
+    def annotate_member_table(self, table: MemberTable, snapshot: Snapshot) -> MemberTable:
         return annotate_table(table, snapshot, self._layout, self._nodes)
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
-        via = self.responding_node(str(stage[0].observer))
+        via = self.last_responding_endpoint(str(stage[0].observer))
         held_back = await self._save_snapshot_if_due(via, desired) if via else None
         if held_back:
             for action in stage:
@@ -169,7 +172,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
         return readiness_from_table(observation.member_table)
 
     async def hand_over(self, member: str) -> None:
-        node = self.responding_node(member)
+        node = self.last_responding_endpoint(member)
         if node and self.table:
             await hand_over_leadership(self._etcd, node, self.table)
 
@@ -185,7 +188,9 @@ class EtcdDriver(TableDriver[MemberStatus]):
         if not self._backup or (self._saved_at is not None and now - self._saved_at < _SNAPSHOT_MAX_AGE):
             return None
         try:
-            await save_snapshot(self._etcd.gateway(via).copy(), self._topology, self._backup)
+            await save_snapshot(
+                self._etcd.gateway_for_node(via).copy_with_new_connection(), self._topology, self._backup
+            )
         except (OSError, ValueError, UnreachableError, EtcdRefusedError) as error:
             return Failed(f"the snapshot could not be saved (driver_config.backup), so nothing is changed: {error}")
         self._saved_at = now

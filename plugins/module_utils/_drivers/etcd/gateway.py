@@ -83,7 +83,7 @@ class Gateway:
         self._connection = Connection(host, port, access.tls, names)
         self._token: Optional[str] = None  # empty if authentication is off
 
-    def copy(self, port: Optional[int] = None) -> Gateway:
+    def copy_with_new_connection(self, port: Optional[int] = None) -> Gateway:
         """Return a second client for the same member, with its own connection. The caller must close it."""
         return Gateway(self.host, port or self.port, self._access, self._connection.names)
 
@@ -105,14 +105,14 @@ class Gateway:
         await self.log_in(seconds)
         return await self._post_json(what, seconds, content)
 
-    async def status(self, seconds: float) -> Status:
+    async def read_status(self, seconds: float) -> Status:
         """Return the member's status.
 
         :raises ValueError: the reply is malformed.
         """
         return parse_status(await self.call("maintenance/status", seconds))
 
-    async def metrics(self, seconds: float) -> Optional[str]:
+    async def read_metrics(self, seconds: float) -> Optional[str]:
         """Return the member's metrics in the Prometheus text format, or None if the port serves no etcd metrics."""
         _status, body = await self._connection.request("/metrics", None, {}, seconds)
         return body.decode("utf-8", "replace") if b"\netcd_server_" in body else None
@@ -173,7 +173,7 @@ class Gateway:
 
         await poll_until(has_voter, seconds, _POLL)  # the members are read concurrently
         for known in reversed(tuple(voters)):
-            with contextlib.closing(known.copy()) as voter:
+            with contextlib.closing(known.copy_with_new_connection()) as voter:
                 try:
                     self._token = await voter._authenticate(seconds)
                 except (UnreachableError, EtcdRefusedError):

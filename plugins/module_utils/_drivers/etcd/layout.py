@@ -49,7 +49,7 @@ class MemberAddressing:
     addresses: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
     http_port: Optional[SplitClientPorts] = None
 
-    def ports(self, node: Node, queried: int) -> NodePorts:
+    def ports_and_hosts_of_node(self, node: Node, queried: int) -> NodePorts:
         """Return the ports and hosts that a node has, or would have, in the member list.
 
         :param queried: the port on which the node is queried.
@@ -256,7 +256,7 @@ def _host_names_in_urls(urls: Iterable[str]) -> list[str]:
 
 
 def _build_url(scheme: str, host: str, port: Optional[int]) -> str:
-    return f"{scheme}://{Endpoint(host, port).authority}"
+    return f"{scheme}://{Endpoint(host, port).host_and_port}"
 
 
 def _build_sorted_urls(endpoints: Iterable[Endpoint], scheme: str, port: Optional[int]) -> tuple[str, ...]:

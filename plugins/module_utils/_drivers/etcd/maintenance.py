@@ -29,7 +29,7 @@ async def hand_over_leadership(members: EtcdMembers, leader: Node, table: Member
     """Transfer the leadership to another voter. etcd replies once that voter is the leader."""
     successor = _next_leader(table)
     if successor:
-        gateway = members.gateway(leader)
+        gateway = members.gateway_for_node(leader)
         await gateway.call("maintenance/transfer-leadership", members.seconds, targetID=id_to_decimal(successor.id))
 
 
@@ -38,4 +38,6 @@ def _next_leader(table: MemberTable) -> Optional[MemberEntry]:
 
     A rolling restart proceeds in name order, so that voter is normally restarted already and the leader changes once.
     """
-    return min((entry for entry in table.running if entry.name != table.leader), key=lambda one: one.name, default=None)
+    return min(
+        (entry for entry in table.running_voters if entry.name != table.leader), key=lambda one: one.name, default=None
+    )

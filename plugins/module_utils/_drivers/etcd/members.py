@@ -56,19 +56,19 @@ class EtcdMembers:
         self._gateways: dict[tuple[MemberEndpoint, int], Gateway] = {}
         self._hinted_ports: dict[MemberEndpoint, int] = {}
 
-    def connection_key(self, node: Node) -> MemberEndpoint:
+    def node_connection_id(self, node: Node) -> MemberEndpoint:
         port = node_client_port(node, self._config)
         has_hint = node.port_is_hint and node.port != port and not self._config["client_port"]
         is_https = node.scheme == HTTPS or bool(self._access.tls)
         name = node_host_name(node) if is_https else None
         return MemberEndpoint(node_host(node), port, is_https, node.port if has_hint else None, (name,) if name else ())
 
-    def gateway(self, node: Node) -> Gateway:
+    def gateway_for_node(self, node: Node) -> Gateway:
         """Return the client for the port on which a node last responded, or else for the first port to try."""
-        place = self.connection_key(node)
+        place = self.node_connection_id(node)
         return self._get_or_create_gateway(place, self._hinted_ports.get(place, place.port))
 
-    def listed_endpoints(self, member: Member, desired: Sequence[Node]) -> list[Node]:
+    def endpoints_from_member_list(self, member: Member, desired: Sequence[Node]) -> list[Node]:
         """Return the endpoints at which to query a member, on the hosts of both its peer URL and its client URLs.
 
         Both are needed, because a client URL may point to a proxy and the peer host may not serve clients.
@@ -88,12 +88,12 @@ class EtcdMembers:
         ]
         return [Node(member.name, host, port=port, scheme=scheme) for host in hosts for port in sorted(ports)]
 
-    async def read(self, node: Node) -> MemberStatus:
+    async def read_member_status(self, node: Node) -> MemberStatus:
         """Read a node's status. If the default port refuses the connection, try the port from discovery.
 
         :raises UnreachableError: the node returned no status.
         """
-        place = self.connection_key(node)
+        place = self.node_connection_id(node)
         self._hinted_ports.pop(place, None)
         try:
             return await self._status_with_retry(self._get_or_create_gateway(place, place.port))
@@ -103,7 +103,7 @@ class EtcdMembers:
             gateway = self._get_or_create_gateway(place, place.hint)
             with contextlib.suppress(UnreachableError):
                 # The port may belong to another program, which must not get the password.
-                if not self._access.username or await gateway.metrics(self.seconds):
+                if not self._access.username or await gateway.read_metrics(self.seconds):
                     status = await self._status_with_retry(gateway)
                     self._hinted_ports[place] = place.hint
                     return status
@@ -112,19 +112,21 @@ class EtcdMembers:
     async def read_connected_peer_ids(self, gateway: Gateway) -> Optional[frozenset[str]]:
         """Return the ids of a member's connected peers, or None if its metrics cannot be read."""
         try:
-            metrics = await gateway.metrics(self.seconds)
+            metrics = await gateway.read_metrics(self.seconds)
         except UnreachableError:
             return None
         return parse_connected_peers(metrics) if metrics else None
 
     async def split_client_ports(self, node: Node, member: Member) -> Optional[SplitClientPorts]:
         """Return a member's gRPC port and HTTP port, if its advertised client port serves only gRPC."""
-        gateway, is_https = self.gateway(node), self.connection_key(node).is_https
+        gateway, is_https = self.gateway_for_node(node), self.node_connection_id(node).is_https
         advertised = ports_in_urls(url for url in member.clients if url.startswith("https:") == is_https)
         if advertised and gateway.port not in advertised:
-            with contextlib.closing(gateway.copy(min(advertised))) as probe, contextlib.suppress(UnreachableError):
+            with contextlib.closing(gateway.copy_with_new_connection(min(advertised))) as probe, contextlib.suppress(
+                UnreachableError
+            ):
                 try:
-                    await probe.metrics(self.seconds)
+                    await probe.read_metrics(self.seconds)
                 except ClosedWithoutReply:
                     return SplitClientPorts(gateway.port, probe.port)
         return None
@@ -161,7 +163,7 @@ class EtcdMembers:
         alarms: Optional[frozenset[Alarm]] = None
         members: tuple[Member, ...] = ()
         try:
-            status = await gateway.status(self.seconds)
+            status = await gateway.read_status(self.seconds)
             if not status.learner:
                 # The alarms come first, so that the list has every change that was committed before them.
                 alarms = await self._read_alarms(gateway) if status.leader else None

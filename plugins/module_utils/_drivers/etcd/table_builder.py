@@ -159,13 +159,13 @@ def _unsupported_version_message(snapshot: Snapshot) -> str:
 
 def _unused_option_notes(snapshot: Snapshot, layout: MemberAddressing, nodes: Mapping[str, Node]) -> Iterator[str]:
     """Yield a note for each entry of the options ``lost`` and ``peer_addresses`` that is unused or dangerous."""
-    unknown = sorted(snapshot.lost - snapshot.main.ids)
+    unknown = sorted(snapshot.lost - snapshot.main.member_ids)
     if unknown:
         yield f"driver_config.lost: no member has the id {', '.join(unknown)}, so remove it from the option"
     for member_id in sorted(snapshot.lost & snapshot.responding_reports.keys()):
         yield (
-            f"driver_config.lost: {snapshot.names[member_id]} is running, so remove {member_id} from the option. "
-            "Otherwise the member is removed the next time it is down"
+            f"driver_config.lost: {snapshot.member_names_by_id[member_id]} is running, so remove {member_id} "
+            "from the option. Otherwise the member is removed the next time it is down"
         )
     unlisted = sorted(set(map(str, layout.config["peer_addresses"] or ())) - nodes.keys())
     if unlisted:
@@ -181,4 +181,6 @@ def _no_space_warning(snapshot: Snapshot) -> str:
 
 def _members_with_alarm(kind: str, snapshot: Snapshot) -> str:
     alarms = snapshot.main.alarms
-    return ", ".join(sorted(snapshot.names.get(alarm.member, "a member") for alarm in alarms if alarm.kind == kind))
+    return ", ".join(
+        sorted(snapshot.member_names_by_id.get(alarm.member, "a member") for alarm in alarms if alarm.kind == kind)
+    )

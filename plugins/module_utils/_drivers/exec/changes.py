@@ -111,10 +111,10 @@ class ExecPruner:
         """
         gone = {action.node for action in actions}
         observers = self._members.responding_members - gone
-        views = await self._members.views(gone.union(observers, (node.name for node in desired)))
+        views = await self._members.read_views(gone.union(observers, (node.name for node in desired)))
         unresponsive = sorted(observers.difference(views))
         reason = _UNRESPONSIVE_MESSAGE.format(unresponsive[0]) if unresponsive else None
-        alive = gone.intersection(views).union(*(view.linked for view in views.values()))
+        alive = gone.intersection(views).union(*(view.connected_peers for view in views.values()))
         blockers = {action: _NODE_ALIVE_MESSAGE if action.node in alive else reason for action in actions}
         return {action: blocker for action, blocker in blockers.items() if blocker}
 
@@ -156,7 +156,7 @@ class ExecPruner:
 
         async def are_all_removed() -> bool:
             nonlocal views
-            views = await self._members.views(observers)
+            views = await self._members.read_views(observers)
             return not any(view.peers & gone for view in views.values())
 
         await poll_until_stable(are_all_removed, _REMOVAL_TIMEOUT, _WATCH_SECONDS, POLL_INTERVAL)
@@ -175,7 +175,7 @@ async def _wait_until_views_show_actions(
 
     async def are_all_actions_visible() -> bool:
         nonlocal left, views
-        views = await members.views({str(action.observer) for action in left})
+        views = await members.read_views({str(action.observer) for action in left})
         left = [action for action in left if not _view_shows_action(views.get(str(action.observer)), action)]
         return not left
 
@@ -186,7 +186,7 @@ async def _wait_until_views_show_actions(
 def _view_shows_action(view: Optional[View], action: Action) -> bool:
     if view is None:
         return False
-    return action.node not in view.peers if action.kind == PRUNE else action.node in view.linked
+    return action.node not in view.peers if action.kind == PRUNE else action.node in view.connected_peers
 
 
 def _why_prune_failed(

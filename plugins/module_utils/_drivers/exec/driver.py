@@ -70,7 +70,7 @@ class ExecDriver(Driver):
         """
         return await observe_until_settled(
             lambda: self._members.observe(desired, in_scope, retry_unreachable=False),
-            lambda seen: done(seen) and not self._members.has_lost_member(seen),
+            lambda seen: done(seen) and not self._members.has_member_become_unreachable(seen),
             POLL_INTERVAL,
         )
 

@@ -20,7 +20,7 @@ from ..._model.nodes import Node
 from ..._model.observation import Observation, Unreachable, View
 from ..._model.options import Topology
 from ..._model.plan import Action
-from ..base import NOT_QUERIED, max_undesired_queries
+from ..base import NOT_QUERIED, max_undesired_members_to_query
 from ..common.atomic import run_concurrently, run_uninterrupted
 from .commands import OBSERVER, CommandTemplate, parse_template
 from .output import ListedNames, build_output_parser
@@ -66,7 +66,7 @@ class ExecMembers:
         self._addresses.update((node.name, node.address) for node in desired)
         self._ports.update((node.name, str(node.port)) for node in desired if node.port)
         names = frozenset(node.name for node in desired)
-        limit = max_undesired_queries(len(desired))
+        limit = max_undesired_members_to_query(len(desired))
         listings = await self._read_member_lists(names)
         if lists_only_foreign_names(listings, names) and not await self._is_listed_by_any_member(
             names, _listed_names(listings)[:limit]
@@ -83,7 +83,7 @@ class ExecMembers:
         unreachable = {name: reason for name, reason in self._unreachable.items() if name in relevant}
         return Observation({name: _build_view(name, listing) for name, listing in listings.items()}, unreachable)
 
-    async def views(self, names: Iterable[str]) -> dict[str, View]:
+    async def read_views(self, names: Iterable[str]) -> dict[str, View]:
         """Query the members, and return the peer list of each member that responds."""
         return {name: _build_view(name, listing) for name, listing in (await self._read_member_lists(names)).items()}
 
@@ -96,7 +96,7 @@ class ExecMembers:
         """Return True unless the member was queried and failed to return its list of peers."""
         return name not in self._unreachable
 
-    def has_lost_member(self, seen: Observation) -> bool:
+    def has_member_become_unreachable(self, seen: Observation) -> bool:
         """Return True if a member that responded earlier is unreachable in the observation ``seen``."""
         return not self._answered.isdisjoint(seen.unreachable)
 

@@ -54,9 +54,9 @@ class MembershipChanger:
         :raises BadRpc: a script failed on a member.
         :raises UnreachableError: a member did not respond to a call.
         """
-        member = layout.confirmed_member_views.get(str(action.observer))
+        member = layout.views_reported_by_confirmed_members.get(str(action.observer))
         if not member or not all(
-            map(self._members.is_responding, {member.observer, action.node} & layout.views.keys())
+            map(self._members.is_responding, {member.observer, action.node} & layout.responding_node_views.keys())
         ):
             return Failed(f"{action.observer} or {action.node} no longer responds")
         return await (self._remove_member if action.kind == PRUNE else self._add_node_to_cluster)(
@@ -64,13 +64,13 @@ class MembershipChanger:
         )
 
     async def _add_node_to_cluster(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Outcome:
-        joins = node not in layout.confirmed_member_views
+        joins = node not in layout.views_reported_by_confirmed_members
         if joins:
             problem = await self._forget_other_wiped_members(node, member, layout)
             problem = problem or await self._join_cluster(node, member, layout)
             if problem:
                 return problem
-        running = layout.running | {node}
+        running = layout.running_member_names | {node}
         inputs = {"listed": member.members | {node}, "store": Atom(member.store), "grow": self._grow}
         await self._run_change_script(member.observer, ADD_REPLICAS, node, running, **inputs)
 
@@ -94,10 +94,10 @@ class MembershipChanger:
             node,
             JOIN,
             node,
-            layout.running,
+            layout.running_member_names,
             seed=Atom(member.observer),
             is_listed=node in member.peers and member.store != KHEPRI,
-            compared=list(layout.views[node].fingerprints),
+            compared=list(layout.responding_node_views[node].fingerprints),
             timeout=_WAIT,
         )
         return parse_change_failure(result, node)
@@ -106,7 +106,7 @@ class MembershipChanger:
         """Remove a node from the replica lists of the queues whose data the node has lost."""
         store = Atom(member.store)
         result = await self._run_change_script(
-            member.observer, REMOVE_REPLICAS, node, layout.running, store=store, timeout=_WAIT
+            member.observer, REMOVE_REPLICAS, node, layout.running_member_names, store=store, timeout=_WAIT
         )
         return parse_change_failure(result, member.observer)
 
@@ -129,16 +129,16 @@ class MembershipChanger:
         if view.data:
             return Failed("it has received messages since. Consume them or move them to the cluster")
         problem = self._check_for_data_loss(
-            await self._queries.find_queues_at_risk(member, layout.running, node, is_emptied=True)
+            await self._queries.find_queues_at_risk(member, layout.running_member_names, node, is_emptied=True)
         )
         problem = problem or await self._remove_replicas(node, member, layout)
         if problem:
             return problem
-        result = await self._run_change_script(member.observer, FORGET_EMPTIED, node, layout.running)
+        result = await self._run_change_script(member.observer, FORGET_EMPTIED, node, layout.running_member_names)
         return None if is_already_forgotten(result) else parse_change_failure(result, member.observer)
 
     async def _remove_member(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Outcome:
-        lost = await self._queries.find_queues_at_risk(member, layout.running, node)
+        lost = await self._queries.find_queues_at_risk(member, layout.running_member_names, node)
         problem = self._check_for_data_loss(lost)
         if problem:
             return problem
@@ -146,16 +146,18 @@ class MembershipChanger:
             member.observer,
             FORGET,
             node,
-            layout.running,
+            layout.running_member_names,
             store=Atom(member.store),
-            is_running=node in layout.views,
+            is_running=node in layout.responding_node_views,
             accepted_loss=[queue.encode() for queue in lost],
             timeout=_WAIT,
         )
         problem = None if is_already_forgotten(result) else parse_change_failure(result, member.observer)
         if problem:
             return problem
-        await self._run_change_script(member.observer, CLEAR_PENDING_REPLICAS, node, layout.running - {node})
+        await self._run_change_script(
+            member.observer, CLEAR_PENDING_REPLICAS, node, layout.running_member_names - {node}
+        )
         return Done()
 
     def _check_for_data_loss(self, lost: Sequence[str]) -> Optional[Problem]:
@@ -163,9 +165,9 @@ class MembershipChanger:
         return data_loss_failure(unaccepted) if unaccepted else None
 
     async def _read_view(self, node: str) -> RabbitView:
-        return cast(RabbitView, await self._members.view(Node(node)))
+        return cast(RabbitView, await self._members.try_read_view(Node(node)))
 
     async def _run_change_script(self, on: str, script: str, node: str, members: frozenset[str], **inputs: Any) -> Any:
         """Run a script on the broker ``on`` to change ``node``, while holding a lock on all ``members``."""
         call = build_script_call(script, "the change", node=Atom(node), members=members, **inputs)
-        return await self._members.call(on, call, _CHANGE)
+        return await self._members.call_member(on, call, _CHANGE)

@@ -17,7 +17,7 @@ from .replies import (
     Definition,
     RabbitView,
     ReplicaStatus,
-    add_quorum_proof,
+    add_reachable_peers_to_view,
     parse_definitions,
     parse_queue_names,
     parse_replica_status,
@@ -40,14 +40,14 @@ class ClusterQueries:
         self._members = members
         self._config = config
 
-    async def prove_quorum(self, member: RabbitView, running: AbstractSet[str]) -> RabbitView:
+    async def probe_reachable_peers(self, member: RabbitView, running: AbstractSet[str]) -> RabbitView:
         """Make a member call its peers, and return the member's status with the peers that it reached."""
         seconds = self._config["timeout"]
         inputs = {"nodes": running, "store": Atom(member.store), "timeout": seconds_to_milliseconds(seconds)}
         call = build_script_call(PROVE_QUORUM, "the quorum check", **inputs)
-        return add_quorum_proof(member, await self._call_member(member, call, seconds))
+        return add_reachable_peers_to_view(member, await self._call_member(member, call, seconds))
 
-    async def definitions(self, member: RabbitView) -> frozenset[Definition]:
+    async def read_definitions(self, member: RabbitView) -> frozenset[Definition]:
         call = build_script_call(CLUSTER_DEFINITIONS, "the query for definitions")
         return parse_definitions(await self._call_member(member, call, LISTING_TIME))
 
@@ -78,7 +78,7 @@ class ClusterQueries:
 
     async def _call_member(self, member: RabbitView, call: RemoteCall, extra: float = 0.0) -> Any:
         try:
-            return await self._members.call(member.observer, call, extra)
+            return await self._members.call_member(member.observer, call, extra)
         except BadRpc as error:
             raise UnreachableError(describe_script_failure(error)) from None
 

@@ -20,7 +20,7 @@ from ..._model.options import DriverOptions, Option, Topology
 from ..._model.outcomes import Failed, Outcome, Unknown
 from ..._model.readiness import Readiness
 from ..._rules.tables.holds_data import DataTableRules
-from ..base import NOT_QUERIED, max_undesired_queries
+from ..base import NOT_QUERIED, max_undesired_members_to_query
 from ..common.beam.driver import BEAM_OPTIONS, check_transport_fits_strategy, warn_of_overridden_ports
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
@@ -73,18 +73,18 @@ class RabbitDriver(TableDriver[RabbitReport]):
         self._changes = MembershipChanger(self._beam, queries, config["grow"], rules.accepts_data_loss)
 
     async def read_member(self, node: Node) -> RabbitReport:
-        view = cast(RabbitView, await self._beam.read(node))
+        view = cast(RabbitView, await self._beam.read_view_or_disconnect(node))
         members = sorted(view.members) if view.state == RUNNING else ()
         return RabbitReport(node.name, tuple(Member(name, name) for name in members), view=view)
 
-    async def apply(self, step: MembershipChange) -> Outcome:
+    async def apply_change(self, step: MembershipChange) -> Outcome:
         layout = self._observer.layout
         return await self._changes.perform_action(step.action, layout) if layout else Failed("no member responds")
 
-    def classify(self, error: Exception) -> Union[Failed, Unknown]:
+    def classify_change_error(self, error: Exception) -> Union[Failed, Unknown]:
         return Failed(describe_script_failure(error)) if isinstance(error, BadRpc) else Unknown(str(error))
 
-    def connection_key(self, node: Node) -> str:
+    def node_connection_id(self, node: Node) -> str:
         return node.name
 
     async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
@@ -141,9 +141,9 @@ class RabbitDriver(TableDriver[RabbitReport]):
             report, failure = await self.read_nodes_concurrently([node])
             reports.update(report)
             failures.update(failure)
-            listed = report[node.name].ids if report and node.name in names else frozenset()
+            listed = report[node.name].member_ids if report and node.name in names else frozenset()
             new = [name for name in sorted(listed.difference(names, undesired)) if in_scope(name)]
-            room = max(0, max_undesired_queries(len(desired)) - len(undesired))
+            room = max(0, max_undesired_members_to_query(len(desired)) - len(undesired))
             undesired.extend(new)
             failures.update(dict.fromkeys(new[room:], NOT_QUERIED))
             if new[:room]:

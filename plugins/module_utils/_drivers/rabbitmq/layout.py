@@ -35,7 +35,7 @@ class ClusterGrouping:
         )
 
     @cached_property
-    def views(self) -> Views:
+    def responding_node_views(self) -> Views:
         """The status and member list of each responding node, except nodes that the cluster has already removed."""
         return {name: view for name, view in sorted(self.responding.items()) if name not in self.forgotten_nodes}
 
@@ -47,12 +47,12 @@ class ClusterGrouping:
         lose their data and definitions when they join.
         """
         return max(
-            self.views.values(),
+            self.responding_node_views.values(),
             key=lambda view: (_main_cluster_rank(view), 0 if view.peers else len(view.definitions or ())),
         )
 
     @cached_property
-    def claimed_member_views(self) -> Views:
+    def views_reported_by_self_declared_members(self) -> Views:
         """The status and member list of each node that considers itself a member of the managed cluster.
 
         In a healthy cluster all these lists are equal.
@@ -60,12 +60,12 @@ class ClusterGrouping:
         main = self.main_cluster_view
         return {
             name: view
-            for name, view in self.views.items()
+            for name, view in self.responding_node_views.items()
             if view is main or (view.peers and is_same_cluster(view, main))
         }
 
     @cached_property
-    def confirmed_member_views(self) -> Views:
+    def views_reported_by_confirmed_members(self) -> Views:
         """The status and member list of each confirmed member.
 
         A member is confirmed if it and the node that represents the managed cluster list each other.
@@ -73,35 +73,41 @@ class ClusterGrouping:
         main = self.main_cluster_view
         return {
             name: view
-            for name, view in self.claimed_member_views.items()
+            for name, view in self.views_reported_by_self_declared_members.items()
             if name in main.members and main.observer in view.members
         }
 
     @cached_property
     def cluster_id(self) -> str:
         """The cluster ID that most members report."""
-        return Counter(view.cluster_id for view in self.confirmed_member_views.values()).most_common(1)[0][0]
+        return Counter(view.cluster_id for view in self.views_reported_by_confirmed_members.values()).most_common(1)[0][
+            0
+        ]
 
     @cached_property
-    def running(self) -> frozenset[str]:
-        return frozenset(self.confirmed_member_views)
+    def running_member_names(self) -> frozenset[str]:
+        return frozenset(self.views_reported_by_confirmed_members)
 
     @cached_property
-    def non_member_views(self) -> Views:
+    def views_reported_by_non_members(self) -> Views:
         """The status and member list of each node that is standalone or belongs to another cluster."""
-        return {name: view for name, view in self.views.items() if name not in self.claimed_member_views}
+        return {
+            name: view
+            for name, view in self.responding_node_views.items()
+            if name not in self.views_reported_by_self_declared_members
+        }
 
     @cached_property
     def wiped_members(self) -> frozenset[str]:
         """The members that lost their disks: the cluster still lists them, but they now run as standalone nodes."""
         return frozenset(
             name
-            for name, view in self.non_member_views.items()
+            for name, view in self.views_reported_by_non_members.items()
             if name in self.main_cluster_view.peers and not view.peers
         )
 
     @cached_property
-    def tied_cluster_view(self) -> Optional[RabbitView]:
+    def view_from_equally_ranked_cluster(self) -> Optional[RabbitView]:
         """The status of a node in a rival cluster, which has an equal claim to be the managed cluster, or None.
 
         The two clusters must rank equally by data and size. A standalone node is a rival only if it cannot join,
@@ -109,7 +115,7 @@ class ClusterGrouping:
         """
         equal = (
             view
-            for view in self.non_member_views.values()
+            for view in self.views_reported_by_non_members.values()
             if _main_cluster_rank(view) == _main_cluster_rank(self.main_cluster_view)
         )
         return next(
@@ -137,7 +143,7 @@ def is_same_cluster(one: RabbitView, other: RabbitView) -> bool:
     return bool(one.peers and other.peers)
 
 
-def mutual_peers(view: RabbitView, views: Views) -> frozenset[str]:
+def peers_that_list_each_other(view: RabbitView, views: Views) -> frozenset[str]:
     """Return those peers of a node that respond, are in the same cluster, and list the node in return."""
     peers = (views[name] for name in view.peers & views.keys())
     return frozenset(peer.observer for peer in peers if view.observer in peer.peers and is_same_cluster(view, peer))
@@ -158,7 +164,7 @@ def is_cut_off_from_majority(view: RabbitView) -> bool:
     return view.reached is not None and not has_quorum(view)
 
 
-def has_data(view: RabbitView) -> bool:
+def may_hold_queue_data(view: RabbitView) -> bool:
     """Return True unless a standalone node has no messages, or the node's cluster is known to have no queues."""
     if not view.peers:
         return bool(view.data)
@@ -167,4 +173,4 @@ def has_data(view: RabbitView) -> bool:
 
 def _main_cluster_rank(view: RabbitView) -> tuple[bool, int]:
     """Return the sort key for choosing the managed cluster: clusters with data rank first, then larger clusters."""
-    return has_data(view), len(view.members)
+    return may_hold_queue_data(view), len(view.members)

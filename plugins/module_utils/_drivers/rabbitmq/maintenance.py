@@ -27,7 +27,7 @@ _SERVICES = {"coordinator": "the stream coordinator", "metadata": "the metadata 
 async def read_readiness(members: BeamMembers, observation: Observation) -> Readiness:
     """Query one running member to find out which queue replicas in the cluster have caught up."""
     table = observation.member_table
-    running = table.alive.intersection(observation.views) if table else frozenset()
+    running = table.running_member_names.intersection(observation.views) if table else frozenset()
     if not running:
         return Readiness()
     views = cast(Mapping[str, RabbitView], observation.views)
@@ -40,7 +40,7 @@ async def read_readiness(members: BeamMembers, observation: Observation) -> Read
     }
     call = build_script_call(CURRENT_REPLICAS, "the query for current replicas", **inputs)
     try:
-        groups, suspended = _parse_readiness(await members.call(member, call, _QUERY_TIMEOUT))
+        groups, suspended = _parse_readiness(await members.call_member(member, call, _QUERY_TIMEOUT))
     except (UnreachableError, BadRpc) as error:
         cause = describe_script_failure(error) if isinstance(error, BadRpc) else error.reason
         return Readiness((), running - marked, marked, f"the replicas could not be checked on {member}: {cause}")
@@ -57,7 +57,7 @@ async def revive_node(members: BeamMembers, node: str) -> None:
 
 async def _run_maintenance_script(members: BeamMembers, node: str, script: str, purpose: str) -> None:
     try:
-        is_done = await members.call(node, build_script_call(script, purpose), _CHANGE_TIMEOUT) == "true"
+        is_done = await members.call_member(node, build_script_call(script, purpose), _CHANGE_TIMEOUT) == "true"
     except BadRpc as error:
         raise ClusterError(describe_script_failure(error)) from None
     if not is_done:

@@ -20,7 +20,7 @@ from ..._model.options import Topology
 from ..base import ConnectionPhase
 from . import messages
 from .cluster_queries import HOST_TIMEOUT, ClusterQueries
-from .layout import ClusterGrouping, Views, has_quorum, is_majority, mutual_peers
+from .layout import ClusterGrouping, Views, has_quorum, is_majority, peers_that_list_each_other
 from .replies import RUNNING, Definition, RabbitView, ReplicaStatus
 from .table_builder import DepartingMember, build_member_table, find_change_blocker
 
@@ -64,8 +64,10 @@ class ClusterObserver:
         if not running:
             self.layout = None
             return Observation({}, unreachable)
-        proved = await asyncio.gather(*(self._prove_quorum(view, running) for view in running.values()))
-        self.layout = layout = await self._add_definitions(ClusterGrouping(dict(zip(running, proved))))
+        proved = await asyncio.gather(
+            *(self._check_quorum_by_calling_peers(view, running) for view in running.values())
+        )
+        self.layout = layout = await self._add_cluster_definitions(ClusterGrouping(dict(zip(running, proved))))
         forgotten = layout.forgotten_nodes.union(
             name for name, view in inactive.items() if _has_stale_member_list(view, layout.main_cluster_view)
         )
@@ -82,22 +84,22 @@ class ClusterObserver:
         table = build_member_table(layout, desired, dict(zip(leaving, found)), replicas, forgotten)
         return Observation(_mark_non_members_down(layout), unreachable, table)
 
-    async def _prove_quorum(self, view: RabbitView, views: Views) -> RabbitView:
+    async def _check_quorum_by_calling_peers(self, view: RabbitView, views: Views) -> RabbitView:
         """Check a member's quorum by making it call its peers, unless too few peers respond to the driver."""
-        peers = mutual_peers(view, views)
+        peers = peers_that_list_each_other(view, views)
         if not peers or not is_majority(view, peers):
             return view
         try:
-            return await self._queries.prove_quorum(view, peers)
+            return await self._queries.probe_reachable_peers(view, peers)
         except UnreachableError:
             return replace(view, reached=frozenset())
 
-    async def _add_definitions(self, layout: ClusterGrouping) -> ClusterGrouping:
+    async def _add_cluster_definitions(self, layout: ClusterGrouping) -> ClusterGrouping:
         """Read each cluster's definitions (users, policies and so on) if a decision depends on them.
 
         They are needed to choose between two clusters, and to check that a standalone node loses nothing by joining.
         """
-        views = layout.views.values()
+        views = layout.responding_node_views.values()
         clusters = {(view.cluster_id, view.members): view for view in views if view.peers}
         if len(clusters) < 2 and not any(view.data or view.definitions for view in views):
             return layout
@@ -111,7 +113,7 @@ class ClusterObserver:
 
     async def _read_definitions(self, member: RabbitView) -> Optional[frozenset[Definition]]:
         try:
-            return await self._queries.definitions(member)
+            return await self._queries.read_definitions(member)
         except UnreachableError:
             return None
 
@@ -125,14 +127,16 @@ class ClusterObserver:
         if not layout.main_cluster_view.peers and not layout.main_cluster_view.data:
             return ReplicaStatus()
         try:
-            return await self._queries.replica_status(layout.main_cluster_view, hosts, desired & layout.running)
+            return await self._queries.replica_status(
+                layout.main_cluster_view, hosts, desired & layout.running_member_names
+            )
         except UnreachableError as error:
             return ReplicaStatus(error=error.reason)
 
     async def _assess_departing_member(
         self, name: str, layout: ClusterGrouping, hosts: frozenset[str], unreachable: Mapping[str, Unreachable]
     ) -> DepartingMember:
-        witnesses = [view for view in layout.confirmed_member_views.values() if name in view.peers]
+        witnesses = [view for view in layout.views_reported_by_confirmed_members.values() if name in view.peers]
         if not witnesses:
             return DepartingMember("no other member responds")
         try:
@@ -154,11 +158,11 @@ class ClusterObserver:
     ) -> str:
         """Return why an unresponsive member may still be alive, or an empty string if it is known to be down."""
         for witness in witnesses:
-            if name in witness.linked:
+            if name in witness.connected_peers:
                 return f"{witness.observer} lists it as running"
         if not why:
             return "it was not queried"
-        if await self._may_be_hanging(name, why):
+        if await self._may_node_be_hanging(name, why):
             # A hanging node still accepts connections, and would find itself forgotten when it resumes.
             return f"its process still exists: {why.reason}"
         is_gone = why.is_down and why.phase in (PORT, PortForwardError.phase)
@@ -169,11 +173,11 @@ class ClusterObserver:
         if len(witnesses) < _WITNESSES:
             return _UNCONFIRMED.format(f"{_WITNESSES} members must probe its host, and only {len(witnesses)} runs")
         for witness in witnesses[:_WITNESSES]:
-            if not await self._confirms_node_is_gone(witness, name):
+            if not await self._does_member_confirm_node_is_gone(witness, name):
                 return _UNCONFIRMED.format(f"{witness.observer} probed its host and got no clear response")
         return ""
 
-    async def _may_be_hanging(self, name: str, why: Unreachable) -> bool:
+    async def _may_node_be_hanging(self, name: str, why: Unreachable) -> bool:
         """Return True if an unresponsive node may be frozen rather than stopped.
 
         A node that has been frozen for a long time accepts no more connections. Such a node may still be running if the
@@ -185,7 +189,7 @@ class ClusterObserver:
             return False
         return not self._port or await _is_host_up(name.partition("@")[2], self._epmd_port)
 
-    async def _confirms_node_is_gone(self, witness: RabbitView, name: str) -> bool:
+    async def _does_member_confirm_node_is_gone(self, witness: RabbitView, name: str) -> bool:
         try:
             return await self._queries.is_node_gone(witness, name)
         except UnreachableError:
@@ -200,7 +204,7 @@ def _has_stale_member_list(inactive: RabbitView, main: RabbitView) -> bool:
 
 def _nodes_reached_by_main_cluster(layout: ClusterGrouping) -> frozenset[str]:
     main = layout.main_cluster_view
-    return layout.running if main.reached is None else main.reached | {main.observer}
+    return layout.running_member_names if main.reached is None else main.reached | {main.observer}
 
 
 def _mark_non_members_down(layout: ClusterGrouping) -> Views:
@@ -209,10 +213,10 @@ def _mark_non_members_down(layout: ClusterGrouping) -> Views:
     An example is a member that lost its disk and now runs alone under its old name.
     """
     return {
-        name: replace(view, down=view.down | view.peers.intersection(layout.non_member_views))
-        if name in layout.claimed_member_views
+        name: replace(view, down=view.down | view.peers.intersection(layout.views_reported_by_non_members))
+        if name in layout.views_reported_by_self_declared_members
         else view
-        for name, view in layout.views.items()
+        for name, view in layout.responding_node_views.items()
     }
 
 

@@ -129,7 +129,7 @@ def parse_node_status(observer: str, answer: Any) -> RabbitView:
     )
 
 
-def add_lone_node_contents(view: RabbitView, answer: Any) -> RabbitView:
+def add_standalone_node_contents_to_view(view: RabbitView, answer: Any) -> RabbitView:
     """Add a standalone node's data and definitions, as returned by ``lone_node_contents.erl``, to its status."""
     if answer == "joined":
         raise UnreachableError("it joined a cluster while it was being read")
@@ -141,7 +141,7 @@ def add_lone_node_contents(view: RabbitView, answer: Any) -> RabbitView:
     return replace(view, data=data, definitions=parse_definitions(answer[1]), fingerprints=tuple(answer[2]))
 
 
-def add_quorum_proof(view: RabbitView, answer: Any) -> RabbitView:
+def add_reachable_peers_to_view(view: RabbitView, answer: Any) -> RabbitView:
     """Add the result of the quorum check ``prove_quorum.erl`` to a member's status."""
     if not _is_tuple(answer, 2):
         raise UnreachableError("its proof of a quorum is malformed")

@@ -16,7 +16,7 @@ from ..._model.names import abbreviate_names
 from ..._model.reasons import Reason
 from ..common.beam.table_systems import RABBITMQ
 from . import messages
-from .layout import ClusterGrouping, has_data, has_quorum, is_cut_off_from_majority
+from .layout import ClusterGrouping, has_quorum, is_cut_off_from_majority, may_hold_queue_data
 from .replies import MNESIA, RabbitView, ReplicaStatus
 
 _IF_SLOW = "If the query keeps timing out, raise driver_config.timeout"
@@ -51,13 +51,13 @@ def build_member_table(
 
     :param forgotten: the nodes, running or stopped, that the cluster has removed but that still list its members.
     """
-    main, inside = layout.main_cluster_view, layout.confirmed_member_views
+    main, inside = layout.main_cluster_view, layout.views_reported_by_confirmed_members
     blocker = find_change_blocker(layout)
     unjoinable = {
         **dict.fromkeys(forgotten, (Reason.OTHER_CLUSTER, messages.REJOIN_FORGOTTEN)),
         **_unjoinable_nodes(layout, departing),
     }
-    joinable = frozenset(layout.non_member_views.keys() - unjoinable.keys())
+    joinable = frozenset(layout.views_reported_by_non_members.keys() - unjoinable.keys())
     return MemberTable(
         RABBITMQ.name,
         tuple(_build_table_entry(name, layout, departing.get(name)) for name in sorted(main.members)),
@@ -65,13 +65,13 @@ def build_member_table(
         missing=desired - main.members,
         needs_leader=False,
         is_partitioned=blocker.is_partition,
-        needs_replicas=replicas.lacking & layout.running,  # a node that rejoins gets its replicas then
+        needs_replicas=replicas.lacking & layout.running_member_names,  # a node that rejoins gets its replicas then
         joinable=joinable,
         unjoinable=unjoinable,
         faults=tuple(_describe_queue_faults(replicas, main, joinable & desired)),
         note="; ".join(_describe_minor_faults(inside.values())),
         cluster_id=layout.cluster_id,
-        established=bool(main.peers or main.data) and not layout.tied_cluster_view,
+        established=bool(main.peers or main.data) and not layout.view_from_equally_ranked_cluster,
         details={
             name: MemberDetails(version=view.version, holds=replicas.held.get(name)) for name, view in inside.items()
         },
@@ -80,7 +80,7 @@ def build_member_table(
 
 def find_change_blocker(layout: ClusterGrouping) -> ChangeBlocker:
     """Return the first reason why the member list may be wrong or must not be changed."""
-    main, inside = layout.main_cluster_view, layout.confirmed_member_views.values()
+    main, inside = layout.main_cluster_view, layout.views_reported_by_confirmed_members.values()
     for view in inside:
         if view.table and view.table.partitions:
             return ChangeBlocker(
@@ -89,13 +89,13 @@ def find_change_blocker(layout: ClusterGrouping) -> ChangeBlocker:
     count, quorum = len(main.members), quorum_size(len(main.members))
     if len(inside) < quorum:
         emptied = layout.wiped_members if main.store == MNESIA else frozenset()
-        advice = messages.restore_quorum_advice(main.members - layout.running, emptied)
+        advice = messages.restore_quorum_advice(main.members - layout.running_member_names, emptied)
         return ChangeBlocker(f"only {len(inside)} of {count} members run, and a quorum is {quorum}. {advice}")
     if not any(map(has_quorum, inside)):
         return ChangeBlocker(
             f"no member can prove a quorum: {next(_describe_network_faults(layout), 'the member lists differ')}"
         )
-    for view in layout.claimed_member_views.values():
+    for view in layout.views_reported_by_self_declared_members.values():
         if view.members != main.members:
             return ChangeBlocker(str(messages.describe_disagreement(view, main)))
         if view.store != main.store:
@@ -110,9 +110,9 @@ def find_change_blocker(layout: ClusterGrouping) -> ChangeBlocker:
 
 def _describe_network_faults(layout: ClusterGrouping) -> Iterator[str]:
     """Describe the members that respond to the driver but cannot reach each other, most isolated member first."""
-    probed = [view for view in layout.confirmed_member_views.values() if view.reached is not None]
+    probed = [view for view in layout.views_reported_by_confirmed_members.values() if view.reached is not None]
     for view in sorted(probed, key=lambda view: len(view.reached or ())):
-        unreachable_peers = (view.peers & layout.running).difference(view.reached or ())
+        unreachable_peers = (view.peers & layout.running_member_names).difference(view.reached or ())
         if unreachable_peers:
             peer_names = abbreviate_names(unreachable_peers)
             yield f"{view.observer} cannot reach {peer_names}. Repair the network between them"
@@ -124,7 +124,7 @@ def _describe_network_faults(layout: ClusterGrouping) -> Iterator[str]:
 def _disagreeing_nodes(layout: ClusterGrouping) -> dict[str, str]:
     """Return the members that disagree with another member about which nodes are members or which are running."""
     found: dict[str, str] = {}
-    for one, other in combinations(layout.claimed_member_views.values(), 2):
+    for one, other in combinations(layout.views_reported_by_self_declared_members.values(), 2):
         text = messages.describe_disagreement(one, other)
         if text:
             found.setdefault(one.observer, text)
@@ -138,15 +138,21 @@ def _unjoinable_nodes(
     """Return the responding nodes that cannot be added to the cluster, each with the reason."""
     disagreements = _disagreeing_nodes(layout)
     if disagreements:
-        waiting = dict.fromkeys(layout.non_member_views, f"no node joins while {next(iter(disagreements.values()))}")
+        waiting = dict.fromkeys(
+            layout.views_reported_by_non_members, f"no node joins while {next(iter(disagreements.values()))}"
+        )
         return {name: (Reason.PARTITIONED, text) for name, text in {**waiting, **disagreements}.items()}
-    if layout.tied_cluster_view:
+    if layout.view_from_equally_ranked_cluster:
         return dict.fromkeys(
-            layout.views,
-            (Reason.SPLIT, messages.describe_tied_clusters(layout.main_cluster_view, layout.tied_cluster_view)),
+            layout.responding_node_views,
+            (
+                Reason.SPLIT,
+                messages.describe_tied_clusters(layout.main_cluster_view, layout.view_from_equally_ranked_cluster),
+            ),
         )
     refusals = {
-        name: _why_node_cannot_join(view, layout, departing.get(name)) for name, view in layout.non_member_views.items()
+        name: _why_node_cannot_join(view, layout, departing.get(name))
+        for name, view in layout.views_reported_by_non_members.items()
     }
     return {name: refusal for name, refusal in refusals.items() if refusal}
 
@@ -156,7 +162,9 @@ def _why_node_cannot_join(
 ) -> Optional[tuple[Reason, str]]:
     main = layout.main_cluster_view
     if view.peers:
-        return Reason.SPLIT, messages.describe_other_cluster(view, main, is_empty=has_data(main) and not has_data(view))
+        return Reason.SPLIT, messages.describe_other_cluster(
+            view, main, is_empty=may_hold_queue_data(main) and not may_hold_queue_data(view)
+        )
     if view.definitions and not view.data and main.definitions is None:
         return Reason.NO_ANSWER, f"{main.observer} did not report the definitions to compare. {_IF_SLOW}"
     if view.data or layout.definitions_missing_from_cluster(view):
@@ -177,8 +185,8 @@ def _build_table_entry(name: str, layout: ClusterGrouping, departing: Optional[D
     )
     command = f"rabbitmqctl forget_cluster_node {name}"
     entry = entry._replace(to_remove=f"To remove it by hand, move its queues, stop it, and run on a member: {command}")
-    if name in layout.confirmed_member_views:
-        if is_cut_off_from_majority(layout.confirmed_member_views[name]):
+    if name in layout.views_reported_by_confirmed_members:
+        if is_cut_off_from_majority(layout.views_reported_by_confirmed_members[name]):
             return entry._replace(why="it runs, and is cut off from the other members")
         return entry._replace(state=RUNS)
     if not departing:

@@ -66,7 +66,7 @@ class ClusterChanger:
         self._shards = get_shard_map(table)
         self._places = {name: node for name, (node, _report) in responding.items()}
         self._reports = {name: report for name, (_node, report) in responding.items()}
-        self._running = sorted(table.alive)
+        self._running = sorted(table.running_member_names)
         self._jobs = jobs
 
     async def join_empty_node(self, name: str) -> Outcome:
@@ -116,7 +116,7 @@ class ClusterChanger:
                 replica, ("CLUSTER", "FAILOVER", *mode), tolerated="send CLUSTER FAILOVER to a replica"
             )
             if await self._poll_nodes_until(
-                [replica], lambda reports: bool(reports[replica].own_line.slots), _FAILOVER
+                [replica], lambda reports: bool(reports[replica].own_cluster_nodes_line.slots), _FAILOVER
             ):
                 break
         else:
@@ -131,7 +131,7 @@ class ClusterChanger:
             else Unknown(f"not all know that {replica} took over")
         )
 
-    async def rebalance(self, name: str) -> Outcome:
+    async def rebalance_slots(self, name: str) -> Outcome:
         move = next_rebalancing_move(self._shards, name, empty_primaries(self._table))
         return await self._migrate_slots(move) if move else Done()
 
@@ -149,7 +149,7 @@ class ClusterChanger:
                 return Failed(
                     f"{' and '.join(holders)} have keys of {describe_slots(slots)}. Run redis-cli --cluster fix"
                 )
-            if not primaries or not (holders or self._may_redirect_migration(migration)):
+            if not primaries or not (holders or self._may_change_migration_target(migration)):
                 return Failed(
                     f"{describe_slots(slots)} were being moved to {target}, which is down and may have the only copy "
                     f"of some keys. Start it, or list slots:{' and slots:'.join(format_slot_ranges(slots))} in "
@@ -172,7 +172,10 @@ class ClusterChanger:
                 return await self._reassign_dead_primary_slots(name)
             return await self._migrate_slots(next_draining_move(self._shards, name, remaining_primaries(self._table)))
         orphans = [one for one in self._shards.replicas_of_primary(name) if one in self._running]
-        owners = remaining_primaries(self._table) or self._shards.slot_counts_by_primary.keys() & self._table.alive
+        owners = (
+            remaining_primaries(self._table)
+            or self._shards.slot_counts_by_primary.keys() & self._table.running_member_names
+        )
         replicas = {owner: self._shards.replicas_of_primary(owner) for owner in owners}
         for orphan, primary in assign_replicas_to_primaries(self._shards.members, replicas, orphans, math.inf).items():
             await self.make_replica(orphan, primary)
@@ -183,7 +186,7 @@ class ClusterChanger:
         return await self._forget_member(name)
 
     def _connection_to_member(self, name: str) -> NodeConnection:
-        return self._nodes.connection(self._places[name])
+        return self._nodes.connection_to_node(self._places[name])
 
     def _migration_endpoint(self, name: str) -> MigrationEndpoint:
         return MigrationEndpoint(self._reports[name].id, self._connection_to_member(name))
@@ -203,7 +206,7 @@ class ClusterChanger:
         replies = await self._connection_to_member(name).run_pipeline(commands, GOSSIP)
         return any(replies[len(slots) : 2 * len(slots)])
 
-    def _may_redirect_migration(self, migration: Migration) -> bool:
+    def _may_change_migration_target(self, migration: Migration) -> bool:
         """Return True if the slots of an interrupted migration may be sent to a new target primary.
 
         A new target is needed when the original target is no longer a running primary. Some keys may exist only on the
@@ -265,14 +268,14 @@ class ClusterChanger:
         """
         command = ("CLUSTER", "FORGET", self._table.by_name[name].id)
 
-        async def send_forget(member: str) -> str:
+        async def send_cluster_forget(member: str) -> str:
             try:
                 await self._run_with_retry(member, command, "Can't forget my master", tolerated="Unknown node")
             except (UnreachableError, CommandRefusedError) as error:
                 return str(error)
             return ""
 
-        problems = await asyncio.gather(*(send_forget(member) for member in self._running if member != name))
+        problems = await asyncio.gather(*(send_cluster_forget(member) for member in self._running if member != name))
         if any(problems):
             return Unknown(f"{next(filter(None, problems))}. A later run forgets the member again if any node lists it")
         return Done()
@@ -302,12 +305,12 @@ class ClusterChanger:
             line = self._reports[other].lines.get(report.id)
             if other != name and line and line.has_bus_link and not line.awaits_pong:
                 return ("CLUSTER", "MEET", line.ip, line.port, line.bus_port)
-        own = report.own_line
+        own = report.own_cluster_nodes_line
         # The node's own line has either an announced address or one that it had before a restart.
         if own.ip and (own.ip, own.port) != (connection.peer_ip, connection.port):
             with contextlib.suppress(UnreachableError):
                 announced = Node(self._places[name].name, own.ip, port=own.port)
-                if (await self._nodes.read(announced)).id == report.id:
+                if (await self._nodes.read_node_report(announced)).id == report.id:
                     return ("CLUSTER", "MEET", own.ip, own.port, own.bus_port)
         bus_port = own.bus_port if own.port == connection.port else connection.port + BUS_OFFSET
         return ("CLUSTER", "MEET", connection.peer_ip, connection.port, bus_port)
@@ -327,15 +330,15 @@ class ClusterChanger:
     ) -> bool:
         """Poll the named nodes until all respond and the condition ``holds`` is true. Return False on timeout."""
 
-        async def check_condition() -> bool:
+        async def read_nodes_and_check_condition() -> bool:
             reports = await asyncio.gather(*map(self._reread_member, names))
             return all(reports) and holds({name: report for name, report in zip(names, reports) if report})
 
-        return await poll_until(check_condition, seconds)
+        return await poll_until(read_nodes_and_check_condition, seconds)
 
     async def _reread_member(self, name: str) -> Optional[NodeReport]:
         try:
-            report = await self._nodes.read(self._places[name])
+            report = await self._nodes.read_node_report(self._places[name])
         except UnreachableError:
             return None
         return report if report.id == self._reports[name].id else None

@@ -124,7 +124,7 @@ class NodeConnection:
         self._in_use = asyncio.Lock()
 
     def __str__(self) -> str:
-        return Endpoint(self.host, self.port).authority
+        return Endpoint(self.host, self.port).host_and_port
 
     @property
     def is_open(self) -> bool:

@@ -96,9 +96,9 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         self._planned_on = None
 
     async def read_member(self, node: Node) -> NodeReport:
-        return await self._nodes.read(node)
+        return await self._nodes.read_node_report(node)
 
-    async def apply(self, step: MembershipChange) -> Outcome:
+    async def apply_change(self, step: MembershipChange) -> Outcome:
         """Lock the cluster, observe it again, and perform the next part of the step if the rules still allow it."""
         if self._jobs:
             return await wait_for_atomic_migration(self._jobs)
@@ -108,7 +108,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         self._has_changed = True
         return await self._perform_step(step.action, self.table)
 
-    def classify(self, error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
+    def classify_change_error(self, error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
         if (
             isinstance(error, CommandRefusedError) and error.code == "LOADING"
         ):  # a drained primary turns into a replica at once
@@ -117,13 +117,13 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             Failed(str(error)) if isinstance(error, (CommandRefusedError, NotConnectedError)) else Unknown(str(error))
         )
 
-    def connection_key(self, node: Node) -> NodeEndpoint:
-        return self._nodes.connection_key(node)
+    def node_connection_id(self, node: Node) -> NodeEndpoint:
+        return self._nodes.node_connection_id(node)
 
-    def choose_list(self, reports: Iterable[NodeReport]) -> Optional[NodeReport]:
+    def choose_authoritative_report(self, reports: Iterable[NodeReport]) -> Optional[NodeReport]:
         return merge_member_lists(reports)
 
-    def is_foreign(self, report: NodeReport, main: NodeReport) -> bool:
+    def is_from_other_cluster(self, report: NodeReport, main: NodeReport) -> bool:
         return is_foreign_node(report, main)
 
     async def desired_node_ports(
@@ -131,7 +131,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
     ) -> Mapping[str, NodePorts]:
         return {node.name: NodePorts(node_client_port(node, self._config), None) for node in desired}
 
-    def annotate(self, table: MemberTable, snapshot: ClusterSnapshot[NodeReport]) -> MemberTable:
+    def annotate_member_table(self, table: MemberTable, snapshot: ClusterSnapshot[NodeReport]) -> MemberTable:
         return TableBuilder(snapshot, {node.name for node in self._desired}, self._rules).build_table(table)
 
     async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
@@ -175,14 +175,16 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             ReplicaGroup(
                 describe_slots(shards.members[name].slots),
                 frozenset([name, *shards.replicas_of_primary(name)]),
-                table.alive.intersection([name, *shards.synced_replicas_of_primary(name)]),
+                table.running_member_names.intersection([name, *shards.synced_replicas_of_primary(name)]),
                 needs_majority=False,
             )
             for name in shards.slot_counts_by_primary
         )
         # A replica does not inherit the open slots of its primary, and can be elected only if the primaries know it.
         problem = table.in_progress if shards.interrupted or shards.resharding else shards.unsettled
-        return Readiness(groups, active=table.alive.intersection(shards.slot_counts_by_primary), problem=problem)
+        return Readiness(
+            groups, active=table.running_member_names.intersection(shards.slot_counts_by_primary), problem=problem
+        )
 
     async def hand_over(self, member: str) -> None:
         """Fail over to a replica. The primary pauses writes until the replica has caught up, so no write is lost."""
@@ -201,9 +203,11 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         self._nodes.close_connections_except(())
 
     async def _lock_cluster(self) -> Optional[Obstacle]:
-        members = self.table.alive if self.table else ()
+        members = self.table.running_member_names if self.table else ()
         holder = await self._nodes.lock_cluster(
-            node for name, (node, report) in self._responding.items() if name in members and not report.own_line.primary
+            node
+            for name, (node, report) in self._responding.items()
+            if name in members and not report.own_cluster_nodes_line.primary
         )
         return (
             Obstacle(Reason.CHANGING, f"another controller, at {holder}, is changing this cluster") if holder else None
@@ -215,9 +219,9 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         deadline = now() + GOSSIP
         while True:
             obstacle = self._rules.why_step_is_unsafe(action, await self.observe(self._desired, lambda _name: True))
-            if action.kind == PRUNE and _member_id_and_is_dead(self.table, action.node) != _member_id_and_is_dead(
-                self._planned_on, action.node
-            ):
+            if action.kind == PRUNE and _look_up_member_id_and_dead_flag(
+                self.table, action.node
+            ) != _look_up_member_id_and_dead_flag(self._planned_on, action.node):
                 return Obstacle(Reason.CHANGING, f"{action.node} has changed since the step was planned")
             if not obstacle or obstacle.reason not in _CLEAR_BY_GOSSIP or now() > deadline:
                 return obstacle
@@ -240,10 +244,10 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             return await changes.make_replica(name, str(action.observer))
         if action.operation == Operation.ADD_SLOTS:
             return await changes.add_slots()
-        return await (changes.finish_migration(interrupted) if interrupted else changes.rebalance(name))
+        return await (changes.finish_migration(interrupted) if interrupted else changes.rebalance_slots(name))
 
 
-def _member_id_and_is_dead(table: Optional[MemberTable], name: str) -> Optional[tuple[str, bool]]:
+def _look_up_member_id_and_dead_flag(table: Optional[MemberTable], name: str) -> Optional[tuple[str, bool]]:
     """Return a member's id and whether it is dead, or None if the table has no member of this name.
 
     A planned removal is valid only as long as neither value has changed.

@@ -80,18 +80,18 @@ class RedisNodes:
         self._lock_name = _LOCK_PREFIX + secrets.token_hex(8)
         self._locked: set[NodeConnection] = set()
 
-    def connection_key(self, node: Node) -> NodeEndpoint:
+    def node_connection_id(self, node: Node) -> NodeEndpoint:
         named = try_parse_endpoint(node.name) if self.access.tls else None
         names = (named.host,) if named and named.host != node_host(node) and not canonical_ip(named.host) else ()
         return NodeEndpoint(node_host(node), node_client_port(node, self._config), names)
 
-    def connection(self, node: Node) -> NodeConnection:
-        place = self.connection_key(node)
+    def connection_to_node(self, node: Node) -> NodeConnection:
+        place = self.node_connection_id(node)
         if place not in self._connections:
             self._connections[place] = NodeConnection(place.host, place.port, self.access, place.names)
         return self._connections[place]
 
-    async def read(self, node: Node) -> NodeReport:
+    async def read_node_report(self, node: Node) -> NodeReport:
         """Query a node for its own view of the cluster.
 
         Only this method opens connections. Later commands reuse the connection, so they never reach a server process
@@ -99,7 +99,7 @@ class RedisNodes:
 
         :raises UnreachableError: the node gave no valid reply, or is not a cluster node.
         """
-        connection = self.connection(node)
+        connection = self.connection_to_node(node)
         try:
             if connection.is_open:
                 try:
@@ -126,7 +126,7 @@ class RedisNodes:
         :raises CommandRefusedError: a primary rejected one of the commands for the lock.
         """
         now = asyncio.get_running_loop().time
-        deadline, connections = now() + _LOCK_WAIT, [self.connection(node) for node in nodes]
+        deadline, connections = now() + _LOCK_WAIT, [self.connection_to_node(node) for node in nodes]
         while True:
             self._locked.update(connections)
             holder = next(filter(None, await asyncio.gather(*map(self._find_other_lock_holder, connections))), None)
@@ -149,7 +149,7 @@ class RedisNodes:
 
     def close_connections_except(self, nodes: Iterable[Node]) -> None:
         """Close the connections to all nodes except ``nodes``, so that unused ones do not pile up in a long loop."""
-        for place in self._connections.keys() - set(map(self.connection_key, nodes)):
+        for place in self._connections.keys() - set(map(self.node_connection_id, nodes)):
             self._connections.pop(place).close()
 
     async def _find_other_lock_holder(self, connection: NodeConnection) -> Optional[str]:

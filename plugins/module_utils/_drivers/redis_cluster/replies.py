@@ -66,7 +66,7 @@ class ClusterNodesLine(NamedTuple):
         The address is omitted if the line has the flag ``noaddr``, which means that another node now answers there.
         """
         hosts = () if "noaddr" in self.flags or not self.port else filter(None, (self.ip, self.hostname))
-        clients = tuple(Endpoint(host, self.port).authority for host in hosts)
+        clients = tuple(Endpoint(host, self.port).host_and_port for host in hosts)
         return Member(self.id, clients[-1] if clients else "", clients=clients, voter=bool(self.slots))
 
 
@@ -98,16 +98,16 @@ class NodeReport(MemberReport):
     peer_ip: str = ""
 
     @cached_property
-    def ids(self) -> frozenset[str]:
+    def member_ids(self) -> frozenset[str]:
         return frozenset(self.lines)
 
     @property
-    def own_line(self) -> ClusterNodesLine:
+    def own_cluster_nodes_line(self) -> ClusterNodesLine:
         return self.lines[self.id]
 
     @property
     def is_synced(self) -> bool:
-        return bool(self.own_line.primary) and self.info.get("master_link_status") == "up"
+        return bool(self.own_cluster_nodes_line.primary) and self.info.get("master_link_status") == "up"
 
     @property
     def replication_offset(self) -> int:

@@ -66,9 +66,9 @@ def is_foreign_node(report: NodeReport, main: NodeReport) -> bool:
 
     A node that the cluster still lists can be foreign too: it may have been reset and joined another cluster.
     """
-    if report.id not in main.ids:
+    if report.id not in main.member_ids:
         return True
-    return not report.blank and len(report.ids & main.ids) < min(2, len(main.ids))
+    return not report.blank and len(report.member_ids & main.member_ids) < min(2, len(main.member_ids))
 
 
 def _group_nodes_by_cluster(reports: Mapping[str, NodeReport]) -> list[list[NodeReport]]:
@@ -78,14 +78,16 @@ def _group_nodes_by_cluster(reports: Mapping[str, NodeReport]) -> list[list[Node
         group = [left.pop(next(iter(left)))]
         for report in group:
             group += [
-                left.pop(number) for number in list(left) if number in report.ids and report.id in left[number].ids
+                left.pop(number)
+                for number in list(left)
+                if number in report.member_ids and report.id in left[number].member_ids
             ]
         groups.append(group)
     return groups
 
 
 def _listed_node_ids(reports: Iterable[NodeReport]) -> frozenset[str]:
-    return frozenset().union(*(report.ids for report in reports))
+    return frozenset().union(*(report.member_ids for report in reports))
 
 
 def _line_with_current_address(number: str, reports: Sequence[NodeReport]) -> ClusterNodesLine:
@@ -131,7 +133,7 @@ class TableBuilder:
     def __init__(self, snapshot: ClusterSnapshot[NodeReport], desired: AbstractSet[str], rules: ShardedRules) -> None:
         self._snapshot = snapshot
         self._reports = snapshot.responding_reports
-        self._names = snapshot.names
+        self._names = snapshot.member_names_by_id
         self._desired = frozenset(desired)
         self._rules = rules
 
@@ -143,13 +145,14 @@ class TableBuilder:
         joinable = {report.id: name for name, report in sorted(blank.items(), reverse=True) if name in table.missing}
         # A member that no other member lists was forgotten, and meeting it could bring back its old slots.
         known = {
-            number for number in self._reports if self._reports[number].blank or self._peer_lines_about_member(number)
+            number for number in self._reports if self._reports[number].blank or self._peer_reports_about_member(number)
         }
         shards = ShardMap(
             {entry.name: self._build_shard_member(entry) for entry in entries},
             self._desired,
-            {name: report.own_line.ip or report.peer_ip for name, report in blank.items()},
-            uncovered=ALL_SLOTS & ~_union_of_slot_sets(report.own_line.slots for report in self._reports.values()),
+            {name: report.own_cluster_nodes_line.ip or report.peer_ip for name, report in blank.items()},
+            uncovered=ALL_SLOTS
+            & ~_union_of_slot_sets(report.own_cluster_nodes_line.slots for report in self._reports.values()),
             unassigned=ALL_SLOTS & ~_union_of_slot_sets(self._slots_by_member_id.values()),
             cut_off=tuple(sorted({self._names[one] for _by, one in pairs})) if known == self._reports.keys() else (),
             interrupted=interrupted,
@@ -177,16 +180,16 @@ class TableBuilder:
             shards=shards,
         )
 
-    def _peer_lines_about_member(self, number: str) -> list[ClusterNodesLine]:
+    def _peer_reports_about_member(self, number: str) -> list[ClusterNodesLine]:
         """Return the CLUSTER NODES lines in which the other responding members describe this member."""
         return [one.lines[number] for one in self._reports.values() if one.id != number and number in one.lines]
 
     @cached_property
     def _slots_by_member_id(self) -> Mapping[str, int]:
         return {
-            number: self._reports[number].own_line.slots
+            number: self._reports[number].own_cluster_nodes_line.slots
             if number in self._reports
-            else _union_of_slot_sets(line.slots for line in self._peer_lines_about_member(number))
+            else _union_of_slot_sets(line.slots for line in self._peer_reports_about_member(number))
             for number in self._names
         }
 
@@ -202,9 +205,9 @@ class TableBuilder:
         votes = [
             number not in one.lines or not one.lines[number].flags.isdisjoint(("fail", "noaddr"))
             for one in self._reports.values()
-            if one.own_line.slots
+            if one.own_cluster_nodes_line.slots
         ]
-        is_flagged = any("fail" in line.flags for line in self._peer_lines_about_member(number))
+        is_flagged = any("fail" in line.flags for line in self._peer_reports_about_member(number))
         has_failed = is_flagged and sum(votes) >= quorum_size(sum(map(bool, self._slots_by_member_id.values())))
         return entry._replace(
             state=DEAD if lost or has_failed else SILENT,
@@ -214,11 +217,11 @@ class TableBuilder:
 
     def _build_shard_member(self, entry: MemberEntry) -> ShardMember:
         report, listed = self._reports.get(entry.id), self._snapshot.main.lines[entry.id]
-        primary = report.own_line.primary if report else listed.primary
+        primary = report.own_cluster_nodes_line.primary if report else listed.primary
         copies = [
             one
             for one in self._reports.values()
-            if one.own_line.primary == entry.id and self._replica_has_data(one, entry)
+            if one.own_cluster_nodes_line.primary == entry.id and self._replica_has_data(one, entry)
         ]
         # A running primary waits for its heir to catch up, so the choice must not change with every write.
         heir = max(
@@ -244,7 +247,7 @@ class TableBuilder:
         if primary.state == RUNS:
             return replica.is_synced
         others = (*self._snapshot.foreign_nodes.values(), *self._reports.values())
-        copied = {one.info.get("master_replid") for one in others if not one.own_line.primary}
+        copied = {one.info.get("master_replid") for one in others if not one.own_cluster_nodes_line.primary}
         has_never_synced = replica.info.get("master_link_down_since_seconds") == "-1"
         is_emptied = replica.info.get("master_replid") in copied or (primary.lost and replica.is_synced)
         return not (has_never_synced or is_emptied)
@@ -293,20 +296,20 @@ class TableBuilder:
         Gossip normally resolves such disagreements. Moving slots before it does could leave a slot with the wrong
         owner.
         """
-        owners = [report for report in self._reports.values() if report.own_line.slots]
+        owners = [report for report in self._reports.values() if report.own_cluster_nodes_line.slots]
         wait = "This normally clears within cluster-node-timeout"
         for report in self._reports.values():
             name = self._names[report.id]
-            for number in report.ids - self._names.keys():
+            for number in report.member_ids - self._names.keys():
                 yield f"only {name} knows the node {number}. {wait}"
             for owner in owners:
                 line = report.lines.get(owner.id)
-                if line and (owner.own_line.slots & ~line.slots or "fail" in line.flags):
+                if line and (owner.own_cluster_nodes_line.slots & ~line.slots or "fail" in line.flags):
                     yield f"{name} does not yet agree with {self._names[owner.id]} on its slots or its health. {wait}"
-        for epoch, count in Counter(owner.own_line.epoch for owner in owners).items():
+        for epoch, count in Counter(owner.own_cluster_nodes_line.epoch for owner in owners).items():
             if count > 1:
                 yield f"{count} primaries have the same configuration epoch, {epoch}. {wait}"
-        if _union_of_slot_sets(owner.own_line.slots for owner in owners) == ALL_SLOTS:
+        if _union_of_slot_sets(owner.own_cluster_nodes_line.slots for owner in owners) == ALL_SLOTS:
             for report in self._reports.values():
                 if not report.is_ok:
                     yield f"{self._names[report.id]} does not yet report cluster_state:ok. {wait}"
@@ -317,7 +320,11 @@ class TableBuilder:
         This driver migrates the source node's highest slots, several at a time, whereas redis-cli migrates the lowest
         slots, one at a time. The slot numbers therefore show which tool started a migration, without any stored state.
         """
-        primaries = {number: report.own_line for number, report in self._reports.items() if not report.own_line.primary}
+        primaries = {
+            number: report.own_cluster_nodes_line
+            for number, report in self._reports.items()
+            if not report.own_cluster_nodes_line.primary
+        }
         for number in primaries:
             if any(job.is_active for job in self._reports[number].jobs):
                 return None, f"{self._names[number]} is migrating slots. Nothing is changed until that has finished"
@@ -387,8 +394,8 @@ def _describe_missing_quorum(entries: Sequence[MemberEntry]) -> str:
 def _describe_foreign_node(report: NodeReport) -> str:
     facts = {
         f"knows {len(report.lines) - 1 or 'some'} other nodes": len(report.lines) > 1
-        or not (report.keys or report.own_line.slots),
-        f"owns {describe_slots(report.own_line.slots)}": report.own_line.slots,
+        or not (report.keys or report.own_cluster_nodes_line.slots),
+        f"owns {describe_slots(report.own_cluster_nodes_line.slots)}": report.own_cluster_nodes_line.slots,
         f"has {report.keys} keys": report.keys,
     }
     return (

@@ -67,7 +67,7 @@ class SingleNodeJoinRules(Rules):
     def _data_loss_obstacle(self, name: str, leaving: frozenset[str], observation: Observation) -> Optional[Obstacle]:
         """Return an obstacle if removing this member together with ``leaving`` would lose data."""
         rare = frozenset().union(*(view.partly_replicated for view in observation.views.values()))
-        staying = observation.alive - leaving - {name}
+        staying = observation.responding_or_linked_nodes - leaving - {name}
         kept = {data for owner, data in rare if owner in staying}
         return last_replica_obstacle(
             sorted(data for owner, data in rare if owner == name and data not in kept), self.accept_loss
@@ -89,8 +89,8 @@ class _JoinPlanner:
 
     def plan_joins(self) -> Iterator[Action]:
         if self._parted:
-            yield from self._refuse_partitioned()
-            yield from self._refuse_unreachable(sorted(self._views))
+            yield from self._refuse_partitioned_nodes()
+            yield from self._refuse_unreachable_nodes(sorted(self._views))
             return
         main = self._main_island()
         if main:
@@ -98,12 +98,16 @@ class _JoinPlanner:
             yield from self._join_empty_nodes(main)
             for part in self._clusters:
                 if part is not main:
-                    yield from (self._refuse_separate_node(node) for node in part if self._may_join(node))
+                    yield from (
+                        self._refuse_node_with_data_or_other_cluster(node) for node in part if self._may_join(node)
+                    )
         else:
-            yield from (self._refuse_equal_clusters(node) for node in sorted(self._wanted & self._views.keys()))
-        yield from self._refuse_unreachable(main)
+            yield from (
+                self._refuse_merging_equally_ranked_clusters(node) for node in sorted(self._wanted & self._views.keys())
+            )
+        yield from self._refuse_unreachable_nodes(main)
 
-    def _refuse_partitioned(self) -> Iterator[Action]:
+    def _refuse_partitioned_nodes(self) -> Iterator[Action]:
         for part in self._parts:
             is_elsewhere = self._parted.keys().isdisjoint(part)
             for node in filter(self._may_join, part):
@@ -179,24 +183,24 @@ class _JoinPlanner:
             )
         return None
 
-    def _refuse_separate_node(self, node: str) -> Action:
+    def _refuse_node_with_data_or_other_cluster(self, node: str) -> Action:
         """Return the refusal for a node that has data or belongs to another cluster."""
         view = self._views[node]
         if not view.peers:
             return refuse_connect(
                 node,
                 Reason.DATA,
-                f"joining would delete the node's data ({_join_first_three_names(view.holds)}). Export the data first, "
-                "then restart the node with an empty database",
+                f"joining would delete the node's data ({_format_first_three_names(view.holds)}). "
+                "Export the data first, then restart the node with an empty database",
             )
         return refuse_connect(
             node,
             Reason.SPLIT,
-            f"the node is in another cluster with {_join_first_three_names(view.peers)}, and clusters are never "
+            f"the node is in another cluster with {_format_first_three_names(view.peers)}, and clusters are never "
             "merged. Move it by hand, or remove it from the source",
         )
 
-    def _refuse_equal_clusters(self, node: str) -> Action:
+    def _refuse_merging_equally_ranked_clusters(self, node: str) -> Action:
         largest = [part for part in self._clusters if len(part) == len(self._clusters[0])]
         tied = " and ".join(part[0] for part in largest)
         return refuse_connect(
@@ -206,7 +210,7 @@ class _JoinPlanner:
             "them in the source, or merge them by hand",
         )
 
-    def _refuse_unreachable(self, main: Optional[IslandNodes]) -> Iterator[Action]:
+    def _refuse_unreachable_nodes(self, main: Optional[IslandNodes]) -> Iterator[Action]:
         """Yield refusals to add unreachable nodes. Those that are already members reconnect by themselves."""
         for node in sorted(self._wanted - self._views.keys()):
             lacking = [name for name in main or () if name in self._views and node not in self._views[name].peers]
@@ -218,5 +222,5 @@ class _JoinPlanner:
                 yield refuse_connect(node, Reason.NO_ANSWER, _UNREACHABLE_MESSAGE)
 
 
-def _join_first_three_names(names: frozenset[str]) -> str:
+def _format_first_three_names(names: frozenset[str]) -> str:
     return ", ".join(sorted(names)[:3])

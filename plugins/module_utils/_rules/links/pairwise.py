@@ -24,14 +24,14 @@ class PairwiseRules(Rules):
     def plan_additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:
-        yield from self._refuse_connects_in_transition(wanted, observation)
+        yield from self._refuse_connects_of_joining_or_leaving_nodes(wanted, observation)
         answering = sorted(wanted & frozenset(observation.views))
         yield from connect_pairs(answering, observation.views)
         for node in sorted(wanted - frozenset(observation.views)):
             if not answering:
                 yield refuse_connect(node, Reason.NO_ANSWER, NO_MEMBER_REACHABLE)
-            observers = [name for name in answering if node not in observation.views[name].linked]
-            yield from connect_unreachable(node, observers, observation)
+            observers = [name for name in answering if node not in observation.views[name].connected_peers]
+            yield from plan_connects_for_unreachable_node(node, observers, observation)
 
     def _views_after_auto_connect(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
         """Return the members' links unchanged, because these members do not connect to each other automatically."""
@@ -43,18 +43,20 @@ def connect_pairs(answering: Sequence[str], views: Mapping[str, View]) -> Iterat
     all_nodes = frozenset(answering)
     for row, name in enumerate(answering):
         view = views[name]
-        lacking = all_nodes - view.linked - {name}
+        lacking = all_nodes - view.connected_peers - {name}
         if lacking:
             # If two nodes lack each other, only one makes the call: the earlier node if they are an even number of
             # places apart, otherwise the later node. Each node thus initiates about half of its links.
             callees = [*answering[(row + 1) % 2 : row : 2], *answering[row + 2 :: 2]]
-            others = [peer for peer in lacking.difference(callees) if name in views[peer].linked]
+            others = [peer for peer in lacking.difference(callees) if name in views[peer].connected_peers]
             yield from _build_connect_actions(
                 [peer for peer in callees if peer in lacking] + sorted(others), name, view
             )
 
 
-def connect_unreachable(node: str, observers: Sequence[str], observation: Observation) -> Iterator[Action]:
+def plan_connects_for_unreachable_node(
+    node: str, observers: Sequence[str], observation: Observation
+) -> Iterator[Action]:
     """Yield the connects for a node that the controller cannot reach, since a member may still reach it.
 
     A node that accepted the connection but never responded is refused instead.

@@ -13,7 +13,7 @@ from ..._model.observation import Observation, View
 from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Reason
 from ..base import Rules, refuse_connect
-from .pairwise import NO_MEMBER_REACHABLE, connect_pairs, connect_unreachable
+from .pairwise import NO_MEMBER_REACHABLE, connect_pairs, plan_connects_for_unreachable_node
 
 
 class TransitiveRules(Rules):
@@ -26,7 +26,7 @@ class TransitiveRules(Rules):
         mesh = [name for name in answering if name not in hidden]
         mesh_islands = self._islands(mesh, views, staying - hidden)
         hub = mesh_islands[0].sound[0] if mesh_islands else None
-        yield from self._refuse_connects_in_transition(wanted, observation)
+        yield from self._refuse_connects_of_joining_or_leaving_nodes(wanted, observation)
         yield from self._connect_within_and_across_islands(mesh_islands, hub, views)
         if hidden:
             single_links = connect_pairs(answering, views)
@@ -57,18 +57,18 @@ class TransitiveRules(Rules):
     def _connect_unreachable(
         self, node: str, hub: Optional[str], answering: Sequence[str], observation: Observation
     ) -> Iterator[Action]:
-        lacking = [name for name in answering if node not in observation.views[name].linked]
+        lacking = [name for name in answering if node not in observation.views[name].connected_peers]
         if len(lacking) < len(answering):
             yield from self._connect_partly_linked_node(node, lacking, observation)
             return
-        yield from connect_unreachable(node, [hub] if hub else [], observation)
+        yield from plan_connects_for_unreachable_node(node, [hub] if hub else [], observation)
         if not hub:
             yield refuse_connect(node, Reason.NO_ANSWER, NO_MEMBER_REACHABLE)
 
     def _connect_partly_linked_node(
         self, node: str, lacking: Sequence[str], observation: Observation
     ) -> Iterator[Action]:
-        yield from connect_unreachable(node, lacking, observation)
+        yield from plan_connects_for_unreachable_node(node, lacking, observation)
 
 
 class MeshIsland(NamedTuple):

@@ -18,7 +18,7 @@ from ..._model.observation import Observation
 from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Operation, Reason
 from ..base import Obstacle, is_loss_accepted, last_replica_obstacle, refuse_connect
-from .voting import VotingRules, member_to_call
+from .voting import VotingRules, choose_member_to_send_change_to
 
 
 @dataclass(frozen=True)
@@ -40,7 +40,7 @@ class DataTableRules(VotingRules):
         if not table:
             yield from (refuse_connect(node, Reason.NO_ANSWER, "it does not respond") for node in sorted(wanted))
             return
-        seed = next((entry.name for entry in table.running if entry.name in wanted), None)
+        seed = next((entry.name for entry in table.running_voters if entry.name in wanted), None)
         for node in sorted(wanted):
             if node in table.unjoinable:
                 yield refuse_connect(node, *table.unjoinable[node])
@@ -53,10 +53,12 @@ class DataTableRules(VotingRules):
         for node in sorted((table.needs_replicas & wanted).difference(table.unjoinable)):
             obstacle = self.removal_blocker(observation)
             detail = f"it has no replica of some {self.replicated}"
-            add_replicas = Action(CONNECT, node, Reason.MISSING, member_to_call(table, node), detail=detail)
+            add_replicas = Action(
+                CONNECT, node, Reason.MISSING, choose_member_to_send_change_to(table, node), detail=detail
+            )
             yield refuse_connect(node, *obstacle) if obstacle else add_replicas
 
-    def operation(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
+    def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
         if verb != CONNECT:
             return Operation.FORGET
         return Operation.ADD_REPLICA if table and node in table.needs_replicas else Operation.JOIN
@@ -86,7 +88,7 @@ class DataTableRules(VotingRules):
 
     def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Optional[Obstacle]:
         table = observation.member_table
-        if not table or action.observer not in table.alive:
+        if not table or action.observer not in table.running_member_names:
             return Obstacle(Reason.CHANGING, f"{action.observer}, which was to make the change, no longer responds")
         if action.kind != CONNECT:
             return super()._why_action_must_be_cancelled(action, observation)

@@ -55,10 +55,10 @@ class ShardedRules(VotingRules):
             called_member in (one.id, one.name) and one.state == SILENT for one in table.entries
         )
 
-    def operation(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
+    def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
         if verb == CONNECT:
             return Operation.MEET
-        has_slots = table and node in table.alive and node in get_shard_map(table).slot_counts_by_primary
+        has_slots = table and node in table.running_member_names and node in get_shard_map(table).slot_counts_by_primary
         return Operation.DRAIN if has_slots else Operation.FORGET
 
     def is_action_outdated(self, action: Action, table: Optional[MemberTable]) -> bool:
@@ -80,14 +80,14 @@ class ShardedRules(VotingRules):
         if operation == Operation.ADD_SLOTS:
             return (
                 _why_changes_are_blocked(table)
-                if shards.is_being_created and table.alive == shards.desired
+                if shards.is_being_created and table.running_member_names == shards.desired
                 else _shard_changed_obstacle(name)
             )
         obstacle = _why_changes_are_blocked(table) or _unassigned_slots_obstacle(table)
         if obstacle:
             return obstacle
         primary = str(action.observer) if operation == Operation.REPLICATE else name
-        if not table.alive >= {name, primary} or shards.members[primary].primary:
+        if not table.running_member_names >= {name, primary} or shards.members[primary].primary:
             return _shard_changed_obstacle(name)
         has_role = name in shards.slot_counts_by_primary or shards.replicas_of_primary(name)
         if operation == Operation.REPLICATE and (
@@ -116,7 +116,7 @@ class ShardedRules(VotingRules):
             self._cluster_creation_obstacle(discovery, table, wanted) if is_new else None
         ) or _why_changes_are_blocked(table)
         if obstacle:
-            waiting = sorted(wanted & table.alive) if is_new else []
+            waiting = sorted(wanted & table.running_member_names) if is_new else []
             yield from (refuse_connect(node, *obstacle) for node in (*waiting, *joining))
             return
         for node in joining:
@@ -124,7 +124,7 @@ class ShardedRules(VotingRules):
                 Operation.MEET, node, _choose_member_to_call(table, node), "it is empty and is not a member"
             )
         members = {**shards.members, **{node: ShardMember(shards.hosts.get(node, "")) for node in joining}}
-        available = wanted & table.alive.union(joining)
+        available = wanted & table.running_member_names.union(joining)
         if is_new:
             primaries = choose_initial_primaries(members, self.replicas or 0)
             detail = f"the slots are divided among {len(primaries)} primaries"
@@ -143,7 +143,7 @@ class ShardedRules(VotingRules):
         self, discovery: Discovery, table: MemberTable, wanted: frozenset[str]
     ) -> Optional[Obstacle]:
         """Return why the empty nodes may not form a new cluster now."""
-        absent = sorted(discovery.names - wanted.intersection(table.alive | table.joinable))
+        absent = sorted(discovery.names - wanted.intersection(table.running_member_names | table.joinable))
         if absent:
             return Obstacle(
                 Reason.UNSEEN, f"no cluster is formed until {absent[0]} is ready and responds as an empty node"
@@ -192,7 +192,9 @@ class ShardedRules(VotingRules):
         }
         free = [name for name in empty if not shards.replicas_of_primary(name)]
         may_move = (
-            self.replicas is not None and is_complete and table.alive >= shards.desired.intersection(table.by_name)
+            self.replicas is not None
+            and is_complete
+            and table.running_member_names >= shards.desired.intersection(table.by_name)
         )
         movable = [one for names in replicas.values() for one in sorted(names)[limit:] if may_move and one in available]
         while True:
@@ -239,7 +241,7 @@ class ShardedRules(VotingRules):
         obstacle = last_replica_obstacle(entry.sole_replicas, self.accept_loss)
         shards = get_shard_map(table)
         for name in shards.replicas_of_primary(entry.name):
-            if obstacle and (name not in table.alive or shards.members[name].has_keys):
+            if obstacle and (name not in table.running_member_names or shards.members[name].has_keys):
                 advice = f"Its replica {name} may have an older copy. To use that, run CLUSTER FAILOVER FORCE on it"
                 return obstacle._replace(detail=f"{obstacle.detail}. {advice}")
         return obstacle
@@ -278,7 +280,7 @@ class ShardedRules(VotingRules):
                     f"member must forget it. Start {other.name}, or remove it too",
                 )
         primary = shards.members[name].primary
-        if primary in shards.slot_counts_by_primary and primary not in table.alive:
+        if primary in shards.slot_counts_by_primary and primary not in table.running_member_names:
             return Obstacle(
                 Reason.LAST_COPY, f"its primary {primary} is down, so it may have the only copy of the shard"
             )
@@ -313,14 +315,16 @@ class ShardedRules(VotingRules):
         if table.missing:
             return Obstacle(Reason.CHANGING, f"it is removed after {min(table.missing)} has joined")
         # Primaries go before replicas, so that a shard keeps its replicas for as long as it has data.
-        first = min(leaving, key=lambda one: (one in table.alive, one not in shards.slot_counts_by_primary, one))
+        first = min(
+            leaving, key=lambda one: (one in table.running_member_names, one not in shards.slot_counts_by_primary, one)
+        )
         if first != name:
             return Obstacle(Reason.CHANGING, f"members are removed one at a time, and {first} is removed first")
         primary = shards.members[name].primary
         if primary in shards.slot_counts_by_primary:
             return self._why_replica_must_stay(name, str(primary), shards)
         tolerance = len(shards.slot_counts_by_primary) - 1 - quorum_size(len(shards.slot_counts_by_primary) - 1)
-        if name in shards.slot_counts_by_primary and tolerance < min(self.min_tolerance, table.tolerance):
+        if name in shards.slot_counts_by_primary and tolerance < min(self.min_tolerance, table.failure_tolerance):
             detail = (
                 f"without it the cluster would tolerate {tolerance} failures, "
                 f"but policy.min_tolerance requires {self.min_tolerance}"
@@ -348,13 +352,15 @@ def get_shard_map(table: MemberTable) -> ShardMap:
 def remaining_primaries(table: MemberTable) -> frozenset[str]:
     """Return the primaries that may receive the slots and the replicas of a member that leaves."""
     shards = get_shard_map(table)
-    return shards.desired.intersection(shards.slot_counts_by_primary, table.alive)
+    return shards.desired.intersection(shards.slot_counts_by_primary, table.running_member_names)
 
 
 def empty_primaries(table: MemberTable) -> list[str]:
     """Return the desired, running primaries that have neither slots nor keys."""
     shards = get_shard_map(table)
-    return [name for name in sorted(shards.desired & table.alive) if shards.members[name].is_empty_primary]
+    return [
+        name for name in sorted(shards.desired & table.running_member_names) if shards.members[name].is_empty_primary
+    ]
 
 
 def _plan_most_urgent_repair(table: MemberTable) -> list[Action]:

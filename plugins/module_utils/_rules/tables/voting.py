@@ -73,7 +73,7 @@ class VotingRules(Rules):
             else:
                 learner = node
                 why = "it is a learner" if entry else "it is not a member"
-                yield Action(CONNECT, node, Reason.MISSING, member_to_call(table, node), detail=why)
+                yield Action(CONNECT, node, Reason.MISSING, choose_member_to_send_change_to(table, node), detail=why)
 
     def _peer_url_actions(
         self, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
@@ -90,7 +90,13 @@ class VotingRules(Rules):
                 yield refuse_connect(entry.name, *obstacle)
             else:
                 detail = f"its peer URL becomes {','.join(entry.new_peers)}"
-                yield Action(CONNECT, entry.name, Reason.PEER_URL, member_to_call(table, entry.name), detail=detail)
+                yield Action(
+                    CONNECT,
+                    entry.name,
+                    Reason.PEER_URL,
+                    choose_member_to_send_change_to(table, entry.name),
+                    detail=detail,
+                )
 
     def removal_blocker(self, observation: Observation) -> Optional[Obstacle]:
         table = observation.member_table
@@ -147,7 +153,7 @@ class VotingRules(Rules):
         if obstacle:
             yield Action(REFUSE, name, obstacle.reason, refused=PRUNE, detail=obstacle.detail)
         else:
-            yield Action(PRUNE, name, Reason.NOT_DESIRED, member_to_call(table, name), detail=detail)
+            yield Action(PRUNE, name, Reason.NOT_DESIRED, choose_member_to_send_change_to(table, name), detail=detail)
 
     def _why_running_member_must_stay(
         self, entry: MemberEntry, leaving: frozenset[str], table: MemberTable
@@ -168,12 +174,12 @@ class VotingRules(Rules):
                 return Obstacle(Reason.CHANGING, _describe_pending_learner(other.name))
             if other.peer_problem and other.state == RUNS and not entry.peer_problem:
                 return Obstacle(Reason.CHANGING, f"it is removed once the other members can reach {other.name}")
-        voters, running = len(table.voters) - 1, len(table.running) - 1
+        voters, running = len(table.voters) - 1, len(table.running_voters) - 1
         tolerance = running - quorum_size(voters)
         if tolerance < 0:
             detail = f"without it only {running} of {voters} voters would run, which is not a quorum"
             return Obstacle(Reason.NO_QUORUM, f"{detail}: start or remove the unreachable voters first")
-        if tolerance < min(self.min_tolerance, table.tolerance):
+        if tolerance < min(self.min_tolerance, table.failure_tolerance):
             detail = (
                 f"without it the cluster would tolerate {tolerance} failures, "
                 f"but policy.min_tolerance requires {self.min_tolerance}"
@@ -187,9 +193,11 @@ class VotingRules(Rules):
                 yield action
             else:
                 verb = action.refused or action.kind
-                yield action._replace(operation=self.operation(verb, action.node, observation.member_table))
+                yield action._replace(
+                    operation=self.next_operation_for_node(verb, action.node, observation.member_table)
+                )
 
-    def operation(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
+    def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
         """Return the next member table operation needed to add or remove this node. ``verb`` is connect or prune."""
         if verb == PRUNE:
             return Operation.REMOVE
@@ -200,9 +208,9 @@ class VotingRules(Rules):
 
     def is_action_outdated(self, action: Action, table: Optional[MemberTable]) -> bool:
         """Return True if the cluster has changed, and the node now needs a different operation than was planned."""
-        return action.operation != self.operation(action.kind, action.node, table)
+        return action.operation != self.next_operation_for_node(action.kind, action.node, table)
 
-    def stages(self, actions: Sequence[Action]) -> tuple[Stage, ...]:
+    def group_into_stages(self, actions: Sequence[Action]) -> tuple[Stage, ...]:
         """Return one stage for each change, with the removals first."""
         prunes = [(action,) for action in actions if action.kind == PRUNE]
         return (*prunes, *((action,) for action in actions if action.kind == CONNECT))
@@ -249,9 +257,9 @@ def _append_removal_advice(detail: str, entry: MemberEntry) -> str:
     return f"{detail}. {entry.to_remove}" if entry.to_remove else detail
 
 
-def member_to_call(table: Optional[MemberTable], node: str) -> Optional[str]:
+def choose_member_to_send_change_to(table: Optional[MemberTable], node: str) -> Optional[str]:
     """Choose the member that receives the request to change ``node``: the leader, or else another running voter."""
     if not table:
         return None
-    running = [entry.name for entry in table.running if entry.name != node]
+    running = [entry.name for entry in table.running_voters if entry.name != node]
     return table.leader if table.leader in running else next(iter(running), None)

@@ -32,7 +32,7 @@ def discover_with_pattern(config: Mapping[str, Any], discover: Callable[[Mapping
     pattern = config["node_basename"]
     found = discover({**config, "node_basename": _PLACEHOLDER})
     unlisted = [Node(name) for name in sorted(found.still_running)]
-    hosts = list(dict.fromkeys(_node_host(node) for node in (*found.nodes, *unlisted) if _is_unnamed(node)))
+    hosts = list(dict.fromkeys(_node_host(node) for node in (*found.nodes, *unlisted) if _has_placeholder_name(node)))
     timeout = min(config["timeout"], _MAX_TIMEOUT)
     answers = dict(zip(hosts, asyncio.run(query_epmds(hosts, config["epmd_port"], timeout))))
     nodes, problems = _resolve_node_names(found.nodes, pattern, answers)
@@ -69,7 +69,7 @@ def _resolve_node_names(
     named: list[Node] = []
     problems: list[str] = []
     for node in nodes:
-        if not _is_unnamed(node):
+        if not _has_placeholder_name(node):
             named.append(node)
             continue
         host, answer = node.name.partition("@")[2], answers[_node_host(node)]
@@ -91,7 +91,7 @@ def _resolve_node_names(
     return named, problems
 
 
-def _is_unnamed(node: Node) -> bool:
+def _has_placeholder_name(node: Node) -> bool:
     return node.name.startswith(f"{_PLACEHOLDER}@")
 
 

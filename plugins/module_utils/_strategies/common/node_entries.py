@@ -40,7 +40,7 @@ def _parse_node_from_name(option: str, text: Any, verbatim: bool) -> Node:
         endpoint = parse_endpoint(place)
     except ValueError as error:
         raise OptionError(option, f"{error}: {_FORMAT_ADVICE}") from None
-    name = check_name(option, f"{base}@{endpoint.host}") if at else endpoint.authority
+    name = check_name(option, f"{base}@{endpoint.host}") if at else endpoint.host_and_port
     return Node(name, endpoint.host, port=endpoint.port, scheme=endpoint.scheme)
 
 

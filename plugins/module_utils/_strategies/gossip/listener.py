@@ -88,7 +88,7 @@ def open_socket(channel: GossipChannel) -> socket.socket:
     sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
     try:
         sock.setblocking(False)
-        _share_port(sock)
+        _enable_port_reuse(sock)
         _receive_joined_groups_only(sock)
         _bind_socket(sock, channel)
         if channel.is_group:
@@ -138,7 +138,7 @@ def _is_linux() -> bool:
     return sys.platform.startswith("linux")
 
 
-def _share_port(sock: socket.socket) -> None:
+def _enable_port_reuse(sock: socket.socket) -> None:
     """Let the socket share its port with libcluster nodes, using the same socket options as libcluster.
 
     On Linux SO_REUSEADDR is enough. The BSDs and macOS also need SO_REUSEPORT, which libcluster sets using the BSD

@@ -73,7 +73,7 @@ def discovery_from_hosts(
             reasons.append(f"{label} is skipped: {error}")
             continue
         try:
-            entry["state"] = host.state(config["state_variable"])
+            entry["state"] = host.read_node_state(config["state_variable"])
         except ValueError as error:
             reasons.append(f"{label} counts as {NOT_READY}: {error}")
             entry["state"] = NOT_READY
@@ -106,10 +106,15 @@ class _Host:
         except ValueError as error:
             raise ValueError(f"{variable} {error}") from None
         endpoint = endpoint._replace(host=normalize_address(endpoint.host), port=endpoint.port or port)
-        address = f"{endpoint.scheme}://{endpoint.authority}" if endpoint.scheme else endpoint.authority
-        return {"name": name or endpoint.authority, "address": address, "port": port, "attributes": self._attributes}
+        address = f"{endpoint.scheme}://{endpoint.host_and_port}" if endpoint.scheme else endpoint.host_and_port
+        return {
+            "name": name or endpoint.host_and_port,
+            "address": address,
+            "port": port,
+            "attributes": self._attributes,
+        }
 
-    def state(self, variable: Optional[str]) -> Optional[str]:
+    def read_node_state(self, variable: Optional[str]) -> Optional[str]:
         """Return the node's state from the configured host variable, or None if no variable is configured.
 
         :raises ValueError: the variable is missing, or its value is not a state.

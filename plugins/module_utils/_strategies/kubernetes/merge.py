@@ -162,13 +162,13 @@ def _merge_same_name_endpoints(endpoints: Sequence[Endpoint], merged: PageConten
     """
     winner = _preferred_endpoint(endpoints)
     state = winner.node.state
-    count = _count_instances([endpoint for endpoint in endpoints if endpoint.node.state == state])
+    count = _count_distinct_instances([endpoint for endpoint in endpoints if endpoint.node.state == state])
     if count > 1 and state != TERMINATING:
         merged.add_problem(f"{count} instances share one name, and only one of them can be listed", winner.node.name)
     return winner
 
 
-def _count_instances(endpoints: Sequence[Endpoint]) -> int:
+def _count_distinct_instances(endpoints: Sequence[Endpoint]) -> int:
     """Count the distinct pods or other servers behind these endpoints.
 
     An address without a ``targetRef`` may belong to a known pod, or be one of the two addresses of a dual-stack

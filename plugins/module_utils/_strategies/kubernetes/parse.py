@@ -52,7 +52,7 @@ class NodeNamingRules:
     label_problem: Optional[str] = None
     port_name: Optional[str] = None
 
-    def for_labels(self, labels: Mapping[str, Any]) -> NodeNamingRules:
+    def with_basename_from_labels(self, labels: Mapping[str, Any]) -> NodeNamingRules:
         """Return the naming rules for one object, with the basename taken from its labels if so configured."""
         if not self.label:
             return self
@@ -168,9 +168,9 @@ def _read_pod(pod: Any, naming: NodeNamingRules, page_content: PageContent) -> N
     }
     port = naming.select_port(_container_ports(spec), "containerPort")
     if ip:
-        _add_address(page_content, naming.for_labels(labels), ip, attributes, metadata, port)
+        _add_address(page_content, naming.with_basename_from_labels(labels), ip, attributes, metadata, port)
     else:
-        _add_endpoint(page_content, naming.for_labels(labels), "", attributes, metadata, port)
+        _add_endpoint(page_content, naming.with_basename_from_labels(labels), "", attributes, metadata, port)
 
 
 def _container_ports(spec: Mapping[str, Any]) -> list[Any]:
@@ -193,7 +193,7 @@ def _read_slice(slice_: Any, naming: NodeNamingRules, page_content: PageContent)
         if endpoints and own_service:
             page_content.names.append(FqdnSlice((namespace, own_service), naming.selects, describe_object(slice_)))
         return
-    naming, service = naming.for_labels(labels), own_service or naming.service_name
+    naming, service = naming.with_basename_from_labels(labels), own_service or naming.service_name
     port = naming.select_port(slice_.get("ports"))
     for endpoint in endpoints:
         try:
@@ -227,7 +227,7 @@ def _read_endpoints(endpoints: Any, naming: NodeNamingRules, page_content: PageC
     metadata = endpoints["metadata"]
     _check_endpoints_truncated(metadata, page_content)
     namespace, service = metadata["namespace"], metadata["name"]
-    naming, subsets = naming.for_labels(metadata.get("labels") or {}), _get_list(endpoints, "subsets")
+    naming, subsets = naming.with_basename_from_labels(metadata.get("labels") or {}), _get_list(endpoints, "subsets")
     _record_service(page_content, namespace, service, bool(subsets))
     for key, ready in (("addresses", True), ("notReadyAddresses", False)):
         for subset in subsets:

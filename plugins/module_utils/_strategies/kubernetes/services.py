@@ -43,7 +43,7 @@ class ApiReader(NamedTuple):
     connection: ApiConnection
     config: Mapping[str, Any]
 
-    def services(self, namespace: str, name: Optional[str] = None, pages: Optional[int] = None) -> list[Service]:
+    def list_services(self, namespace: str, name: Optional[str] = None, pages: Optional[int] = None) -> list[Service]:
         """List the Services in a namespace, or only the Service with this name.
 
         :raises DiscoveryError: the request failed, or a Service is malformed.
@@ -51,7 +51,7 @@ class ApiReader(NamedTuple):
         field = f"metadata.name={name}" if name else None
         return self._list_objects("services", namespace, None, field, lambda items: map(_parse_service, items), pages)
 
-    def pods(
+    def list_pods(
         self, namespace: str, labels: str, take: Callable[[list[Any]], Iterable[T]], pages: Optional[int] = None
     ) -> list[T]:
         """List the pods that match a label selector.
@@ -92,11 +92,13 @@ def unlisted_live_pods(
     for namespace in sorted({namespace for namespace, _name in services}):
         owners = [name for where, name in services if where == namespace]
         try:
-            for service in reader.services(namespace, owners[0] if len(owners) == 1 else None):
+            for service in reader.list_services(namespace, owners[0] if len(owners) == 1 else None):
                 if service.name in owners and service.selector:
                     labels = ",".join(f"{key}={value}" for key, value in service.selector.items())
-                    service_naming = naming.for_labels(service.labels)
-                    names.update(reader.pods(namespace, labels, partial(_live_pod_node_names, service_naming, service)))
+                    service_naming = naming.with_basename_from_labels(service.labels)
+                    names.update(
+                        reader.list_pods(namespace, labels, partial(_live_pod_node_names, service_naming, service))
+                    )
         except ApiError as error:
             if error.status != _FORBIDDEN:
                 raise
@@ -146,8 +148,10 @@ def service_suggestion(reader: ApiReader, namespace: str, selector: str) -> str:
     The suffix is empty if there are no such Services or a request fails. Only the first page of each list is read.
     """
     try:
-        labels = reader.pods(namespace, selector, lambda pods: [pod["metadata"].get("labels") or {} for pod in pods], 1)
-        services = reader.services(namespace, pages=1)
+        labels = reader.list_pods(
+            namespace, selector, lambda pods: [pod["metadata"].get("labels") or {} for pod in pods], 1
+        )
+        services = reader.list_services(namespace, pages=1)
     except (ClusterError, *MALFORMED_OBJECT_ERRORS):
         return ""
     names = sorted(

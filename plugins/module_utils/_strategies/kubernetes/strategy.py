@@ -46,7 +46,7 @@ def _check_option_combination(config: dict[str, Any]) -> dict[str, Any]:
     return config
 
 
-def _has_cross_check(config: Mapping[str, Any]) -> bool:
+def _needs_cross_check_with_pods(config: Mapping[str, Any]) -> bool:
     return bool(config["lookup"] != _PODS)
 
 
@@ -86,7 +86,7 @@ OPTIONS = StrategyOptions(
     ),
     check_combination=_check_option_combination,
     watchable=True,
-    has_cross_check=_has_cross_check,
+    has_cross_check=_needs_cross_check_with_pods,
     uses_kubernetes_api=True,
 )
 

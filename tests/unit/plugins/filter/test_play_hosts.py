@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from ansible import context
 from ansible.utils.context_objects import CLIArgs
-from ansible_collections.selfheal.cluster.plugins.filter.play_hosts import why_no_topologies
+from ansible_collections.selfheal.cluster.plugins.filter.play_hosts import why_play_has_no_topologies
 
 
 @pytest.fixture(autouse=True)
@@ -19,25 +19,28 @@ def _arguments(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_no_error_if_there_are_topologies(tmp_path: Path) -> None:
-    assert why_no_topologies(["chat"], [str(tmp_path), "a,b"]) == ""
-    assert why_no_topologies(["chat", "web"], [], "web", ["web", "other"]) == ""
+    assert why_play_has_no_topologies(["chat"], [str(tmp_path), "a,b"]) == ""
+    assert why_play_has_no_topologies(["chat", "web"], [], "web", ["web", "other"]) == ""
 
 
 def test_inventory_without_topologies_is_an_error(tmp_path: Path) -> None:
     missing = str(tmp_path / "missing.cluster.yml")
-    assert "no topologies" in why_no_topologies([], [])
-    assert f"{missing} does not exist" in why_no_topologies([], [missing, "chat,"])
+    assert "no topologies" in why_play_has_no_topologies([], [])
+    assert f"{missing} does not exist" in why_play_has_no_topologies([], [missing, "chat,"])
 
 
 def test_missing_inventory_is_an_error_even_if_others_have_topologies(tmp_path: Path) -> None:
     one, two = (str(tmp_path / name) for name in ("one", "two"))
-    assert why_no_topologies(["chat"], [one, two]) == f"The inventory {one}, {two} do not exist."
+    assert why_play_has_no_topologies(["chat"], [one, two]) == f"The inventory {one}, {two} do not exist."
 
 
 def test_limit_that_excludes_all_topologies_is_an_error() -> None:
-    assert why_no_topologies(["chat"], [], "web", ["web"]) == "The inventory has no topologies inside --limit web."
+    assert (
+        why_play_has_no_topologies(["chat"], [], "web", ["web"])
+        == "The inventory has no topologies inside --limit web."
+    )
 
 
 def test_syntax_check_needs_no_inventory(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(context, "CLIARGS", CLIArgs({"syntax": True}))
-    assert why_no_topologies([], ["missing"]) == ""
+    assert why_play_has_no_topologies([], ["missing"]) == ""

@@ -20,7 +20,7 @@ def test_results_sent_before_a_kill_are_kept() -> None:
         os.kill(os.getpid(), signal.SIGKILL)
 
     with ChildProcess(work) as runs:
-        assert dict(runs.results()) == {"chat": {"verdict": "whole"}}
+        assert dict(runs.iter_results()) == {"chat": {"verdict": "whole"}}
     assert runs.killed_by == "SIGKILL"
 
 
@@ -32,7 +32,7 @@ def test_signal_to_the_parent_is_forwarded_to_the_child() -> None:
 
     before = signal.getsignal(signal.SIGTERM)
     with ChildProcess(work) as runs:
-        results = runs.results()
+        results = runs.iter_results()
         assert next(results) == ("chat", {})
         os.kill(os.getpid(), signal.SIGTERM)
         assert next(results) == ("SIGTERM", {})

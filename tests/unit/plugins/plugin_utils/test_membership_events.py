@@ -30,12 +30,12 @@ def _event_node(name: str, **more: Any) -> dict[str, Any]:
 
 def _diff_after(*names: str, authoritative: bool = True) -> MembershipDiff:
     diff = MembershipDiff("chat", authoritative)
-    diff.update(_complete(*names))
+    diff.record_discovery(_complete(*names))
     return diff
 
 
 def test_first_discovery_emits_started_with_all_nodes() -> None:
-    event = MembershipDiff("chat", True).update(_complete("b@h2", "a@h1"))
+    event = MembershipDiff("chat", True).record_discovery(_complete("b@h2", "a@h1"))
     assert event == {
         "topology": "chat",
         "event": "started",
@@ -47,11 +47,11 @@ def test_first_discovery_emits_started_with_all_nodes() -> None:
 
 
 def test_unchanged_discovery_emits_no_event() -> None:
-    assert _diff_after("a@h1").update(_complete("a@h1")) is None
+    assert _diff_after("a@h1").record_discovery(_complete("a@h1")) is None
 
 
 def test_one_event_has_joined_left_and_desired_nodes() -> None:
-    event = _diff_after("a@h1", "b@h2").update(_complete("b@h2", "c@h3", "d@h4"))
+    event = _diff_after("a@h1", "b@h2").record_discovery(_complete("b@h2", "c@h3", "d@h4"))
     assert event == {
         "topology": "chat",
         "event": "changed",
@@ -66,8 +66,8 @@ def test_one_event_has_joined_left_and_desired_nodes() -> None:
 
 def test_changed_state_or_address_is_reported_as_updated() -> None:
     diff = MembershipDiff("chat", True)
-    diff.update(Discovery.complete([*_nodes("a@h1", state="not_ready"), *_nodes("b@h2", "c@h3")]))
-    event = diff.update(Discovery.complete([*_nodes("a@h1"), Node("b@h2", "h9"), *_nodes("c@h3")]))
+    diff.record_discovery(Discovery.complete([*_nodes("a@h1", state="not_ready"), *_nodes("b@h2", "c@h3")]))
+    event = diff.record_discovery(Discovery.complete([*_nodes("a@h1"), Node("b@h2", "h9"), *_nodes("c@h3")]))
     assert event is not None
     assert event["updated"] == [
         _event_node("a@h1", previous_state="not_ready"),
@@ -78,7 +78,7 @@ def test_changed_state_or_address_is_reported_as_updated() -> None:
 
 def test_failed_discovery_is_reported_once_and_removes_no_node() -> None:
     diff = _diff_after("a@h1", "b@h2")
-    event = diff.update(Discovery.failed(["no answer"]))
+    event = diff.record_discovery(Discovery.failed(["no answer"]))
     assert event == {
         "topology": "chat",
         "event": "discovery_failed",
@@ -86,27 +86,27 @@ def test_failed_discovery_is_reported_once_and_removes_no_node() -> None:
         "reasons": ["no answer"],
         "meta": HOSTS,
     }
-    assert diff.update(Discovery.failed(["still no answer"])) is None
+    assert diff.record_discovery(Discovery.failed(["still no answer"])) is None
     assert diff.build_repeat_event() is None
 
 
 def test_changes_during_an_outage_are_reported_on_recovery() -> None:
     diff = _diff_after("a@h1", "b@h2")
-    diff.update(Discovery.failed(["no answer"]))
-    event = diff.update(_complete("b@h2", "c@h3"))
+    diff.record_discovery(Discovery.failed(["no answer"]))
+    event = diff.record_discovery(_complete("b@h2", "c@h3"))
     assert event is not None
     assert (event["event"], event["joined"], event["left"]) == (
         "discovery_recovered",
         [_event_node("c@h3")],
         [_event_node("a@h1")],
     )
-    assert diff.update(_complete("b@h2", "c@h3")) is None
+    assert diff.record_discovery(_complete("b@h2", "c@h3")) is None
 
 
 def test_recovery_is_reported_even_without_changes() -> None:
     diff = _diff_after("a@h1")
-    diff.update(Discovery.failed(["no answer"]))
-    event = diff.update(_complete("a@h1"))
+    diff.record_discovery(Discovery.failed(["no answer"]))
+    event = diff.record_discovery(_complete("a@h1"))
     assert event is not None
     assert event["event"] == "discovery_recovered"
     assert not {"joined", "left", "updated"} & set(event)
@@ -114,8 +114,8 @@ def test_recovery_is_reported_even_without_changes() -> None:
 
 def test_started_event_is_delayed_until_the_source_is_readable() -> None:
     diff = MembershipDiff("chat", True)
-    failed = diff.update(Discovery.failed(["no answer"]))
-    started = diff.update(_complete("a@h1"))
+    failed = diff.record_discovery(Discovery.failed(["no answer"]))
+    started = diff.record_discovery(_complete("a@h1"))
     assert failed is not None
     assert started is not None
     assert (failed["event"], started["event"], started["desired"]) == ("discovery_failed", "started", ["a@h1"])
@@ -123,31 +123,31 @@ def test_started_event_is_delayed_until_the_source_is_readable() -> None:
 
 def test_partial_discovery_reports_joined_nodes_but_no_left_nodes() -> None:
     diff = _diff_after("a@h1", "b@h2")
-    event = diff.update(Discovery.partial(_nodes("b@h2", "c@h3"), ["namespace 'x': 403"]))
+    event = diff.record_discovery(Discovery.partial(_nodes("b@h2", "c@h3"), ["namespace 'x': 403"]))
     assert event is not None
     assert "left" not in event
     assert (event["joined"], event["desired"]) == ([_event_node("c@h3")], ["a@h1", "b@h2", "c@h3"])
     assert (event["status"], event["reasons"]) == ("partial", ["namespace 'x': 403"])
-    assert diff.update(Discovery.partial(_nodes("b@h2", "c@h3"), ["namespace 'x': 403"])) is None
+    assert diff.record_discovery(Discovery.partial(_nodes("b@h2", "c@h3"), ["namespace 'x': 403"])) is None
 
 
 def test_next_complete_discovery_reports_nodes_that_left_during_partial_discoveries() -> None:
     diff = _diff_after("a@h1", "b@h2")
-    diff.update(Discovery.partial(_nodes("c@h3"), ["half"]))
-    event = diff.update(_complete("b@h2"))
+    diff.record_discovery(Discovery.partial(_nodes("c@h3"), ["half"]))
+    event = diff.record_discovery(_complete("b@h2"))
     assert event is not None
     assert event["left"] == [_event_node("a@h1"), _event_node("c@h3")]
 
 
 def test_non_authoritative_source_reports_no_node_as_left() -> None:
     diff = _diff_after("a@h1", "b@h2", authoritative=False)
-    assert diff.update(_complete("a@h1")) is None
+    assert diff.record_discovery(_complete("a@h1")) is None
 
 
 def test_node_that_reappears_in_a_non_authoritative_source_joins_again() -> None:
     diff = _diff_after("a@h1", "b@h2", authoritative=False)
-    diff.update(_complete("a@h1"))
-    event = diff.update(_complete("a@h1", "b@h2"))
+    diff.record_discovery(_complete("a@h1"))
+    event = diff.record_discovery(_complete("a@h1", "b@h2"))
     assert event is not None
     assert event["joined"] == [_event_node("b@h2")]
 
@@ -155,7 +155,7 @@ def test_node_that_reappears_in_a_non_authoritative_source_joins_again() -> None
 def test_suddenly_empty_source_is_reported_and_removes_no_node() -> None:
     """Rulebooks act on events without confirmation, so an empty list must not look as if all nodes had left."""
     diff = _diff_after("a@h1", "b@h2")
-    event = diff.update(_complete())
+    event = diff.record_discovery(_complete())
     assert event == {
         "topology": "chat",
         "event": "changed",
@@ -165,7 +165,7 @@ def test_suddenly_empty_source_is_reported_and_removes_no_node() -> None:
         "desired": ["a@h1", "b@h2"],
         "meta": HOSTS,
     }
-    assert diff.update(_complete()) is None
+    assert diff.record_discovery(_complete()) is None
     again = diff.build_repeat_event()
     assert again is not None
     assert (again["event"], again["empty"], again["desired"]) == ("unchanged", True, ["a@h1", "b@h2"])
@@ -173,8 +173,8 @@ def test_suddenly_empty_source_is_reported_and_removes_no_node() -> None:
 
 def test_left_nodes_are_reported_when_an_empty_source_lists_nodes_again() -> None:
     diff = _diff_after("a@h1", "b@h2")
-    diff.update(_complete())
-    event = diff.update(_complete("b@h2", "c@h3"))
+    diff.record_discovery(_complete())
+    event = diff.record_discovery(_complete("b@h2", "c@h3"))
     assert event is not None
     assert (event["joined"], event["left"]) == ([_event_node("c@h3")], [_event_node("a@h1")])
     assert "empty" not in event
@@ -182,8 +182,8 @@ def test_left_nodes_are_reported_when_an_empty_source_lists_nodes_again() -> Non
 
 def test_recovery_of_an_empty_source_is_reported_even_if_the_nodes_are_unchanged() -> None:
     diff = _diff_after("a@h1")
-    diff.update(_complete())
-    event = diff.update(_complete("a@h1"))
+    diff.record_discovery(_complete())
+    event = diff.record_discovery(_complete("a@h1"))
     assert event is not None
     assert (event["event"], event["desired"], event["reasons"]) == ("changed", ["a@h1"], [])
     assert not {"joined", "left", "updated", "empty"} & set(event)
@@ -191,8 +191,8 @@ def test_recovery_of_an_empty_source_is_reported_even_if_the_nodes_are_unchanged
 
 def test_empty_source_after_an_outage_removes_no_node() -> None:
     diff = _diff_after("a@h1")
-    diff.update(Discovery.failed(["no answer"]))
-    event = diff.update(_complete())
+    diff.record_discovery(Discovery.failed(["no answer"]))
+    event = diff.record_discovery(_complete())
     assert event is not None
     assert (event["event"], event["empty"], event["desired"]) == ("discovery_recovered", True, ["a@h1"])
     assert "left" not in event
@@ -200,16 +200,16 @@ def test_empty_source_after_an_outage_removes_no_node() -> None:
 
 def test_started_event_marks_an_empty_source() -> None:
     diff = MembershipDiff("chat", True)
-    event = diff.update(_complete())
+    event = diff.record_discovery(_complete())
     assert event is not None
     assert (event["event"], event["empty"], event["desired"]) == ("started", True, [])
-    joined = diff.update(_complete("a@h1"))
+    joined = diff.record_discovery(_complete("a@h1"))
     assert joined is not None
     assert joined["joined"] == [_event_node("a@h1")]
 
 
 def test_non_authoritative_source_is_never_reported_as_empty() -> None:
-    assert _diff_after("a@h1", authoritative=False).update(_complete()) is None
+    assert _diff_after("a@h1", authoritative=False).record_discovery(_complete()) is None
 
 
 def test_unchanged_event_repeats_the_known_nodes() -> None:
@@ -224,10 +224,10 @@ def test_no_unchanged_event_before_the_first_discovery() -> None:
 
 def test_events_contain_no_templates_from_the_source() -> None:
     diff = MembershipDiff("chat", True)
-    diff.update(_complete())
+    diff.record_discovery(_complete())
     attributes = {"label": "{{ 1 + 1 }}"}
-    joined = diff.update(Discovery.complete([Node("a@h1", "{{{ 1 }}", attributes=attributes)]))
-    failed = diff.update(Discovery.failed(["{{ 1 }} {% x %} {# c #}"]))
+    joined = diff.record_discovery(Discovery.complete([Node("a@h1", "{{{ 1 }}", attributes=attributes)]))
+    failed = diff.record_discovery(Discovery.failed(["{{ 1 }} {% x %} {# c #}"]))
     for event in (joined, failed):
         assert not any(mark in str(event) for mark in ("{{", "{%", "{#")), str(event)
     assert "label" not in str(joined)

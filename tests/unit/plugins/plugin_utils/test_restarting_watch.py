@@ -13,7 +13,9 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import timing
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._events import restarting_watch as _restarting_watch
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.restarting_watch import keep_watching
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.restarting_watch import (
+    watch_source_with_restarts,
+)
 
 SOURCE = parse_source({"topology": "chat", "strategy": "static", "config": {"nodes": []}})
 _TIMEOUT = 30
@@ -38,7 +40,9 @@ def _messages_until(monkeypatch: pytest.MonkeyPatch, times: int, begin: Begin) -
 
     async def run() -> None:
         monkeypatch.setattr(_restarting_watch, "watch", watch)
-        watching = asyncio.ensure_future(keep_watching(SOURCE, lambda: None, messages.append, LONG_INTERVAL))
+        watching = asyncio.ensure_future(
+            watch_source_with_restarts(SOURCE, lambda: None, messages.append, LONG_INTERVAL)
+        )
         await asyncio.wait_for(enough.wait(), _TIMEOUT)
         await asyncio.sleep(0)
         watching.cancel()

@@ -14,7 +14,7 @@ from ...._erldist.errors import HANDSHAKE, BadRpc, ConnectionLost
 from ...._model.errors import UnreachableError
 from ...._model.nodes import Node
 from ...._model.observation import Observation, Unreachable, View
-from ...base import NOT_QUERIED, max_undesired_queries
+from ...base import NOT_QUERIED, max_undesired_members_to_query
 from ..polling import poll_until_stable
 from .opener import ConnectionOpener, connection_phases
 from .query import ViewQuery
@@ -63,18 +63,18 @@ class BeamMembers:
             self._unreachable = {}
             self.clear_cache()
         names = self.set_desired_nodes(desired)
-        views = await self.views(desired, names)
+        views = await self.read_views(desired, names)
         listed = frozenset().union(*(view.peers for view in views.values())) - names
         undesired = sorted(name for name in listed if in_scope(name))
-        limit = max_undesired_queries(len(desired))
+        limit = max_undesired_members_to_query(len(desired))
         self._unreachable.update((name, NOT_QUERIED) for name in undesired[limit:])
-        views.update(await self.views([Node(name) for name in undesired[:limit]], names))
+        views.update(await self.read_views([Node(name) for name in undesired[:limit]], names))
         relevant = names.union(undesired)
         if retry_unreachable:
             self.close_connections_except(relevant)
         return Observation(views, {name: why for name, why in self._unreachable.items() if name in relevant})
 
-    async def views(self, nodes: Sequence[Node], desired: frozenset[str]) -> dict[str, View]:
+    async def read_views(self, nodes: Sequence[Node], desired: frozenset[str]) -> dict[str, View]:
         """Query the nodes, and return the peer list of each node that responds."""
         to_query = [node for node in nodes if node.name not in self._unreachable]
         await self.prepare_queries(to_query, desired)
@@ -104,7 +104,7 @@ class BeamMembers:
         await self._opener.look_up_ports([node for node in nodes if not self.is_responding(node.name)])
         self._slots = asyncio.Semaphore(self._parallel)
 
-    async def read(self, node: Node) -> View:
+    async def read_view_or_disconnect(self, node: Node) -> View:
         """Return one node's peer list. If the query fails, close the connection to the node.
 
         :raises UnreachableError: the node returned no peer list.
@@ -117,14 +117,14 @@ class BeamMembers:
                 lost.close()
             raise
 
-    async def view(self, node: Node) -> View:
+    async def try_read_view(self, node: Node) -> View:
         """Return one node's peer list, without recording the node as unreachable if the query fails.
 
         :raises UnreachableError: the node returned no peer list.
         """
         return await self._read_view(node, asyncio.Semaphore(1))
 
-    async def call(self, name: str, call: RemoteCall, extra: float = 0.0) -> Any:
+    async def call_member(self, name: str, call: RemoteCall, extra: float = 0.0) -> Any:
         """Make one remote call on a connected member.
 
         :param extra: seconds added to the driver's timeout, for a call that may take a long time.
@@ -156,7 +156,7 @@ class BeamMembers:
 
     async def _view_or_mark_unreachable(self, node: Node) -> Optional[View]:
         try:
-            return await self.read(node)
+            return await self.read_view_or_disconnect(node)
         except UnreachableError as error:
             self._unreachable[node.name] = Unreachable(
                 error.reason, error.silent, error.answers_as, error.is_down, error.phase
@@ -171,7 +171,7 @@ class BeamMembers:
         else:
             connection = self._connections[node.name] = await self._open_connection(node, query.calls, slots)
             answers = await connection.initial_call_results(self._timeout)
-        return await query.view(connection, answers)
+        return await query.build_view(connection, answers)
 
     def _add_address_and_port(self, node: Node) -> Node:
         """Fill in the address and port of a node that has only a name.
@@ -187,19 +187,19 @@ class BeamMembers:
     ) -> NodeConnection:
         await slots.acquire()
 
-        def release_slot() -> None:
+        def release_concurrency_slot() -> None:
             if not timer.cancelled():
                 timer.cancel()
                 slots.release()
 
-        timer = asyncio.get_running_loop().call_later(_SLOT_TIMEOUT, release_slot)
+        timer = asyncio.get_running_loop().call_later(_SLOT_TIMEOUT, release_concurrency_slot)
         try:
             return await self._opener.open(self._add_address_and_port(node), calls)
         except UnreachableError as error:
             error.phase = error.phase or HANDSHAKE
             raise
         finally:
-            release_slot()
+            release_concurrency_slot()
 
 
 class RemovalResult(NamedTuple):
@@ -226,7 +226,7 @@ async def watch_removal(
 
     async def are_all_removed() -> bool:
         nonlocal removal
-        views = await members.views(staying, names)
+        views = await members.read_views(staying, names)
         peers = frozenset().union(*(view.peers for view in views.values()))
         answered = bool(views) or not staying
         removal = RemovalResult(gone & peers if answered else gone, answered)

@@ -24,7 +24,7 @@ class ViewQuery:
     desired: frozenset[str]
     calls: Sequence[RemoteCall]
 
-    async def view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> View:
+    async def build_view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> View:
         """Build the member's peer list from its replies, making further remote calls if needed.
 
         :param answers: the member's reply to each of this query's ``calls``.

@@ -32,14 +32,14 @@ def test_defaults_are_filled_in_and_the_scope_comes_from_the_basename() -> None:
 def test_scope_is_empty_without_a_basename() -> None:
     topology = parse_topology({"strategy": "static", "config": {"nodes": ["app@10.0.0.1"]}})
     assert topology.policy.scope == ()
-    assert not topology.policy.in_scope("app@10.0.0.1")
+    assert not topology.policy.is_member_in_scope("app@10.0.0.1")
 
 
 def test_scope_follows_discovered_nodes_with_node_basename_label() -> None:
     config = {"node_basename_label": "example.com/role"}
     policy = parse_topology({"strategy": "kubernetes", "config": config}).policy
     found = Discovery.complete([Node("worker@10.0.0.2"), Node("api@10.0.0.1"), Node("api@10.0.0.3")])
-    assert not policy.in_scope("api@10.0.0.1")
+    assert not policy.is_member_in_scope("api@10.0.0.1")
     assert policy.with_resolved_scope(found).scope == ("api@*", "worker@*")
     assert policy.with_resolved_scope(Discovery.complete([])).scope == ()
     own = parse_topology({"strategy": "kubernetes", "config": config, "policy": {"scope": ["api@*"]}}).policy

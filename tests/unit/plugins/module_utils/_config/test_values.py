@@ -127,7 +127,7 @@ def test_etcd_member_may_be_protected_by_the_name_that_is_shown():
 
 def test_scope_is_not_split_at_a_space():
     found = topology(policy={"scope": "web@ *"})
-    assert not found.policy.in_scope("app@10.0.0.1")
+    assert not found.policy.is_member_in_scope("app@10.0.0.1")
     assert ["commas" in warning for warning in found.warnings] == [True]
 
 

@@ -37,18 +37,18 @@ class FakeMembers:
         self._after = list(after)
         self.calls: list[RemoteCall] = []
 
-    async def call(self, name: str, call: RemoteCall, extra: float = 0.0) -> Any:
+    async def call_member(self, name: str, call: RemoteCall, extra: float = 0.0) -> Any:
         self.calls.append(call)
         if isinstance(self._answer, Exception):
             raise self._answer
         return self._answer
 
-    async def view(self, node: Node) -> View:
+    async def try_read_view(self, node: Node) -> View:
         if node.name not in self._read():
             raise UnreachableError("it is starting")
         return self._now[node.name]
 
-    async def views(self, nodes: Sequence[Node], desired: frozenset[str]) -> dict[str, View]:
+    async def read_views(self, nodes: Sequence[Node], desired: frozenset[str]) -> dict[str, View]:
         now = self._read()
         return {node.name: now[node.name] for node in nodes if node.name in now}
 
@@ -127,9 +127,9 @@ def test_no_member_is_removed_while_the_member_lists_disagree() -> None:
 class SlowMembers(FakeMembers):
     """A fake whose calls take ten seconds each."""
 
-    async def call(self, name: str, call: RemoteCall, extra: float = 0.0) -> Any:
+    async def call_member(self, name: str, call: RemoteCall, extra: float = 0.0) -> Any:
         await asyncio.sleep(10)
-        return await super().call(name, call, extra)
+        return await super().call_member(name, call, extra)
 
 
 def test_interruption_takes_effect_between_two_joins() -> None:

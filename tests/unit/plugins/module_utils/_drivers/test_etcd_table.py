@@ -63,7 +63,9 @@ def table(snapshot: Snapshot) -> MemberTable:
     assert not any(is_foreign_node(one, snapshot.main) for one in snapshot.reports.values())
     desired = snapshot.reports.keys() | snapshot.silent.keys() | snapshot.foreign_nodes.keys()
     layout = MemberAddressing(dict.fromkeys(OPTIONS.names), snapshot.main.members)
-    return annotate_table(snapshot.table("etcd", desired), snapshot, layout, {name: Node(name) for name in desired})
+    return annotate_table(
+        snapshot.build_member_table("etcd", desired), snapshot, layout, {name: Node(name) for name in desired}
+    )
 
 
 def names(found: MemberTable) -> Mapping[str, str]:
@@ -181,7 +183,7 @@ def test_two_members_at_the_address_of_one_unreachable_node_are_both_kept() -> N
 def test_partitioned_voter_does_not_count_towards_the_tolerance() -> None:
     five = tuple(listed(number) for number in range(1, 6))
     snapshot = snapshot_of({str(number): report(number, five, proven=number < 4) for number in range(1, 6)})
-    assert (table(snapshot).tolerance, table(snapshot).by_name["5"].state) == (0, SILENT)
+    assert (table(snapshot).failure_tolerance, table(snapshot).by_name["5"].state) == (0, SILENT)
 
 
 def test_new_node_with_the_name_of_an_old_member_is_not_that_member() -> None:

@@ -34,8 +34,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
     RabbitView,
     ReplicaProblem,
     ReplicaStatus,
-    add_lone_node_contents,
-    add_quorum_proof,
+    add_reachable_peers_to_view,
+    add_standalone_node_contents_to_view,
     parse_node_status,
     parse_queue_names,
     parse_replica_status,
@@ -88,11 +88,11 @@ class Queries:
             raise UnreachableError("timed out")
         return reply
 
-    async def prove_quorum(self, member: RabbitView, running: frozenset[str]) -> RabbitView:
+    async def probe_reachable_peers(self, member: RabbitView, running: frozenset[str]) -> RabbitView:
         reached = frozenset() if member.observer in self.cut_off else running.difference(self.cut_off)
         return self._reply("prove_quorum", replace(member, reached=reached))
 
-    async def definitions(self, member: RabbitView) -> frozenset[Definition]:
+    async def read_definitions(self, member: RabbitView) -> frozenset[Definition]:
         return self._reply("definitions", frozenset(() if member.observer in self.without_queues else [ORDERS]))
 
     async def replica_status(self, *_arguments: Any) -> ReplicaStatus:
@@ -226,7 +226,7 @@ def test_verdict_is_no_quorum_unless_the_quorum_check_succeeds() -> None:
     assert planned(views, cut_off=(A, B, C)).verdict == "no_quorum"
     assert planned(views, failing="prove_quorum").verdict == "no_quorum"
     one = planned(views, cut_off=(A,))
-    assert (one.verdict, one.observation.member_table.tolerance) == ("partitioned", 0)
+    assert (one.verdict, one.observation.member_table.failure_tolerance) == ("partitioned", 0)
     assert f"{A} cannot reach {B}, {C}" in one.text
 
 
@@ -256,7 +256,7 @@ def test_queue_shrink_command_is_advised_only_for_a_node_that_is_not_a_member() 
 
 
 def test_script_that_adds_replicas_also_receives_the_members_that_are_down() -> None:
-    members = Mock(call=AsyncMock(return_value="ok"))
+    members = Mock(call_member=AsyncMock(return_value="ok"))
     changes = MembershipChanger(members, cast(ClusterQueries, Queries()), grow=True, may_lose=lambda _queue: False)
     views = clustered(A, B, C)
     del views[C]
@@ -274,7 +274,11 @@ def test_surviving_member_is_reported_as_the_only_copy_if_its_peers_formed_a_new
 def test_wiped_node_that_khepri_readmitted_is_a_member_despite_a_different_cluster_id() -> None:
     views = clustered(A, B, C, cluster_id="old")
     grouping = ClusterGrouping({**views, A: replace(views[A], cluster_id="new")})
-    assert (grouping.running, grouping.tied_cluster_view, grouping.cluster_id) == ({A, B, C}, None, "old")
+    assert (grouping.running_member_names, grouping.view_from_equally_ranked_cluster, grouping.cluster_id) == (
+        {A, B, C},
+        None,
+        "old",
+    )
 
 
 @pytest.mark.parametrize("cluster_id", ["id", ""], ids=["with cluster ID", "with definitions loaded at boot"])
@@ -331,7 +335,7 @@ def test_valid_rabbitmq_replies_are_parsed() -> None:
     view = parse_node_status(A, STATUS)
     assert (view.peers, view.down, view.release_series, view.cluster_id) == ({B}, {B}, "3.10", "id")
     assert not view.table.partitions  # C is not a member
-    own = add_lone_node_contents(view, ([(b"queue", b"orders in /")], [(b"user", b"ann", 7)], [9]))
+    own = add_standalone_node_contents_to_view(view, ([(b"queue", b"orders in /")], [(b"user", b"ann", 7)], [9]))
     assert (own.data, own.definitions, own.fingerprints) == (MESSAGES, {Definition("user", "ann", 7)}, (9,))
     replicas = parse_replica_status(([Atom(A)], [("stopped", Atom(B), (b"queue", b"/", b"orders"))], [(Atom(B), 7, 1)]))
     assert replicas == ReplicaStatus(frozenset({A}), (ReplicaProblem("stopped", B, "queue://orders"),))
@@ -343,10 +347,10 @@ def test_valid_rabbitmq_replies_are_parsed() -> None:
     [
         (lambda reply: parse_node_status(A, reply), ["stopped", ("other", []), STATUS[:-1], (7, *STATUS[1:])]),
         (
-            lambda reply: add_lone_node_contents(parse_node_status(A, STATUS), reply),
+            lambda reply: add_standalone_node_contents_to_view(parse_node_status(A, STATUS), reply),
             ["joined", ([], [], 1), ([b"orders"], [], []), ([], [(b"user", b"ann", b"7")], [])],
         ),
-        (lambda reply: add_quorum_proof(parse_node_status(A, STATUS), reply), [(["x"], "true")]),
+        (lambda reply: add_reachable_peers_to_view(parse_node_status(A, STATUS), reply), [(["x"], "true")]),
         (parse_queue_names, [[(b"queue", b"/")]]),
         (
             parse_replica_status,

@@ -65,14 +65,14 @@ class Simulated(TableDriver[MemberReport]):
         connected = set("12345") - set(self.frozen)
         return MemberReport(number, members, number not in self.cut_off, leader="1", connected=connected)
 
-    async def apply(self, step: MembershipChange) -> Outcome:
+    async def apply_change(self, step: MembershipChange) -> Outcome:
         self.steps.append(step)
         if self.errors:
             raise ClusterError(self.errors.pop(0))
         self.members = tuple(member for member in self.members if member != step.member)
         return Done()
 
-    def classify(self, error: Exception) -> Failed | RetryableRefusal | Unknown:
+    def classify_change_error(self, error: Exception) -> Failed | RetryableRefusal | Unknown:
         return {"busy": RetryableRefusal("busy"), "denied": Failed("denied"), "lost": Unknown("lost")}[str(error)]
 
 

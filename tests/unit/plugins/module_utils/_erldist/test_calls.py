@@ -69,9 +69,9 @@ def test_request_is_encoded_as_a_gen_server_call_to_rex(loop: Any) -> None:
 def test_results_keep_the_order_of_the_calls_when_replies_arrive_out_of_order(loop: Any) -> None:
     pending, batch, (first, second) = send_calls(loop, [RemoteCall("a", "b", []), RemoteCall("c", "d", [])])
     pending.deliver_reply(frame(Pid(Atom(OWN_NAME), 1, 0, 7), (second, 2)))
-    assert not batch.complete
+    assert not batch.has_all_replies
     pending.deliver_reply(frame(Pid(Atom(OWN_NAME), 1, 0, 7), (first, 1)))
-    assert batch.complete
+    assert batch.has_all_replies
     assert batch.future.result() == [1, 2]
 
 
@@ -84,10 +84,10 @@ def test_message_that_replies_to_no_pending_call_is_ignored(loop: Any) -> None:
     pending.deliver_reply(frame(me, Atom("hello")))
     pending.deliver_reply(b"p" + encode((99, Atom(""))))
     pending.deliver_reply(b"p" + encode(Atom("")))
-    assert not batch.complete
+    assert not batch.has_all_replies
     pending.abandon_batch(batch)
     pending.deliver_reply(frame(me, (ref, 1)))
-    assert not batch.complete
+    assert not batch.has_all_replies
     assert pending.waiting_batches() == []
 
 

@@ -31,7 +31,7 @@ def line(type_: str, version: Any = "5", **more: Any) -> bytes:
 
 def events(*chunks: bytes, limit: int = 1000) -> list[WatchEvent]:
     decoder = WatchDecoder(limit)
-    return [event for chunk in chunks for event in decoder.feed(chunk)]
+    return [event for chunk in chunks for event in decoder.decode_chunk(chunk)]
 
 
 class TestDecoder:
@@ -59,9 +59,9 @@ class TestDecoder:
     def test_error_event_carries_its_status_code(self) -> None:
         status = {"kind": "Status", "code": 410, "message": "too old resource version"}
         [event] = events(json.dumps({"type": "ERROR", "object": status}).encode() + b"\n")
-        assert (event.type, event.version, event.code) == ("ERROR", "", 410)
+        assert (event.type, event.version, event.http_status_code) == ("ERROR", "", 410)
         [event] = events(b'{"type": "ERROR", "object": {"code": "410"}}\n')
-        assert event.code is None
+        assert event.http_status_code is None
 
     @pytest.mark.parametrize("chunks", [[b" " * 101], [b"x" * 50] * 3, [b" " * 100, b" \n"], [b"\n" + b"x" * 101]])
     def test_line_longer_than_the_limit_is_rejected(self, chunks: list[bytes]) -> None:
@@ -73,7 +73,7 @@ class TestDecoder:
 
     def test_events_before_an_invalid_line_are_delivered(self) -> None:
         decoder = WatchDecoder()
-        found = decoder.feed(line("ADDED", "1") + b"<html>\n" + line("ADDED", "2"))
+        found = decoder.decode_chunk(line("ADDED", "1") + b"<html>\n" + line("ADDED", "2"))
         assert next(found).version == "1"
         with pytest.raises(InvalidStreamError):
             next(found)

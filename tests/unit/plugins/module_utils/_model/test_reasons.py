@@ -53,7 +53,12 @@ def test_results_events_and_stored_verdict_are_plain_strings(max_prune: str) -> 
     assert record.membership_result()["events"]
     assert (
         types_in(
-            [record.membership_result(), record.info_result(), record.baseline_for_next_run.verdict, record.verdicts]
+            [
+                record.membership_result(),
+                record.info_result(),
+                record.baseline_for_next_run.verdict,
+                record.applicable_verdicts,
+            ]
         )
         <= PLAIN
     )

@@ -15,8 +15,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import AbsenceCounter
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import (
     CacheDetector,
-    delay_until_fresh,
-    merge_if_partial_answers,
+    merge_discoveries_if_answers_are_partial,
+    seconds_until_cache_expires,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 
@@ -31,7 +31,7 @@ def answered(asked, ttl, *numbers, question="app.example.test A", server="127.0.
 
 
 def reason_for(number, discovery, absences, now, observation=FIVE, policy=FIVE_MINUTES):
-    found = plan(discovery, observation, policy, EXCLUSIVE, (), frozenset(), absences.absence(now))
+    found = plan(discovery, observation, policy, EXCLUSIVE, (), frozenset(), absences.build_absence_evidence(now))
     return {action.node: action.reason for action in found.actions}.get(name(number))
 
 
@@ -70,9 +70,9 @@ def test_member_is_pruned_after_being_absent_for_the_whole_period() -> None:
 
 def test_absence_starts_at_first_omission_and_resets_when_listed_again() -> None:
     listed = after(*[(second, 1, 2, 3, 4, 5) for second in range(0, 600, 30)], (600, 1, 2, 3, 4))
-    assert listed.absence(600).seconds(name(5)) == 0
+    assert listed.build_absence_evidence(600).seconds_absent(name(5)) == 0
     back = after((0, 1, 2, 3, 4), (90, 1, 2, 3, 4), (180, 1, 2, 3, 4, 5), (200, 1, 2, 3, 4), (260, 1, 2, 3, 4))
-    assert back.absence(260).seconds(name(5)) == 60
+    assert back.build_absence_evidence(260).seconds_absent(name(5)) == 60
 
 
 @pytest.mark.parametrize(("gap", "fewest"), [(100, 4), (3600, 4), (50, 7)])
@@ -87,7 +87,7 @@ def test_failed_or_partial_discovery_neither_counts_nor_resets_absence() -> None
     absences = after((0, 1, 2, 3, 4), (60, 1, 2, 3, 4))
     absences.record_poll(Discovery.failed(["SERVFAIL"]), 70)
     absences.record_poll(Discovery.partial(discovered(1, 2, 3, 4, 5).nodes, ["half"]), 80)
-    assert absences.absence(80).seconds(name(5)) == 60
+    assert absences.build_absence_evidence(80).seconds_absent(name(5)) == 60
 
 
 def test_absence_starts_at_first_poll_after_node_became_a_member() -> None:
@@ -100,10 +100,10 @@ def test_absence_starts_at_first_poll_after_node_became_a_member() -> None:
     for now in (300, 400):
         absences.record_poll(four, now)
         absences.record_members(five, five, was_poll=True)
-    assert absences.absence(400).seconds(name(5)) == 100
+    assert absences.build_absence_evidence(400).seconds_absent(name(5)) == 100
     absences.record_members(four.names, four.names, was_poll=False)
     absences.record_members(five, five, was_poll=True)
-    assert absences.absence(400).seconds(name(5)) == 0
+    assert absences.build_absence_evidence(400).seconds_absent(name(5)) == 0
 
 
 def test_empty_discovery_counts_towards_absence_time_only_with_allow_empty() -> None:
@@ -112,27 +112,27 @@ def test_empty_discovery_counts_towards_absence_time_only_with_allow_empty() -> 
         for now, listed in ((0, discovered(1, 2)), (100, discovered()), (200, discovered())):
             absences.record_poll(listed, now)
             absences.record_members(frozenset(), frozenset(), was_poll=False)
-        assert absences.absence(200).seconds(name(2)) == seconds
+        assert absences.build_absence_evidence(200).seconds_absent(name(2)) == seconds
 
 
 def test_cached_dns_answer_does_not_count_towards_absence_time() -> None:
     poller = Poller()
     for second in range(0, 59, 5):
         poller.record_poll(answered(second, 60 - second, 1, 2, 3, 4), second)
-    assert poller.absences.absence(60).seconds(name(5)) == 0
+    assert poller.absences.build_absence_evidence(60).seconds_absent(name(5)) == 0
     poller.record_poll(answered(61, 60, 1, 2, 3, 4), 61)
-    assert poller.absences.absence(61).seconds(name(5)) == 61
+    assert poller.absences.build_absence_evidence(61).seconds_absent(name(5)) == 61
 
 
 def test_cached_dns_answer_can_reset_an_absence_timer_but_cannot_start_one() -> None:
     poller = Poller()
     for second in range(0, 601, 60):
         poller.record_poll(answered(second, 60, 1, 2, 3, 4), second)
-    assert poller.absences.absence(600).seconds(name(5)) == 600
+    assert poller.absences.build_absence_evidence(600).seconds_absent(name(5)) == 600
     poller.record_poll(answered(605, 20, 1, 2, 3, 5), 605)
-    assert poller.absences.absence(605).seconds(name(4)) == 0
+    assert poller.absences.build_absence_evidence(605).seconds_absent(name(4)) == 0
     poller.record_poll(answered(661, 60, 1, 2, 3, 4), 661)
-    assert poller.absences.absence(661).seconds(name(5)) == 61
+    assert poller.absences.build_absence_evidence(661).seconds_absent(name(5)) == 61
 
 
 def test_dns_default_prunes_dead_member_at_once_but_waits_for_live_member() -> None:
@@ -176,8 +176,8 @@ def test_running_members_that_are_alternately_unlisted_block_pruning_for_a_day()
     polls = ((0, 1, 2, 3, 4, 5), (5, 1, 2, 3, 4), (10, 1, 2, 3, 5), (15, 1, 2, 3, 4, 5))
     absences = after(*polls)
     assert reason_for(5, discovered(1, 2, 3, 4), absences, 20) == "samples"
-    assert absences.absence(86400).samples
-    assert not absences.absence(86400 + 16).samples
+    assert absences.build_absence_evidence(86400).samples
+    assert not absences.build_absence_evidence(86400 + 16).samples
 
 
 @pytest.mark.parametrize(
@@ -194,7 +194,7 @@ def test_running_members_that_are_alternately_unlisted_block_pruning_for_a_day()
     ],
 )
 def test_ordinary_list_changes_are_not_mistaken_for_partial_dns_answers(looks) -> None:
-    assert not after(*looks).absence(looks[-1][0]).samples
+    assert not after(*looks).build_absence_evidence(looks[-1][0]).samples
 
 
 def test_restarts_are_not_mistaken_for_partial_dns_answers() -> None:
@@ -207,7 +207,7 @@ def test_restarts_are_not_mistaken_for_partial_dns_answers() -> None:
         (20, (1, 2, 3), (1, 2, 3)),
     ):
         poller.record_poll(discovered(*listed), now, alive)
-    assert not poller.absences.absence(20).samples
+    assert not poller.absences.build_absence_evidence(20).samples
 
 
 def test_absent_for_zero_disables_the_detection_of_partial_dns_answers() -> None:
@@ -216,9 +216,9 @@ def test_absent_for_zero_disables_the_detection_of_partial_dns_answers() -> None
 
 
 def test_answers_count_as_random_subsets_only_if_each_omits_a_node_that_the_other_lists() -> None:
-    assert merge_if_partial_answers([discovered(1, 2), discovered(1, 2, 3)]) is None
-    assert merge_if_partial_answers([discovered(1, 2, 3), discovered(1, 2)]) is None
-    union = merge_if_partial_answers([discovered(1, 2, 3), discovered(1, 2, 3, 4), discovered(1, 2, 4)])
+    assert merge_discoveries_if_answers_are_partial([discovered(1, 2), discovered(1, 2, 3)]) is None
+    assert merge_discoveries_if_answers_are_partial([discovered(1, 2, 3), discovered(1, 2)]) is None
+    union = merge_discoveries_if_answers_are_partial([discovered(1, 2, 3), discovered(1, 2, 3, 4), discovered(1, 2, 4)])
     assert union is not None
     assert (union.status, union.names) == ("partial", names(1, 2, 3, 4))
     found = plan(union, FIVE, AT_ONCE, EXCLUSIVE)
@@ -248,7 +248,7 @@ def test_cached_answer_is_detected_from_its_ttl(again, longest, older) -> None:
     caches, first = CacheDetector(), answered(0, 30, 1)
     for one in (answered(-9999, longest, 1), first, again):
         caches.record_answers(one.answers)
-    assert caches.may_predate_earlier_answers(again.answers, first.answers) == older
+    assert caches.may_be_older_than_earlier_answers(again.answers, first.answers) == older
 
 
 @pytest.mark.parametrize(
@@ -265,7 +265,7 @@ def test_short_constant_ttl_is_treated_as_possibly_stale(ttl, longest, seen, old
     caches, first, again = CacheDetector(), answered(0, ttl, 1), answered(2, ttl, 1)
     for one in (first, answered(-seen, longest, 1), again):
         caches.record_answers(one.answers)
-    assert caches.may_predate_earlier_answers(again.answers, first.answers) == older
+    assert caches.may_be_older_than_earlier_answers(again.answers, first.answers) == older
 
 
 def test_unknown_original_ttl_is_assumed_to_be_at_least_30_seconds() -> None:
@@ -273,13 +273,13 @@ def test_unknown_original_ttl_is_assumed_to_be_at_least_30_seconds() -> None:
     caches, first, again = CacheDetector(), answered(0, 10, 1), answered(2, 25, 1)
     caches.record_answers(first.answers)
     caches.record_answers(again.answers)
-    assert caches.may_predate_earlier_answers(again.answers, first.answers)
+    assert caches.may_be_older_than_earlier_answers(again.answers, first.answers)
 
 
 def test_next_query_waits_until_a_fresh_answer_is_possible() -> None:
     first = answered(0, 30, 1)
-    assert delay_until_fresh(answered(0.2, 30, 1), first) == pytest.approx(1.8)
-    assert delay_until_fresh(answered(2, 28, 1), first) == 28.5
+    assert seconds_until_cache_expires(answered(0.2, 30, 1), first) == pytest.approx(1.8)
+    assert seconds_until_cache_expires(answered(2, 28, 1), first) == 28.5
 
 
 def test_member_that_is_unlisted_but_known_to_be_running_is_not_pruned() -> None:

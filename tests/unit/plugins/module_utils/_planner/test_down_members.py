@@ -63,7 +63,9 @@ def test_halves_that_report_each_other_unreachable_are_two_islands() -> None:
     assert found.islands == ((name(1), name(2)), (name(3), name(4)))
     assert verdicts(found, "connect") == {(name(1), name(3), "island")}
     after = GOSSIP.predict_observation(found, Observation(views))
-    assert {view.linked for view in after.views.values()} == {names(1, 2, 3, 4) - {name(n)} for n in (1, 2, 3, 4)}
+    assert {view.connected_peers for view in after.views.values()} == {
+        names(1, 2, 3, 4) - {name(n)} for n in (1, 2, 3, 4)
+    }
     pairwise = plan(discovered(1, 2, 3, 4), Observation(views), AT_ONCE, IRREVERSIBLE)
     assert len(pairwise.connects) == 4
 

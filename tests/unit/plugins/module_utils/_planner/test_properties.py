@@ -63,15 +63,15 @@ def check_prunes(scenario) -> None:
     assert not discovery.samples
     assert pruned.isdisjoint(discovery.still_running)
     for name in pruned:
-        needed = policy.absent_for_live if name in observation.alive else policy.absent_for
-        assert absence.seconds(name) >= needed
+        needed = policy.absent_for_live if name in observation.responding_or_linked_nodes else policy.absent_for
+        assert absence.seconds_absent(name) >= needed
     assert policy.prune
     assert discovery.status == COMPLETE
     assert discovery.authoritative or policy.prune_unauthoritative
     assert discovery.nodes or policy.allow_empty
     assert pruned.isdisjoint(discovery.names)
-    assert all(policy.in_scope(name) for name in pruned)
-    members = {name for name in observation.members if policy.in_scope(name)}
+    assert all(policy.is_member_in_scope(name) for name in pruned)
+    members = {name for name in observation.members if policy.is_member_in_scope(name)}
     assert len(observation.members - pruned) >= policy.min_nodes
     assert len(pruned | recently) <= policy.prune_limit(len(members | recently))
     for one in ([*earlier, discovery])[-policy.confirmations :]:
@@ -159,7 +159,9 @@ def test_only_nodes_without_peers_and_data_join_if_joining_deletes_data(scenario
     discovery, observation, policy = scenario[:3]
     # A driver queries only desired and in-scope nodes.
     queried = {
-        name: view for name, view in observation.views.items() if name in discovery.names or policy.in_scope(name)
+        name: view
+        for name, view in observation.views.items()
+        if name in discovery.names or policy.is_member_in_scope(name)
     }
     observation = dataclasses.replace(observation, views=queried)
     found = scenario._replace(observation=observation).plan()
@@ -183,7 +185,7 @@ def test_only_nodes_without_peers_and_data_join_if_joining_deletes_data(scenario
 def test_no_joins_or_prunes_while_members_disagree(scenario) -> None:
     observation, found = scenario.observation, scenario.plan()
     agree = all(
-        other.observer in one.linked and one.peers | {one.observer} == other.peers | {other.observer}
+        other.observer in one.connected_peers and one.peers | {one.observer} == other.peers | {other.observer}
         for one, other in permutations([view for view in observation.views.values() if not view.stopping], 2)
         if one.peers and other.peers and (other.observer in one.peers or one.observer in other.peers)
     )

@@ -104,7 +104,7 @@ class Scene:
             await run.run()
         except RoundAborted as error:
             failure = {"msg": str(error)}
-        return {**run.result().values, "warnings": run.result().warnings, **failure}
+        return {**run.build_module_result().values, "warnings": run.build_module_result().warnings, **failure}
 
     def begin(self, node: str, **options: Any) -> dict[str, Any]:
         return virtual_time.run(self.call(node, True, **options))

@@ -63,7 +63,7 @@ def pruned(strategy, config, poll, interval, **policy):
     history = LoopHistory("chat", False, lambda _event: None)
     reconciler = Reconciler(topology, SimulatedDriver(Cluster(names(1, 2, 3, 4, 5))), history.record, poll)
     run(ReconcileLoop(reconciler, history, topology.source, 5, LoopTiming(duration=2 * HOUR, interval=interval)).run())
-    return [link["node"] for link in history.result()["pruned"]]
+    return [link["node"] for link in history.build_module_result()["pruned"]]
 
 
 @pytest.mark.parametrize(

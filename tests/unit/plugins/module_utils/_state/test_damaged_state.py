@@ -261,15 +261,15 @@ def test_unwritten_state_is_written_once_the_file_is_usable_again(runs: Runs, mo
     state = runs.open_state()
     with monkeypatch.context() as patched:
         patched.setattr(os, "replace", refusing(os.replace, errno.ENOSPC, "state.json.new"))
-        state.store.allow_file_retry()
+        state.store.retry_file_on_next_update()
         state.prune_budget.reserve_prunes(names(4))
         state.table.store_intent("connect", name(6), name(1))
         runs.clock.advance(60)
-        state.store.allow_file_retry()
+        state.store.retry_file_on_next_update()
         state.absence.record_discovery(discovered(1, 2, 3, 4, 5))
         assert state.prune_budget.recently_pruned_nodes() == names(4)
     runs.open_state().prune_budget.reserve_prunes(names(3))
-    state.store.allow_file_retry()
+    state.store.retry_file_on_next_update()
     state.absence.record_discovery(discovered(1, 2, 3))
     assert state.prune_budget.recently_pruned_nodes() == names(3, 4)
     assert runs.open_state().prune_budget.recently_pruned_nodes() == names(3, 4)
@@ -280,11 +280,11 @@ def test_absence_timers_still_work_within_one_run_if_the_state_file_is_read_only
     monkeypatch.setattr(os, "replace", refusing(os.replace, errno.EROFS, "state.json.new"))
     state = runs.open_state()
     for _poll in range(4):
-        state.store.allow_file_retry()
+        state.store.retry_file_on_next_update()
         state.absence.record_discovery(discovered(1, 2, 3, 4))
         state.absence.record_members(mesh((1, 2, 3, 4, 5)))
         runs.clock.advance(200)
-    assert state.absence.absence_evidence({}).seconds(name(5)) == 600
+    assert state.absence.absence_evidence({}).seconds_absent(name(5)) == 600
 
 
 def test_run_warns_and_continues_without_file_locks(runs: Runs, monkeypatch) -> None:

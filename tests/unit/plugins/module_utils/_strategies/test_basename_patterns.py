@@ -78,8 +78,8 @@ def test_pattern_sets_the_scope_and_uses_the_epmd_port_of_the_driver() -> None:
     config = {"query": "shop.internal", "node_basename": "shop-*"}
     topology = parse_topology({"strategy": "dns", "config": config, "driver_config": {"epmd_port": 4370}})
     assert topology.source.config["epmd_port"] == 4370
-    assert topology.policy.in_scope("shop-01AAAA@10.0.0.1")
-    assert not topology.policy.in_scope("web@10.0.0.1")
+    assert topology.policy.is_member_in_scope("shop-01AAAA@10.0.0.1")
+    assert not topology.policy.is_member_in_scope("web@10.0.0.1")
 
 
 def test_pattern_is_refused_with_port_forwarding() -> None:

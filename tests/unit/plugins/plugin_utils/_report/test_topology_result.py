@@ -53,7 +53,7 @@ def test_failure_after_the_verdict_keeps_the_verdict_and_raises_the_severity() -
 
 def test_failed_discovery_reports_no_undesired_members_or_missing_links() -> None:
     late = parse_result("app", result([NAMES[:3], NAMES[3:]], status="failed", desired=[], failed=True, msg="403"))
-    assert not late.undesired
+    assert not late.undesired_members
     assert late.missing_links is None
     assert late.members == frozenset(NAMES)
 
