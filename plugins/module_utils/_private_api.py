@@ -15,7 +15,7 @@ def module_verbosity(module: Any) -> int:
 
 
 def inventory_host(hostvars: Any, name: str) -> Any:
-    """Return the inventory's Host object, or None if it is unavailable. The topology then runs as an ordinary task."""
+    """Return Ansible's Host object for an inventory host, or None if ansible-core does not expose it."""
     inventory = getattr(hostvars, "_inventory", None)
     return inventory.get_host(name) if inventory else None
 

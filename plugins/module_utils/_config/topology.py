@@ -278,5 +278,5 @@ def _feature_option_path(word: str) -> str:
 
 
 def _none_if_driver_default(options: DriverOptions, key: str, value: Any) -> Any:
-    """Return an option's value, or None if the value equals the driver's default behaviour."""
+    """Return an option's value, or None if the value only spells out what the driver does by default."""
     return None if key in options.builtin_calls and value == options.builtin_calls[key] else value

@@ -3,8 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Masks secrets in a module's results, files and messages.
 
-Ansible's own function for this is deprecated: from ansible-core 2.22 on, Ansible masks secrets in its output but not in
-the stored result.
+Ansible's own masking is not enough: from ansible-core 2.22, it covers printed output but not a registered result.
 """
 
 from __future__ import annotations

@@ -61,7 +61,10 @@ def parse_ip(text: str) -> IpAddress:
 
 
 def format_address(ip: IpAddress) -> str:
-    """Format an address by RFC 5952, including section 5 on IPv4-mapped addresses, which Python follows from 3.13."""
+    """Format an IP address in canonical form (RFC 5952).
+
+    An IPv4-mapped address is written as ``::ffff:10.0.0.1``, which ``ipaddress`` does only from Python 3.13.
+    """
     version, number = ip
     if version == 4:
         return socket.inet_ntop(socket.AF_INET, number.to_bytes(4, "big"))
@@ -148,7 +151,7 @@ def embedded_ipv4(number: int, prefixes: Sequence[Ipv6Prefix] = ()) -> Iterator[
 
 
 def possible_embedded_ipv4(number: int) -> Sequence[int]:
-    """Return the IPv4 addresses that an IPv6 address would represent under each prefix length of RFC 6052."""
+    """Return every IPv4 address that may be embedded in an IPv6 address: one per NAT64 prefix length (RFC 6052)."""
     return [_extract_ipv4(number, length) for length in _PREFIX_LENGTHS]
 
 

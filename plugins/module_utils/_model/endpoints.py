@@ -79,9 +79,9 @@ def has_credentials(text: str) -> bool:
 
 
 def rejoin_split_passwords(entries: Sequence[Any]) -> list[Any]:
-    """Repair URLs that were split into list items at a comma in the password, so that the password is still detected.
+    """Rejoin URLs that Ansible split into list items at a comma in the password.
 
-    ``https://root:12`` is treated as the start of a split URL, and ``https://kv1.example.net:2379`` as a complete URL.
+    Otherwise the parts would not be recognised as a password, and could appear in an error message.
     """
     joined: list[Any] = []
     start = None

@@ -32,9 +32,9 @@ class TableSystem(NamedTuple):
 
 
 class TableReport(NamedTuple):
-    """A mesh node's report that it runs a system with its own member table, so links do not determine membership.
+    """A node's report that it also runs a system with its own member table, such as a database.
 
-    ``partitions``: the members from which the node is partitioned. None if the query timed out.
+    ``partitions``: the members from which that system reports the node to be partitioned. None if the query timed out.
     """
 
     system: TableSystem

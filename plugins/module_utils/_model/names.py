@@ -39,7 +39,7 @@ def has_port(text: str) -> bool:
 
 
 def why_host_is_invalid(text: str) -> Optional[str]:
-    """Return why text that resembles an IP address or a host name is not a valid one."""
+    """Return why a host is a malformed IP address or host name, or None if no fault is found."""
     if ":" in text or _DOTTED_NUMBERS.fullmatch(text):
         return None if canonical_ip(text.partition("%")[0]) else "is not a valid IP address"
     return "is not a valid host name" if ".." in text or text.startswith(".") else None

@@ -111,7 +111,7 @@ class Observation:
 
     @cached_property
     def nodes_with_unsynchronised_links(self) -> Mapping[str, str]:
-        """Map each node that is still synchronising with a peer to the first member (by name) that reports so."""
+        """Map each node that is still synchronising with a member to that member (the first by name, if several)."""
         reported_by: dict[str, str] = {}
         for name, view in sorted(self.views.items()):
             if view.synced is not None:

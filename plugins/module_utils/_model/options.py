@@ -96,7 +96,7 @@ class Options:
         return {name: option.spec for name, option in self.options.items()}
 
     def select_own_values(self, values: Mapping[str, Any]) -> dict[str, Any]:
-        """Return only the values that belong to these options."""
+        """Return the entries of ``values`` that this strategy or driver declares as options."""
         return {name: value for name, value in values.items() if name in self.options}
 
 
@@ -159,7 +159,7 @@ class StrategyOptions(Options):
 
     @property
     def may_omit_live_members(self) -> bool:
-        """Whether the source may omit running members, so that a prune requires minutes of absence."""
+        """Whether the source may omit running members. If so, pruning by default waits for minutes of absence."""
         return self.samples or self.lacks_not_ready
 
 

@@ -142,8 +142,8 @@ class AbsenceCounter:
     def record_members(self, members: AbstractSet[str], alive: AbstractSet[str], was_poll: bool) -> None:
         """Record the cluster's members, as observed right after a discovery.
 
-        Absence is counted only while a node is a member. A node may join before the source lists it, even under the
-        name of a member that left.
+        A node's absence timer runs only while the node is a member. A new node that reuses the name of a former member
+        therefore starts from zero.
 
         :param alive: the running members. An unlisted member that is not running may be restarting, so its return to
             the list does not show that the source omits running nodes.
@@ -201,8 +201,5 @@ class AbsenceCounter:
         return self._was_listed_during_absence(one, other.name) and self._was_listed_during_absence(other, one.name)
 
     def _was_listed_during_absence(self, one: Reappearance, other: str) -> bool:
-        """Return True if the source listed the node ``other`` at any time during another member's absence (``one``).
-
-        Older node lists need no check, because a new list is recorded whenever an absence begins.
-        """
+        """Return True if the source listed the node ``other`` while it omitted the member that ``one`` describes."""
         return any(one.since <= listed.at < one.back and other in listed.names for listed in self.polls.lists)

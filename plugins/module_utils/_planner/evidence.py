@@ -29,10 +29,11 @@ _DAY = 86400.0
 
 
 class CacheDetector:
-    """Detects DNS answers that may come from a cache. Several caches may be behind one server address.
+    """Detects DNS answers that may come from a cache, by comparing their TTLs.
 
-    A cache counts the TTL down, so the longest TTL seen for a query shows when an answer left the source. A constant
-    TTL comes either from a server without a cache or, if it is short, from a cache that serves stale records.
+    A cache counts the TTL down, so the longest TTL seen for a query, minus an answer's TTL, is the age of that answer.
+    If the TTL never changes, the server has no cache. The exception is a short constant TTL, which may come from a
+    cache that serves expired records.
 
     ``longest``: for each query, the answer with the longest TTL in the last day.
     """
@@ -49,9 +50,9 @@ class CacheDetector:
             self.longest[one.question] = older if counts else newer
 
     def may_be_older_than_earlier_answers(self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]) -> bool:
-        """Return True if a ``later`` answer may have been cached before the ``before`` queries were sent.
+        """Return True if a ``later`` answer may be a cached copy that predates the ``before`` queries.
 
-        Such an answer cannot confirm the earlier ones. Pass both sets of answers to :meth:`record_answers` first.
+        Such an answer is not independent confirmation. Pass both sets of answers to :meth:`record_answers` first.
         """
         return any(
             self._may_be_older_than_answer(one, other)
@@ -67,10 +68,7 @@ class CacheDetector:
         return left_source < other.asked + _MIN_QUERY_GAP
 
     def are_answers_fresh(self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]) -> bool:
-        """Return True if the ``later`` answers certainly came from the source after the ``before`` answers.
-
-        An answer that may be stale never counts, because its age is unknown.
-        """
+        """Return True if the ``later`` answers are definitely newer than the ``before`` answers, not cached copies."""
         return not self.may_be_older_than_earlier_answers(later, before) and not any(map(self._may_be_stale, later))
 
     def _may_be_stale(self, one: SourceAnswer) -> bool:

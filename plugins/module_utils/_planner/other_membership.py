@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Refuses to change links between nodes if that would harm a system on them that keeps its own member table.
+"""Refuses to connect or disconnect nodes if that would harm a system that runs on them, such as a database.
 
-One node that runs such a system is enough to restrict the whole mesh. The driver supplies the system's name and the
-advice for users.
+This concerns systems that keep their own member table. If even one node runs such a system, the restriction applies to
+all nodes. The driver supplies the system's name and the advice for users.
 """
 
 from __future__ import annotations
@@ -27,9 +27,9 @@ def why_disconnect_is_unsafe(observation: Observation, rules: Rules) -> Optional
 
 
 def refuse_harmful_connects(actions: Iterable[Action], observation: Observation, rules: Rules) -> Iterator[Action]:
-    """Yield the actions, replacing each connect that would harm the nodes' own member table with a refusal.
+    """Yield the actions, refusing each connect that would harm a system on the nodes that has its own member table.
 
-    If the system that keeps the table tolerates new links, only connects that first disconnect the node are refused.
+    If the system tolerates new links, only rejoins (a disconnect followed by a connect) are refused.
     """
     if not observation.table_reports_by_observer or "connect" not in rules.by_link:
         yield from actions
@@ -48,7 +48,7 @@ def refuse_harmful_connects(actions: Iterable[Action], observation: Observation,
 
 
 def describe_member_table_faults(observation: Observation, rules: Rules) -> Iterator[str]:
-    """Yield the problems, such as partitions, in the member table of a system that runs on fully linked nodes."""
+    """Yield a message for each problem, such as a partition, in a system on the nodes that has its own member table."""
     if observation.table_reports_by_observer and "list_nodes" in rules.by_link:
         yield (
             f"links do not show whether this cluster is whole: {_describe_table_owners(observation)}; "
@@ -70,7 +70,10 @@ def _strictest_member_table_system(observation: Observation) -> TableSystem:
 
 
 def _describe_table_owners(observation: Observation) -> str:
-    """Return message text that names the most restrictive system with a member table, and the nodes that run it."""
+    """Return a phrase that says which nodes run a system with its own member table.
+
+    If there are several such systems, the phrase names the one that allows the fewest changes.
+    """
     system = _strictest_member_table_system(observation)
     names = [name for name, table in observation.table_reports_by_observer.items() if table.system == system]
     return f"{system.name} keeps its own member table on {abbreviate_names(names)}"

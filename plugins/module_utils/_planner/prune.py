@@ -90,7 +90,7 @@ def undesired_members(discovery: Discovery, observation: Observation) -> frozens
 
 
 def prune_candidates(discovery: Discovery, observation: Observation, policy: Policy) -> list[str]:
-    """Return the undesired members that a plan would prune or refuse to prune."""
+    """Return the members that the source does not list, except those that are exempt from pruning."""
     policy = policy.with_resolved_scope(discovery)
     return [
         name
@@ -266,7 +266,10 @@ def _refuse_until_absent_long_enough(
 
 
 def _refuse_without_majority(name: str, discovery: Discovery, observation: Observation) -> Optional[Action]:
-    """Return a refusal unless most desired nodes respond. An isolated minority reports all other members as dead."""
+    """Refuse a prune unless a majority of the desired nodes respond.
+
+    The nodes of a minority may be cut off by a partition, and would then report healthy members as dead.
+    """
     answering = discovery.names.intersection(observation.views)
     if not discovery.nodes or 2 * len(answering) > len(discovery.nodes):
         return None
@@ -316,11 +319,12 @@ def _refuse_if_over_prune_limits(
 def _refuse_if_source_lists_minority(
     candidates: Sequence[str], discovery: Discovery, table: Optional[MemberTable]
 ) -> Mapping[str, str]:
-    """Return the reason for keeping each unlisted member when the source lists at most half of the voters.
+    """Refuse prunes if the source lists at most half of the voters, because it may describe another cluster.
 
-    A dead member can still be removed in two cases. Either the user has declared it lost, or the source clearly
-    replaces it: the source lists a running voter, no node of another cluster, and enough new nodes for a majority.
-    Without this exception, the dead member would block adding those new nodes.
+    A dead member is exempt if the user has declared it lost. It is also exempt if the source is clearly replacing dead
+    members, which would otherwise block their replacements from joining.
+
+    :returns: the refusal message for each member that must stay.
     """
     listed = [entry for entry in table.voters if entry.name in discovery.names] if table else []
     if not table or 2 * len(listed) > len(table.voters):
@@ -354,8 +358,9 @@ def _names_reported_by_desired_nodes(discovery: Discovery, observation: Observat
 
 
 def _find_other_listed_spelling(names: Sequence[str], unmatched: Mapping[str, str]) -> Optional[str]:
-    """Return a listed name that is another spelling of one of a member's names.
+    """Return the name under which the source lists a member in a different spelling, or None.
 
+    :param names: the member's names.
     :param unmatched: the names in the source that match no member exactly, keyed by their normalised spelling.
     """
     for name in names:

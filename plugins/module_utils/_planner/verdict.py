@@ -65,7 +65,7 @@ def _has_voter_down(observation: Observation) -> bool:
 
 
 def _is_change_in_progress(plan: Plan, observation: Observation) -> bool:
-    """Return True if a change is in progress, or an action is waiting for a change that needs no operator."""
+    """Return True if a membership change is in progress, or the plan waits for one that will happen by itself."""
     if observation.member_table and observation.member_table.in_progress:
         return True
     reasons = {action.reason for action in plan.refusals}
@@ -74,7 +74,10 @@ def _is_change_in_progress(plan: Plan, observation: Observation) -> bool:
 
 
 def _is_cluster_split(discovery: Discovery, plan: Plan) -> bool:
-    """Return True if the ready nodes form several disconnected groups. Other nodes may simply not have joined yet."""
+    """Return True if the ready nodes form several disconnected groups.
+
+    Nodes that are not ready are ignored, because they may not have joined yet.
+    """
     ready = frozenset(node.name for node in discovery.nodes if node.state == READY)
     return sum(1 for island in plan.islands if not ready.isdisjoint(island)) > 1
 

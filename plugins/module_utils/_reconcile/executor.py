@@ -35,7 +35,7 @@ class PlanExecutor:
         return Counter(node for _at, node in self._connects)
 
     def trim_connect_history(self, nodes: AbstractSet[str]) -> None:
-        """Forget the recent connects of all nodes except ``nodes``, because the other nodes have stayed connected."""
+        """Reset the count of recent connects for every node except ``nodes``, which still have unresolved actions."""
         self._connects = [(at, node) for at, node in self._connects if node in nodes]
 
     async def apply_plan(
@@ -116,8 +116,8 @@ class PlanExecutor:
     def _record_outcomes(self, outcomes: Outcomes, now: float) -> None:
         """Update the counts of recent prunes and connects, and the stored pending change, after a stage has run.
 
-        A prune that may still take effect keeps counting towards ``max_prune``. A rejoin counts as a connect even if it
-        failed.
+        A prune counts towards ``max_prune`` unless it definitely failed. A connect counts if it succeeded, or if it was
+        a rejoin (a disconnect followed by a connect).
         """
         prunes = {action: outcome for action, outcome in outcomes.items() if action.kind == PRUNE}
         removed = {action.node for action, outcome in prunes.items() if not isinstance(outcome, Failed)}
@@ -139,9 +139,10 @@ def pruned_nodes(outcomes: Outcomes) -> frozenset[str]:
 
 
 def failed_nodes(outcomes: Outcomes) -> frozenset[str]:
-    """Return the nodes whose action failed and is not retried in this run.
+    """Return the nodes whose action failed and will not be retried in this run.
 
-    A failed rejoin is retried: the node was made to leave and must get back in, through another member if necessary.
+    A node whose rejoin (a disconnect followed by a connect) failed is not included. It may now be outside the cluster,
+    so the run tries again.
     """
     return frozenset(
         action.node for action, outcome in outcomes.items() if isinstance(outcome, Failed) and not action.rejoin

@@ -296,7 +296,10 @@ class MaintenanceRun:
         )
 
     def _apply_force_option(self, obstacles: list[Obstacle]) -> list[Obstacle]:
-        """Turn the obstacles into warnings if ``force`` is set. The maintenance of another member still blocks."""
+        """Return the obstacles that still block stopping the member, after applying the option ``force``.
+
+        With ``force``, every obstacle becomes a warning, except a conflicting maintenance.
+        """
         if not self._request.force:
             return obstacles
         waived = [one for one in obstacles if one.reason != Reason.MAINTENANCE]
@@ -306,7 +309,8 @@ class MaintenanceRun:
     def _check_other_play_maintenance(self, poll: _ClusterPoll) -> list[Obstacle]:
         """Return an obstacle if another running play on this host has the same member in maintenance.
 
-        Otherwise the play that finishes first would stop the next member while the other play still stops this one.
+        If two plays shared the maintenance, the faster one could end it and stop the next member while the slower one
+        is stopping this member. Two members would then be down at once.
         """
         holder = poll.record.holder if poll.record else ""
         pid = pid_if_still_running(holder) if holder != self._request.holder else None
@@ -406,7 +410,7 @@ class MaintenanceRun:
         return ": ".join([why or "it lacks links to other nodes", *failures[:1]])
 
     def _plan_link_actions(self, poll: _ClusterPoll, observation: Observation) -> list[Action]:
-        """Return the planner's decisions on the links between this node and the nodes that respond."""
+        """Return the planned actions, other than prunes, between the member in maintenance and the responding nodes."""
         gates = ChangeBlockers(
             paused=self._state.pause.pause_message(), recent_connects=self._executor.recent_connects()
         )

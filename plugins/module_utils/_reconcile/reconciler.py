@@ -209,8 +209,8 @@ class Reconciler:
     ) -> PlanWithInputs:
         """Call the planner with the stored state, and return the plan together with its inputs.
 
-        Only a final plan refuses nodes that were connected too often. A draft keeps those connects, because the run
-        uses the draft to decide which links to wait for.
+        :param is_final: whether to refuse nodes that were reconnected too often. Other plans only determine which links
+            the run waits for, so they must include those nodes.
         """
         state = self._state
         observation = observation.with_added_members(state.table.added_members)

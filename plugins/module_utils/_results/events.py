@@ -60,7 +60,7 @@ class EventCollector:
         self.returned: Mapping[str, str] = {}
 
     def record_observation(self, desired: frozenset[str], observation: Observation, plan: Plan) -> None:
-        """Record an observation. If no member responded, the previous observation is kept instead."""
+        """Record an observation of the cluster, unless no member responded."""
         if not observation.views:
             return
         if self._first is None:
@@ -70,7 +70,7 @@ class EventCollector:
         self._left = frozenset(node for node in self._pruned if self._has_node_left(node, observation))
 
     def record_outcomes(self, outcomes: Mapping[Action, Outcome]) -> None:
-        """Record the outcomes of a stage's actions. Those with an unknown outcome or no effect yet cause no event."""
+        """Record the outcomes of a stage's actions. An action causes no event while its effect is uncertain."""
         self._record_prunes({action: outcome for action, outcome in outcomes.items() if action.kind == PRUNE})
         self._record_connects({action: outcome for action, outcome in outcomes.items() if action.kind == CONNECT})
 
@@ -102,9 +102,9 @@ class EventCollector:
         return self._before if self._first is None else self._plan.islands
 
     def _has_node_left(self, node: str, observation: Observation) -> bool:
-        """Return True if the node and the remaining members no longer list each other.
+        """Return True if a pruned node and the remaining members no longer list each other.
 
-        Return False if a member neither completed the prune nor responded afterwards, since it may still list the node.
+        Each member must have either completed the prune or responded since. Any other member may still list the node.
         """
         staying = observation.views.keys() - self._pruned.keys()
         own = observation.views.get(node)
@@ -155,7 +155,10 @@ class EventCollector:
 
 
 def joined_nodes(before: Islands, after: Islands) -> frozenset[str]:
-    """Return the nodes that are new in the largest connected group, compared with its largest part before the run."""
+    """Return the nodes that joined the largest connected group during the run.
+
+    If several groups merged, the nodes of all but the biggest one count as having joined.
+    """
     largest = frozenset(after[0]) if after else frozenset()
     parts = [largest & frozenset(island) for island in before]
     return largest - max(parts, key=len, default=frozenset())
@@ -169,7 +172,7 @@ def _actions_by_node(outcomes: Mapping[Action, Outcome]) -> dict[str, dict[Actio
 
 
 def _is_same_link(failed: Action, other: Action) -> bool:
-    """Return True if the planned or refused action ``other`` concerns the link that failed, from either end."""
+    """Return True if ``other`` is a connect, planned or refused, that repeats the failed one in either direction."""
     if CONNECT not in (other.kind, other.refused):
         return False
     return other.node == failed.node or (other.node, other.observer) == (failed.observer, failed.node)

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Warnings that repeat facts from a module's result. The playbooks hide them, since their report has those facts."""
+"""Builds the warnings about refused actions and unreachable nodes.
+
+The same facts are in the module's result. The playbooks print their own report of them, and so drop these warnings.
+"""
 
 from __future__ import annotations
 
@@ -40,7 +43,10 @@ def node_warnings(refusals: Iterable[RefusalCause], unreachable: Mapping[str, st
 
 
 def drop_warnings_already_in_result(warnings: Iterable[str], result: Mapping[str, Any]) -> list[str]:
-    """Return only the warnings that do not repeat the result. Each warning starts with ``topology 'name': ``."""
+    """Return the warnings whose facts are not already in the module's result.
+
+    :param warnings: messages that each start with ``topology 'name': ``.
+    """
     refusals = result.get("refusal_causes", ())
     starts = [one["detail"] for one in refusals if one["reason"] == Reason.AWAITING_START and one["detail"]]
     # A connect that failed because its node is unreachable quotes the cause that the report shows for that node.

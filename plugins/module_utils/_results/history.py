@@ -128,7 +128,7 @@ class LoopHistory:
         return self._last_warnings if self._last else self.record.warnings
 
     def _emit_new_events(self, events: Sequence[RunEvent]) -> None:
-        """Emit a run's events, without repeating those for ongoing conditions that an earlier run reported."""
+        """Emit a run's events, except failed connects and refused prunes that the previous run also reported."""
         lasting = frozenset(
             (event["event"], event["node"], event["reason"])
             for event in events

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Explains one node: which source and members list it, whether it is reachable, the plan, and the next step (pure).
+"""Builds a report on one node, for troubleshooting (no I/O).
 
-The module works with any strategy and driver, because it only shows the node attributes and the connection steps that
-they supply.
+The report shows whether the source and the members list the node, whether the node is reachable, what is planned for
+it, and what the user should do next.
 """
 
 from __future__ import annotations

@@ -39,7 +39,7 @@ _VERBS: dict[str, VerbForms] = {
 
 
 def event_display_name(event: str, operation: Optional[str]) -> str:
-    """Return an event's label for display: the operation that it reports as done, or else the event's name."""
+    """Return an event's label: the past tense of its member table operation if it completed one, else its name."""
     return verb_for_action(event, operation).past if operation and event in ("added", "joined", "left") else event
 
 

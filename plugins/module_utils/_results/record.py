@@ -174,7 +174,7 @@ class RunRecord:
         self._under_way = False  # the new round plans it again
 
     def record_progress(self, progress: str) -> None:
-        """Record that part of a long action is done. The run reports a change even if the action never finishes."""
+        """Record that part of a long action is done, so the run reports ``changed`` even if the rest never finishes."""
         self._progress, self._has_partial_change = progress, True
 
     def record_outcomes(self, outcomes: Mapping[Action, Outcome]) -> None:
@@ -199,7 +199,10 @@ class RunRecord:
 
     @property
     def baseline_for_next_run(self) -> EarlierRun:
-        """The cluster state with which the next run is compared. Values not observed in this run are carried over."""
+        """The connected groups and the verdict with which the next run compares its own, to detect changes.
+
+        If this run did not determine one of them, the value from the previous run is used.
+        """
         return EarlierRun(self.events.islands, self._verdict_unless_transient or self._verdict_before)
 
     @property
@@ -219,7 +222,7 @@ class RunRecord:
 
     @property
     def changes_made_text(self) -> str:
-        """The end of the error message of an aborted run, which states whether the run had changed anything."""
+        """The closing words of an aborted run's error message, stating whether the run had already changed anything."""
         return "so nothing more was changed" if self.changed else "so nothing was changed"
 
     @property
@@ -307,9 +310,9 @@ class RunRecord:
 
     @property
     def _verdict_unless_transient(self) -> Optional[str]:
-        """The verdict, or None if it is ``not_whole`` only because the source's answers vary between queries.
+        """The verdict, or None if the only outstanding actions are refusals that come and go with the source's answers.
 
-        Reporting that verdict would emit a ``verdict_changed`` event each time the answer varies.
+        The verdict would otherwise flap, with a ``verdict_changed`` event each time.
         """
         outstanding = [action for action in self._plan.actions if action.kind != KEEP] if self._plan else []
         flaps = outstanding and all(action.reason in FLAPPING_REASONS for action in outstanding)
@@ -331,7 +334,7 @@ class RunRecord:
 
     @property
     def _lock_held_message(self) -> Optional[str]:
-        """The message that a run changed nothing because another run held the lock. Read-only runs have none."""
+        """The message that another run held the lock, so this run changed nothing. None for a read-only run."""
         if not (self.rounds and self.lock_holder):
             return None
         return f"busy: {self.lock_holder} is changing this cluster, so nothing was changed. The next run will try again"
@@ -401,9 +404,9 @@ class RunRecord:
 
 
 def without_impossible_connects(plan: Plan, observation: Observation) -> Plan:
-    """Return the plan without the connects that no member can make, for example to a node that is down.
+    """Return the plan without the connects to nodes that are down.
 
-    A run still tries those connects, because the node may have started since.
+    A real run still tries to connect those nodes, because they may have started since.
     """
     down = frozenset(name for name, why in observation.unreachable.items() if why.is_down)
     if not down:

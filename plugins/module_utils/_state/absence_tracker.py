@@ -60,7 +60,7 @@ class AbsenceTracker:
         self._last_discovery_counted = self._store.state.polls.last == now.seconds
 
     def _record_discovery_as_poll(self, discovery: Discovery, state: State, now: float) -> bool:
-        """Add a discovery to the poll history. Return False if it may be cached, wrongly empty or incomplete."""
+        """Add a discovery to the poll history if it is reliable. Return True if it can show that a node is absent."""
         self.caches.record_answers(state.longest.values())
         state.longest = dict(self.caches.longest)
         absences = self._absence_counter(state)

@@ -83,7 +83,10 @@ class ForeignClaims:
 def update_own_claims(
     state: State, discovery: Discovery, policy: Policy, gap: Optional[float], cross_checked: bool
 ) -> None:
-    """Claim the listed nodes, and keep claiming an unlisted node until this topology would prune it.
+    """Update the nodes that this topology claims, which other topologies must not prune.
+
+    Every node that the source lists is claimed. A node that disappears from the source stays claimed until it has been
+    absent long enough to be pruned.
 
     :param gap: the seconds since the previous poll, or None if this discovery is too unreliable to show that a node is
         absent.
@@ -164,11 +167,10 @@ def _read_own_state(folder: str, now: Moment) -> State:
 
 
 def _is_old_state_of_same_topology(own: State, other: State, now: Moment) -> bool:
-    """Return True if ``other`` is this topology's own state from before its source, driver or scope was edited.
+    """Return True if ``other`` is a leftover of this topology, from before its source, driver or scope was edited.
 
-    A matching topology name is not enough, because two inventories may each manage a part of the cluster under that
-    name. The other state must also have mostly the same nodes, and must not have been used in the last hour or since
-    this topology's first run.
+    It must have the same topology name and mostly the same nodes. Its last run must also be more than an hour ago, and
+    before this topology's first run. The name alone is not enough, because two inventories may use the same name.
     """
     if own.topology != other.topology or own.began is None or other.ran is None:
         return False
@@ -179,9 +181,10 @@ def _is_old_state_of_same_topology(own: State, other: State, now: Moment) -> boo
 
 
 def _have_different_addresses(ours: Mapping[str, Optional[str]], theirs: Mapping[str, Optional[str]]) -> bool:
-    """Return True if two topologies list at least two nodes of the same name, and all at different addresses.
+    """Return True if two topologies use the same node names for different machines, judging by the addresses.
 
-    One differing address is not enough, because that node may just have restarted with a new address.
+    They must share at least two names, and every shared name with known addresses must differ in address. A single
+    difference may just be a node that restarted with a new address.
     """
     both = [(canonical_ip(ours[name]), canonical_ip(theirs[name])) for name in ours.keys() & theirs.keys()]
     known = [pair for pair in both if all(pair)]
@@ -195,9 +198,9 @@ def _may_other_topology_claim_nodes(folder: str, names: AbstractSet[str]) -> boo
 
 
 class _ClaimIndex:
-    """A cache that maps each node to the state directories of the topologies that claim it. One process shares it.
+    """A cache, shared within one process, that maps each node to the state directories of the topologies claiming it.
 
-    Without the index, each of a thousand topologies that has a member to prune reads the state files of all others.
+    Without the cache, every topology with a member to prune would read the state files of all other topologies.
     """
 
     def __init__(self) -> None:

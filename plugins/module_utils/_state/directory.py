@@ -90,9 +90,9 @@ def create_directory(folder: str) -> None:
 
 
 def _is_private_group(group: int) -> bool:
-    """Return True if the current user is the only member of the group, so that group write access is safe.
+    """Return True if the current user is the only member of the group, which makes group write access safe.
 
-    Each time Kubernetes mounts a volume, it makes all its directories writable by the pod's group.
+    Such access must be accepted because Kubernetes makes a mounted volume's directories writable by the pod's group.
     """
     if group != os.getegid():
         return False

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The state of a cluster with a member table: the change that may still be pending, and the identities of members."""
+"""Stores the pending membership change and the members' IDs and names, for a cluster with a member table."""
 
 from __future__ import annotations
 
@@ -38,10 +38,10 @@ class TableState:
         return self._store.state.intent is not None
 
     def record_member_names(self, table: MemberTable, desired: AbstractSet[str]) -> None:
-        """Record the names under which the source lists the members.
+        """Store the name under which the source lists each member, for use after the source stops listing the member.
 
-        A member's own name may differ from its name in the source, which cannot be looked up after the source drops the
-        member. A stored name is discarded once it belongs to another server.
+        The source's name for a member may differ from the member's own. A stored name is discarded once the source uses
+        it for another server.
         """
         self._ids = {entry.name: entry.id for entry in table.entries}
         before = self.source_names_by_member_id
@@ -57,10 +57,11 @@ class TableState:
     def record_added_members(
         self, table: Optional[MemberTable], is_added: Callable[[MemberEntry], bool], clear_intent: bool
     ) -> None:
-        """Record that a run added the not yet started members that ``is_added`` selects.
+        """Store the IDs of the members that a run added and that have not started yet.
 
-        :param clear_intent: whether to delete the record of the pending change in the same write. With two writes, a
-            run killed between them would leave a member that no later run recognises.
+        :param is_added: returns True for a member that was just added.
+        :param clear_intent: whether to delete the record of the pending change in the same write. If the run were
+            killed between two separate writes, later runs would not know that a run had added the member.
         """
         ours = frozenset(
             entry.id
@@ -86,7 +87,7 @@ class TableState:
         self._store.update(lambda state: setattr(state, "intent", None))
 
     def pending_change(self, is_settled: IsSettled) -> Optional[str]:
-        """Describe the change of an earlier run or stage that may still happen, if there is one."""
+        """Return a message about a membership change that was requested earlier and may still take effect, or None."""
         intent = self._store.state.intent
         if not intent or self._is_overridden or is_settled(intent.asked_id or intent.asked):
             return None
@@ -100,7 +101,8 @@ class TableState:
     def clear_intent_if_change_is_over(self, is_settled: IsSettled, table: Optional[MemberTable]) -> None:
         """Delete the record of a pending change once the change is over, and record any member that the change added.
 
-        The caller must hold the cluster lock, because another run might otherwise be about to make the change.
+        The caller must hold the cluster lock. Otherwise the record may belong to a change that another run is about to
+        make.
         """
         intent = self._store.state.intent
         if intent and is_settled(intent.asked_id or intent.asked):

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The cluster that earlier runs saw, so that no run puts a new, empty cluster in its place.
+"""Stores the cluster's identity, to stop later runs from replacing the cluster with a new, empty one.
 
-The check applies only to drivers that can create a cluster by joining nodes. They set ``cluster_id``.
+This applies only to drivers that can create a cluster by joining nodes. They set ``cluster_id``.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ class ClusterIdentity:
         self._allows_new = allows_new
 
     def describe_mismatch(self, table: Optional[MemberTable]) -> Optional[str]:
-        """Explain why this cluster must not be used in place of the known one, or return None if it may be."""
+        """Return an error message if the observed cluster is not the stored one and a new cluster is not allowed."""
         known = self._store.state.cluster
         if self._allows_new or not known or not table or table.cluster_id is None or _is_same_cluster(known, table):
             return None
@@ -39,9 +39,11 @@ class ClusterIdentity:
         )
 
     def record_cluster(self, table: Optional[MemberTable], may_replace: bool) -> None:
-        """Store the cluster if it is the first one or the known one, or if the operator has allowed a new one.
+        """Store the identity of the observed cluster, or update its stored member list.
 
-        :param may_replace: whether a stored cluster may be overwritten. False in a read-only run.
+        A different cluster replaces the stored one only if ``policy.allow_new_cluster`` is set.
+
+        :param may_replace: False in a read-only run, which never replaces the stored cluster.
         """
         if not table or table.cluster_id is None:
             return
@@ -57,7 +59,11 @@ class ClusterIdentity:
             self._store.update(lambda state: setattr(state, "cluster", seen))
 
     def record_removal(self, names: AbstractSet[str]) -> None:
-        """Delete removed members from the stored cluster, so that it is recognised even after shrinking to one node."""
+        """Delete pruned members from the stored identity of the cluster.
+
+        Without a cluster ID, a one-node cluster is recognised only if its member list equals the stored list. Leftover
+        entries would make a cluster that shrank to one node look like a different cluster.
+        """
         known = self._store.state.cluster
         if known and not names.isdisjoint(known.members.values()):
             rest = known._replace(members={key: name for key, name in known.members.items() if name not in names})
@@ -65,10 +71,11 @@ class ClusterIdentity:
 
 
 def _is_same_cluster(known: KnownCluster, table: MemberTable) -> bool:
-    """Return True if the member table belongs to the stored cluster, by cluster ID or else by member IDs.
+    """Return True if the member table belongs to the cluster that earlier runs stored.
 
-    When member IDs are compared, one shared member is enough for an established cluster of several members. Otherwise
-    all IDs must match, because a lone node may be a member that lost its disk, even if it has new data.
+    Cluster IDs are compared if both are known, and member IDs otherwise. An established cluster of several members
+    needs only one member ID in common. Any other table must have exactly the stored IDs, because it may come from a
+    member that lost its disk and started again alone.
     """
     if known.id and table.cluster_id:
         return known.id == table.cluster_id

@@ -37,7 +37,10 @@ class ClusterLock:
         self.was_contended = False
 
     def note_last_acquired_time(self) -> None:
-        """Note when the lock was last acquired. Call this before reading the cluster."""
+        """Note when any run last acquired the lock. Call this before reading the cluster.
+
+        :meth:`acquire` uses the time to detect that another run may have changed the cluster since.
+        """
         self.was_contended = False
         with contextlib.suppress(StateError):  # acquire() reports it
             self._marked = None if self.describe_current_holder() else _read_last_acquired_time(self._path)

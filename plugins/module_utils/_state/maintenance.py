@@ -78,7 +78,7 @@ def source_names_in_maintenance(state: State, now: float) -> frozenset[str]:
 
 
 def process_identity(pid: int) -> str:
-    """Return a text that identifies a process on this host, even after its id is used again."""
+    """Return an identifier for a process: its PID, start time and host. The start time guards against PID reuse."""
     return f"{pid}:{_process_start_time(pid)}@{socket.gethostname()}"
 
 

@@ -38,7 +38,7 @@ class PruneBudget:
         return _recent_prunes(self._store.state, now.seconds).keys() - counted
 
     def release_reservation(self, names: AbstractSet[str]) -> None:
-        """Stop counting prunes towards ``policy.max_prune`` that were recorded in advance but will never happen."""
+        """Stop counting these nodes towards ``policy.max_prune``, because their planned prunes did not happen."""
 
         def update_state(state: State) -> None:
             state.pruned = {name: at for name, at in state.pruned.items() if name not in names}

@@ -1,7 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""State access for drivers that use Ansible task files, whose run restarts from the beginning after each step."""
+"""State access for drivers that use Ansible task files.
+
+Such a run stops whenever Ansible must run a task file, and is then replayed from the start. The replay reuses the
+results of earlier state reads and writes.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +36,7 @@ class Replay:
         self._end: Optional[Exception] = None
 
     def fail_further_access(self, error: Exception) -> None:
-        """Make all further state reads and writes raise ``error``, because the run must first perform its next step."""
+        """Make all further state reads and writes raise ``error``. Used when the run stops for an Ansible task."""
         self._end = error
 
     def run_once_and_cache(self, access_once: Callable[[], T]) -> T:

@@ -137,7 +137,7 @@ class State:
         self.unlisted = {}
 
     def merge_unsaved_state(self, own: State) -> None:
-        """Merge in the state that a run could not write earlier, and reset the absence counts."""
+        """Add the state that this run failed to save earlier (``own``), and restart all absence timers."""
         self.reset_polls()
         self.nodes = {**self.nodes, **own.nodes}
         self.pruned = {name: max(at, self.pruned.get(name, at)) for name, at in {**self.pruned, **own.pruned}.items()}
