@@ -55,7 +55,7 @@ NOT_QUERIED = Unreachable(
 
 
 class ConnectionPhase(NamedTuple):
-    """One step in reading a member, such as opening the connection, with advice and a guide for when the step fails."""
+    """One step in connecting to a member, with the advice and the documentation page to show if the step fails."""
 
     name: str
     advice: str
@@ -145,7 +145,7 @@ def report_action_outcomes(problems: Problems, report: OutcomeCallback) -> None:
 
 
 def max_undesired_members_to_query(desired: int) -> int:
-    """Return the maximum number of undesired members to query. A list with more undesired peers is implausible.
+    """Return how many undesired members to query at most, so that an implausibly long member list cannot stall a run.
 
     :param desired: the number of nodes that discovery lists.
     """

@@ -68,13 +68,13 @@ def last_replica_obstacle(only: Iterable[str], accept_loss: Iterable[str]) -> Op
 
 @dataclass(frozen=True)
 class Rules:
-    """The base class of all rules, with the behaviour that link meshes and member tables share.
+    """The base class of the rules that define how nodes join and leave a cluster.
 
     ``reversible``: a pruned live member can be restored by connecting it again.
     ``leaves_itself``: a member can leave safely only through a call on that member.
     ``spreads``: when one member removes a node, all members connected to that member drop the node too.
     ``comes_back``: a pruned node that restarts with its old data becomes a member again.
-    ``by_link``: which of ``connect``, ``disconnect`` and ``list_nodes`` are known to act only on links. User-supplied
+    ``by_link``: which of ``connect``, ``disconnect`` and ``list_nodes`` are known to change only links. User-supplied
     functions are not included, because their effect is unknown.
     """
 
@@ -103,8 +103,7 @@ class Rules:
         """Yield the actions that connect missing nodes, and a refusal for each node that cannot be connected.
 
         :param wanted: the desired nodes that should be in the cluster now.
-        :param staying: the managed nodes that the plan does not prune. Two nodes linked through them count as
-            connected.
+        :param staying: the managed nodes that the plan keeps. Only these count as a path between two nodes.
         """
         raise NotImplementedError
 
@@ -124,7 +123,10 @@ class Rules:
     def _refuse_connects_of_joining_or_leaving_nodes(
         self, wanted: frozenset[str], observation: Observation
     ) -> Iterator[Action]:
-        """Refuse to connect nodes that a member is still adding or dropping, because a connect would have no effect."""
+        """Yield a refusal to connect each node whose join or departure another member is still processing.
+
+        A connect would have no effect until that member has finished.
+        """
         for node in sorted(wanted):
             obstacle = self.member_removal_obstacle(node, observation)
             if obstacle:
@@ -147,21 +149,24 @@ class Rules:
             yield Action(PRUNE, name, Reason.NOT_DESIRED, observer, detail=detail)
 
     def assign_operations(self, actions: Iterable[Action], observation: Observation) -> Iterable[Action]:
-        """Return the actions, each labelled with its member table operation. In a mesh they are returned unchanged."""
+        """Return the actions, each labelled with the operation that performs it, such as promoting a learner.
+
+        Only clusters with a member table have operations, so this default returns the actions unchanged.
+        """
         return actions
 
     def group_into_stages(self, actions: Sequence[Action]) -> tuple[Stage, ...]:
-        """Group the actions into a stage of prunes and a stage of connects.
+        """Split the actions into two stages: all removals (prunes), then all connects.
 
-        Prunes come first, because right after a connect the mesh is still synchronising.
+        Removals come first because they are unsafe while the members are still synchronising after a connect.
         """
         stages = (tuple(action for action in actions if action.kind == kind) for kind in (PRUNE, CONNECT))
         return tuple(filter(None, stages))
 
     def find_actions_to_cancel(self, stage: Stage, observation: Observation) -> Mapping[Action, Obstacle]:
-        """Return the actions of the next stage that are no longer safe, each with the reason.
+        """Return the planned actions in ``stage`` that are no longer safe, each with the reason.
 
-        This is called only for rules that set ``guarded``.
+        This method is called only if the class attribute ``guarded`` is True.
 
         :param observation: the cluster as observed after the previous stage.
         """
@@ -180,7 +185,7 @@ class Rules:
         return Observation(self._views_after_auto_connect(views, gone), observation.unreachable)
 
     def _views_after_auto_connect(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
-        """Predict each member's links once every connected group has become a full mesh, as most systems do unaided."""
+        """Predict each member's links after the members have automatically connected to their peers' peers."""
         predicted = dict(views)
         for island in find_islands(views, Observation(views).members):
             for name in views.keys() & frozenset(island):

@@ -30,8 +30,7 @@ class DeclaredFacts:
 def rules_from_facts(facts: DeclaredFacts) -> Rules:
     """Build the rules for joining and leaving from the option ``facts``, in which the user describes the system.
 
-    The fact ``exclusive`` (members drop a node that lacks some links) is used only if members also connect to their
-    peers' peers automatically, because no known system does the first without the second.
+    The fact ``exclusive`` is ignored unless ``transitive`` is also set, because no known system is only exclusive.
     """
     kind = _rules_class(facts)
     return kind(

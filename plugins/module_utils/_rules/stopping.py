@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rules of maintenance: whether a member may stop now, and whether it has recovered after a stop.
+"""Decides whether a member may be stopped for maintenance, and whether it has recovered afterwards.
 
-Only members that have just responded count as running. A member counts as down only with evidence, because a member
-that the controller cannot reach may still be part of the quorum.
+A member counts as running only if it has just responded. An unreachable member does not automatically count as down,
+because the other members may still reach it.
 """
 
 from __future__ import annotations
@@ -35,9 +35,9 @@ class StopDecision(NamedTuple):
 class StopRules:
     """Decides, from one observation of the cluster, which members may be stopped and which have recovered.
 
-    :param desired: the nodes that the source lists.
+    :param desired: the nodes that discovery lists.
     :param in_maintenance: a description for each member that is in maintenance.
-    :param pending_change: a description of an earlier change to the table that may still take effect.
+    :param pending_change: a description of an earlier membership change that may still take effect.
     """
 
     def __init__(
@@ -120,10 +120,10 @@ class StopRules:
         return why.reason if why else "the source does not list it"
 
     def _other_maintenance_obstacles(self, name: str) -> Iterator[Obstacle]:
-        """Yield an obstacle for each other member of a member table that is in maintenance or drained.
+        """Yield an obstacle for each other member that is in maintenance or drained.
 
-        Only one member may be in maintenance at a time. A drained member counts even without a maintenance record,
-        because a controller with another state directory may have drained it.
+        A cluster with a member table allows only one member in maintenance at a time. A drained member counts even if
+        no maintenance is recorded for it, because another controller may have drained it.
         """
         if not self._table:
             return
@@ -134,12 +134,9 @@ class StopRules:
             yield Obstacle(Reason.MAINTENANCE, f"{other} is drained. {advice}")
 
     def _shard_obstacles(self, name: str, shards: ShardMap) -> Iterator[Obstacle]:
-        """Yield an obstacle if stopping the member would leave its shard with too few replicas.
+        """Yield an obstacle if stopping the member would leave its shard fewer replicas than ``policy.min_tolerance``.
 
-        The limit is ``policy.min_tolerance``.
-
-        Only the shard is checked: a primary fails over to a replica before it stops, so the number of voters stays the
-        same.
+        The quorum of primaries needs no check, because a replica takes over before a primary stops.
         """
         primary = (shards.members[name].primary if name in shards.members else None) or name
         spare = len({primary, *shards.synced_replicas_of_primary(primary)} - {name}) - 1
@@ -176,7 +173,7 @@ class StopRules:
 
     @cached_property
     def _serving_nodes(self) -> frozenset[str]:
-        """The nodes of a mesh that respond, and are neither stopping nor in maintenance."""
+        """The members that respond, and are neither stopping nor in maintenance."""
         views = self._observation.views
         running = frozenset(name for name in self.members.intersection(views) if not views[name].stopping)
         return running.difference(self._in_maintenance)
@@ -195,9 +192,9 @@ class StopRules:
         return frozenset(name for name in serving if len(serving - views[name].connected_peers) <= 1)
 
     def _count_islands_without_node(self, name: str) -> int:
-        """Return the number of disconnected groups that the serving nodes would form if the node ``name`` stopped.
+        """Return how many disconnected groups the running members would form if the member ``name`` stopped.
 
-        The common cases are answered without a graph search, which would otherwise run once for every node.
+        This is called for every member, so the common cases avoid a graph search.
         """
         if len(self._fully_linked_nodes) > (name in self._fully_linked_nodes):
             return 1

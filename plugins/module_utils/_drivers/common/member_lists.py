@@ -174,10 +174,10 @@ class ClusterSnapshot(Generic[R]):
 
     @cached_property
     def isolated_member_ids(self) -> frozenset[str]:
-        """The ids of the members that respond to the driver, but lack a quorum or are unreachable for other voters.
+        """The ids of the members that respond to the driver, but are cut off from the rest of the cluster.
 
-        A member whose registered peer URL is outdated is included, although it still votes over its outgoing
-        connections. The leader cannot send it a snapshot, so once it needs a snapshot it never catches up.
+        These are voters without a quorum, and members that the other voters cannot reach. A member with an outdated
+        peer URL is included even though it can still vote, because the leader cannot send it a snapshot to catch up.
         """
         proven = {member_id for member_id, report in self.responding_reports.items() if report.proven}
         member_ids = set()
@@ -295,10 +295,9 @@ class ClusterSnapshot(Generic[R]):
     def _is_node_distinct_from_member(self, node: str, member: Member) -> bool:
         """Return True if an unreachable desired node is certainly a different server than this member.
 
-        Two conditions must hold: the node's host refuses the connection, and the node's name differs from the name that
-        discovery uses for the member. The member's discovery name is either stored from an earlier run, or taken to be
-        its name in the cluster if that is true of all responding members. An IP address is never compared with a host
-        name.
+        The node's host must have refused the connection, and discovery must know the member by a name other than the
+        node's. That name is taken from an earlier run. If none is stored, the member's name in the cluster is used,
+        provided that discovery and the cluster agree on the names of all responding members.
         """
         if node not in self.refusing:
             return False
@@ -315,7 +314,7 @@ class ClusterSnapshot(Generic[R]):
         )
 
     def _unresponsive_nodes_on_hosts(self, hosts: Iterable[str]) -> list[str]:
-        """Return the desired nodes that did not respond as members and are on one of the given hosts."""
+        """Return the desired nodes on the given hosts that did not respond as members of this cluster."""
         places = {normalize_host(place) for host in hosts for place in (host, *self.addresses.get(host, ()))}
         return [
             node for node, addresses in self.silent.items() if not places.isdisjoint(map(normalize_host, addresses))
@@ -406,9 +405,9 @@ def _first_dns_labels(names: Iterable[str]) -> set[str]:
 
 
 def _has_client_port(member: Member, ports: NodePorts) -> bool:
-    """Return True if one of the member's URLs has the desired node's client port, or if that port is unknown.
+    """Return True if the desired node's client port is unknown or appears in one of the member's URLs.
 
-    Peer URLs count too, because users sometimes list a peer port by mistake.
+    The member's peer URLs are searched too, because users sometimes give a peer port as the client port.
     """
     return not ports.client or ports.client in ports_in_urls((*member.clients, *member.peers))
 
@@ -420,6 +419,6 @@ def _has_peer_port(member: Member, ports: NodePorts) -> bool:
 def _is_only_member_on_host(members: Sequence[Member], member: Member, _ports: NodePorts) -> bool:
     """Return True if no other member runs on this member's host.
 
-    A desired node on such a host is matched to the member even if the ports differ, because a port may be forwarded.
+    A desired node on that host is then assumed to be this member, even if port forwarding makes their ports differ.
     """
     return all(set(member.hosts).isdisjoint(other.hosts) for other in members if other.id != member.id)

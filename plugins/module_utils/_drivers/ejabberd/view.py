@@ -123,9 +123,9 @@ def parse_view(observer: str, answer: Any) -> View:
 
 
 def _parse_under_replicated(answer: Any, down: frozenset[str], observer: str) -> frozenset[tuple[str, str]]:
-    """Parse a member's list of Mnesia tables with too few replicas into ``(node that holds a replica, table)`` pairs.
+    """Parse the Mnesia tables that have too few replicas into ``(node that holds a replica, table)`` pairs.
 
-    A table is included only if the reporting member holds a replica, or if all its replicas are on nodes that are down.
+    Each member reports the tables that it holds itself, plus the tables whose replicas are all on stopped nodes.
     """
     if not isinstance(answer, list) or not all(isinstance(one, tuple) and len(one) == 2 for one in answer):
         raise UnreachableError("the member returned a malformed list of table replicas")

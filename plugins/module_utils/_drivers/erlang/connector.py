@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Connects Erlang nodes in batches. If a node cannot get all its links otherwise, it is made to leave and rejoin."""
+"""Connects Erlang nodes in batches, and makes a node leave and rejoin when that is the only way to repair its links."""
 
 from __future__ import annotations
 

@@ -3,9 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Detects whether an Erlang node belongs to a RabbitMQ or Mnesia cluster, which keeps its own member table.
 
-The query for a node's peers also reports whether the node may have such a table, and a second call then reads the
-table. Neither call loads a module on the node. Only the request to RabbitMQ's node monitor can block, and it has a
-timeout. A node whose Mnesia is stopped is detected through the schema of the members on which Mnesia runs.
+The query for a node's peers also checks whether RabbitMQ or Mnesia is loaded. If so, a second call reads the member
+table. Neither call loads code on the node or can block indefinitely. A node on which Mnesia is stopped is still
+detected, because the other members list it in their schema.
 """
 
 from __future__ import annotations

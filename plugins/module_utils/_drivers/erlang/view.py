@@ -149,8 +149,8 @@ def view_from_state(
 ) -> View:
     """Build a member's view (its list of peers) from the connections that it reported.
 
-    Visible nodes count as peers. Hidden nodes count only if they are desired, because the rest are remote shells and
-    controllers. If the member itself is hidden, Erlang reports all its connections as hidden, so all of them count.
+    All visible nodes count as peers. A hidden node counts only if it is desired, which excludes tools such as remote
+    shells. On a member that is itself hidden, Erlang reports every connection as hidden, so there they all count.
     """
     hidden = state.hidden - {own_name} if state.is_hidden else state.hidden & desired
     return View(

@@ -42,7 +42,10 @@ _SNAPSHOT_MAX_AGE = 600.0
 
 
 def _check_member_ids(option: str, value: Sequence[str]) -> None:
-    """Check that the option ``lost`` contains only member ids. A name could also match a lost member's replacement."""
+    """Check that the option ``lost`` contains only member ids.
+
+    Names are rejected, because a new, healthy member may have the same name as the lost member that it replaced.
+    """
     for one in value:
         if not _MEMBER_ID.fullmatch(one.strip()):
             raise OptionError(option, f"{one!r} is not a member id: use the first column of etcdctl member list")

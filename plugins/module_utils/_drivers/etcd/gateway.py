@@ -61,7 +61,7 @@ class NoQuorumError(NoReplyError):
 class AccessSettings:
     """The TLS settings and the credentials for all members.
 
-    ``voters``: the clients of the members that have accepted a login. Learners refuse logins and need a voter's token.
+    ``voters``: the gateways at which a login succeeded. Learners refuse logins, so they are sent a voter's token.
     """
 
     tls: Optional[TlsSettings] = None

@@ -154,8 +154,8 @@ class MemberAddressing:
     def _new_member_peer_port(self, node: Node) -> Optional[int]:
         """Return the port for a new member's peer URL, or None if it cannot be derived.
 
-        A configured peer port takes precedence. If the node has a non-default client port, and all members have the
-        same offset between client and peer port, that offset is added to the node's client port. The default is 2380.
+        A configured peer port is used if there is one. A node with the default client port gets 2380. Any other node
+        gets its client port plus the offset between client and peer port, which must be the same on all members.
         """
         configured: Optional[int] = self.config["peer_port"] or node.peer_port
         client = self._new_member_client_port(node)
@@ -194,7 +194,10 @@ class MemberAddressing:
         return name if "." in name else node_host(node)
 
     def _choose_client_host(self, node: Node, peer_host: str) -> str:
-        """Return the host for a node's client URL: the peer host, if the members use one host for both URLs."""
+        """Return the host for a node's client URL.
+
+        If every member has the same host in its client URL and its peer URL, this is normally ``peer_host``.
+        """
         has_one_host = all(
             set(hosts_in_urls(one.peers)) == set(hosts_in_urls(one.clients)) for _node, one in self.examples
         )
@@ -206,7 +209,10 @@ class MemberAddressing:
         )
 
     def _has_peer_network(self) -> bool:
-        """Return True if most members' peer URLs are not at their discovered addresses, as with a peer-only network."""
+        """Return True if the members seem to use a separate network for peer traffic.
+
+        This is assumed if most members have a peer URL that differs from the name and address found by discovery.
+        """
         at_node = {member.id for node, member in self.examples if self._urls_point_to_node(node, member.peers)}
         return 2 * len(at_node) < len({member.id for _node, member in self.examples})
 

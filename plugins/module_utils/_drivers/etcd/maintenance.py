@@ -19,7 +19,10 @@ from .replies import id_to_decimal
 
 
 def readiness_from_table(table: Optional[MemberTable]) -> Readiness:
-    """Report that the leader must transfer leadership before it stops, provided that another voter can take over."""
+    """Return the maintenance status, in which the leader is marked as having to transfer leadership before it stops.
+
+    The leader is not marked if no other voter is running.
+    """
     return (
         Readiness(active=frozenset({table.leader})) if table and table.leader and _next_leader(table) else Readiness()
     )
@@ -34,9 +37,10 @@ async def hand_over_leadership(members: EtcdMembers, leader: Node, table: Member
 
 
 def _next_leader(table: MemberTable) -> Optional[MemberEntry]:
-    """Return the voter that should become leader: the first running voter in name order, other than the leader.
+    """Return the voter that should become leader: the first running voter by name, other than the leader.
 
-    A rolling restart proceeds in name order, so that voter is normally restarted already and the leader changes once.
+    A rolling restart also goes by name. The chosen voter has therefore usually been restarted already, and does not
+    have to transfer leadership again.
     """
     return min(
         (entry for entry in table.running_voters if entry.name != table.leader), key=lambda one: one.name, default=None

@@ -200,10 +200,9 @@ class EtcdMembers:
 
 
 def _should_read_peer_metrics(status: Status, members: Sequence[Member]) -> bool:
-    """Return True if this member is one of the two voters whose metrics are read to find unreachable peers.
+    """Return True if this member is one of the first two voters, whose metrics show which peers are unreachable.
 
-    Reading metrics is expensive. Two voters are enough, because even if one is itself the unreachable member, the other
-    reports it.
+    Metrics are expensive, so only two voters are read. If one of the two is cut off, the other reports that.
     """
     return len(members) > 1 and status.member in [member.id for member in members if member.voter][:2]
 

@@ -80,9 +80,8 @@ def parse_alarms(reply: Mapping[str, Any]) -> frozenset[Alarm]:
 def parse_connected_peers(metrics: str) -> frozenset[str]:
     """Return the ids of the peers that a member is connected to, according to its metrics.
 
-    A killed peer is missing at once. So is a peer that does not listen at its registered peer URL, even if it has
-    connected to the member. A peer that stops sending is missing after 5 s on 3.4.23, but on 3.5.30 only once its TCP
-    connections fail.
+    The metrics omit a peer as soon as it is killed. They also omit a peer that does not listen at its registered peer
+    URL. A frozen peer is omitted after 5 s on etcd 3.4.23, but on 3.5.30 only when its TCP connections fail.
     """
     return frozenset(f"{int(remote, 16):x}" for remote in _ACTIVE_PEER_METRIC.findall(metrics))
 
@@ -107,7 +106,7 @@ def _parse_urls(value: Any) -> tuple[str, ...]:
 
 
 def id_to_decimal(member_id: str) -> str:
-    """Convert a hexadecimal id to the decimal string that requests need."""
+    """Convert a hexadecimal member id to decimal, the form that etcd's JSON gateway expects."""
     return str(int(member_id, 16))
 
 

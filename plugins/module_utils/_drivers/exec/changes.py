@@ -194,8 +194,8 @@ def _why_prune_failed(
 ) -> Optional[str]:
     """Return why the removal of a node failed, or None if it succeeded.
 
-    The member on which the command ran must respond afterwards. If that member is being removed too, a response from
-    any other member is enough.
+    To confirm the removal, the member that ran the disconnect command must still respond. If that member was removed as
+    well, any other member may confirm it.
     """
     listing = [observer for observer in sorted(views) if action.node in views[observer].peers]
     if listing:

@@ -93,7 +93,7 @@ class ExecMembers:
         return self._observed
 
     def is_responding(self, name: str) -> bool:
-        """Return True unless the member was queried and failed to return its list of peers."""
+        """Return False if the query for the member's peers failed. An unqueried member counts as responding."""
         return name not in self._unreachable
 
     def has_member_become_unreachable(self, seen: Observation) -> bool:
@@ -101,7 +101,7 @@ class ExecMembers:
         return not self._answered.isdisjoint(seen.unreachable)
 
     def may_be_desired_node(self, name: str) -> bool:
-        """Return True if a member that looks undesired may be a desired node under another name."""
+        """Return True if this undesired name may be the cluster's name for a desired node."""
         return name in self._possible_aliases
 
     async def run_command(self, template: CommandTemplate, observer: str, node: Optional[str] = None) -> bytes:
@@ -203,16 +203,16 @@ def _is_ip(host: str) -> bool:
 
 
 def lists_only_foreign_names(listings: Mapping[str, ListedNames], desired: frozenset[str]) -> bool:
-    """Return True if no member lists any desired node, which suggests that discovery uses other names than the cluster.
+    """Return True if no member lists any desired node, which suggests that discovery names the nodes differently.
 
-    At least two members must have returned a list, because a single member may really have only undesired peers.
+    One list is not enough evidence, because all peers of that member may really be undesired. Two are required.
     """
     listed = [listing.names for listing in listings.values()]
     return len(listed) > 1 and all(listed) and all(names.isdisjoint(desired) for names in listed)
 
 
 def describe_foreign_names(listing: ListedNames) -> Unreachable:
-    """Explain that a member's list is ignored because no member lists a discovered name."""
+    """Explain that a member's list is ignored because the cluster and discovery seem to name all nodes differently."""
     first = ", ".join(sorted(listing.names)[:3])
     return Unreachable(
         f"it lists {first}, and no member lists a discovered name: check whether the cluster uses other names"
@@ -220,9 +220,9 @@ def describe_foreign_names(listing: ListedNames) -> Unreachable:
 
 
 def find_renamed_members(listings: Mapping[str, ListedNames], desired: frozenset[str]) -> dict[str, frozenset[str]]:
-    """Find the members that the cluster seems to know under another name than discovery does.
+    """Find the members that the cluster seems to know by a different name than discovery does.
 
-    Such a member's name is missing from its own list, although other members do list themselves.
+    A member is suspected if its discovered name is missing from its own list, while other members do list themselves.
 
     :param listings: the output of ``list_nodes`` for each desired node.
     :returns: the possible cluster names of each such member: the live nodes in its list that discovery does not know.

@@ -26,7 +26,10 @@ class ClusterGrouping:
 
     @cached_property
     def forgotten_nodes(self) -> frozenset[str]:
-        """The removed nodes that still consider themselves members: they lack a quorum, and the majority omits them."""
+        """The nodes that were removed from the cluster but still consider themselves members.
+
+        Such a node has no quorum, and is missing from the member list of a node that has a quorum.
+        """
         proven = [view for view in self.responding.values() if has_quorum(view)]
         return frozenset(
             name
@@ -41,10 +44,10 @@ class ClusterGrouping:
 
     @cached_property
     def main_cluster_view(self) -> RabbitView:
-        """The status and member list of one node that represents the managed (main) cluster.
+        """The status and member list of the node that represents the managed (main) cluster.
 
-        If all nodes are standalone, a node with data or with the most definitions is chosen, because the other nodes
-        lose their data and definitions when they join.
+        If all nodes are standalone, the others will join this node and lose their contents. A node with data is
+        therefore preferred, and then the node with the most definitions (users, policies and so on).
         """
         return max(
             self.responding_node_views.values(),
@@ -108,10 +111,10 @@ class ClusterGrouping:
 
     @cached_property
     def view_from_equally_ranked_cluster(self) -> Optional[RabbitView]:
-        """The status of a node in a rival cluster, which has an equal claim to be the managed cluster, or None.
+        """The status of a node whose cluster ties with the managed cluster, or None if there is no tie.
 
-        The two clusters must rank equally by data and size. A standalone node is a rival only if it cannot join,
-        because it has data or has definitions that the managed cluster lacks.
+        Two clusters tie if they have the same size, and both or neither hold data. A standalone node that could join
+        without losing data or definitions is ignored.
         """
         equal = (
             view
@@ -128,11 +131,11 @@ class ClusterGrouping:
 
 
 def is_same_cluster(one: RabbitView, other: RabbitView) -> bool:
-    """Return True if two nodes list a common member and are not known to be in different clusters.
+    """Return True if two nodes belong to the same cluster.
 
-    Cluster IDs are compared too, because a node that lost its disk starts a new cluster under its old name. Two nodes
-    that list each other always count as one cluster, because Khepri can take back a node with an empty disk while that
-    node still has a different cluster ID.
+    Nodes that list each other always do, even if their cluster IDs differ, as happens when Khepri takes back a node
+    with an empty disk. Otherwise they need a common member and the same cluster ID, if both have one. A common member
+    is not enough, because a node that lost its disk starts a new cluster under its old name.
     """
     if one.observer in other.peers and other.observer in one.peers:
         return True
@@ -155,7 +158,7 @@ def is_majority(view: RabbitView, peers: frozenset[str]) -> bool:
 
 
 def has_quorum(view: RabbitView) -> bool:
-    """Return True if the node has just proved that it reaches a majority of its cluster's members."""
+    """Return True if the node's quorum check reached a majority of the members and, with Khepri, the leader."""
     return view.has_leader and is_majority(view, view.reached or frozenset())
 
 
@@ -165,7 +168,11 @@ def is_cut_off_from_majority(view: RabbitView) -> bool:
 
 
 def may_hold_queue_data(view: RabbitView) -> bool:
-    """Return True unless a standalone node has no messages, or the node's cluster is known to have no queues."""
+    """Return True if the node may hold messages.
+
+    A standalone node reports this directly. A cluster member may hold messages unless its cluster is known to have no
+    queues or streams.
+    """
     if not view.peers:
         return bool(view.data)
     return view.definitions is None or any(one.kind in ("queue", "stream") for one in view.definitions)

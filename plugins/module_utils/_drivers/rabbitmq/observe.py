@@ -197,7 +197,10 @@ class ClusterObserver:
 
 
 def _has_stale_member_list(inactive: RabbitView, main: RabbitView) -> bool:
-    """Return True if a stopped or booting node still lists a cluster that has a quorum and has removed the node."""
+    """Return True if a stopped or booting node was removed from the cluster, but still lists members of it.
+
+    The removal is trusted only if the cluster has a quorum.
+    """
     was_forgotten = has_quorum(main) and main.peers and inactive.observer not in main.members
     return bool(was_forgotten and inactive.state in ("stopped", "booting") and inactive.peers & main.members)
 
@@ -208,7 +211,7 @@ def _nodes_reached_by_main_cluster(layout: ClusterGrouping) -> frozenset[str]:
 
 
 def _mark_non_members_down(layout: ClusterGrouping) -> Views:
-    """Return the member lists, marking a member as down if the node with its name now runs outside the cluster.
+    """Return the member lists, marking as down each listed member that now runs outside the cluster.
 
     An example is a member that lost its disk and now runs alone under its old name.
     """

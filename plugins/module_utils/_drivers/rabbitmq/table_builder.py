@@ -195,7 +195,7 @@ def _build_table_entry(name: str, layout: ClusterGrouping, departing: Optional[D
 
 
 def _describe_queue_faults(replicas: ReplicaStatus, main: RabbitView, joining: frozenset[str]) -> Iterator[str]:
-    """Describe the queues and streams that tolerate fewer node failures than their number of replicas suggests."""
+    """Yield messages about faulty replicas of quorum queues and streams, except faults that the plan will fix."""
     if replicas.error:
         yield f"the state of the quorum queues and streams is unknown: {replicas.error}. {_IF_SLOW}"
     if any(one.problem == "not_member" and one.node in main.members for one in replicas.problems):
@@ -212,7 +212,7 @@ def _describe_queue_faults(replicas: ReplicaStatus, main: RabbitView, joining: f
 
 
 def _describe_minor_faults(views: Collection[RabbitView]) -> Iterator[str]:
-    """Describe the problems that impair the cluster but do not reduce the number of node failures it tolerates."""
+    """Yield a message for resource alarms, for mixed RabbitMQ versions, and for members in maintenance mode."""
     alarms = sorted(frozenset().union(*(view.alarms for view in views)))
     if alarms:
         yield f"RabbitMQ blocks publishers, because a member has raised an alarm for {' and '.join(alarms)}"

@@ -213,8 +213,8 @@ class ClusterChanger:
         original target, so one of these conditions must hold:
 
         - The original target is running again.
-        - The migration was emptying a departing primary. The target then owned slots, so a replica with all its keys
-          has taken over.
+        - The migration was draining a primary. A drain only targets primaries that own slots, so the original
+          target has failed over to a replica that has its keys.
         - ``policy.accept_loss`` covers the slots.
         """
         was_drain = migration.source not in self._shards.desired and not self._rules.rebalance

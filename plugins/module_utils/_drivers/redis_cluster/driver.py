@@ -250,7 +250,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
 def _look_up_member_id_and_dead_flag(table: Optional[MemberTable], name: str) -> Optional[tuple[str, bool]]:
     """Return a member's id and whether it is dead, or None if the table has no member of this name.
 
-    A planned removal is valid only as long as neither value has changed.
+    If either value has changed since planning, the member's removal must not go ahead.
     """
     entry = table.by_name.get(name) if table else None
     return (entry.id, entry.state == DEAD) if entry else None

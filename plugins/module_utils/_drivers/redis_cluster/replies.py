@@ -50,10 +50,10 @@ class ClusterNodesLine(NamedTuple):
 
     @property
     def has_bus_link(self) -> bool:
-        """Whether the reporting node has a working cluster bus link to the node of this line.
+        """Whether the node that ran CLUSTER NODES has a working cluster bus link to the node that this line describes.
 
-        The flag ``fail`` alone does not count as a broken link, because it stays set for a while after a node has
-        returned.
+        The flag ``fail`` alone does not mean a broken link, because the flag stays set for a while after a node is
+        back.
         """
         if "fail" in self.flags and self.awaits_pong:
             return False

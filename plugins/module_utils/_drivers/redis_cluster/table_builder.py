@@ -40,7 +40,7 @@ _NOT_FLAGGED = "a majority of the primaries has not flagged it as failed, which 
 def merge_member_lists(reports: Iterable[NodeReport]) -> Optional[NodeReport]:
     """Choose the cluster that has the most responding nodes, and return the union of its members' lists.
 
-    The union is needed because gossip spreads a node back to all members as long as one member still lists it. If all
+    A node counts as a member while any member lists it, because gossip will add it back to the other lists. If all
     nodes are empty, one of them is chosen as the start of a new cluster.
 
     :returns: None if no node responded, or if two clusters have equally many nodes.
@@ -107,7 +107,7 @@ def _line_with_current_address(number: str, reports: Sequence[NodeReport]) -> Cl
 def has_lost_address(number: str, reports: Iterable[NodeReport]) -> bool:
     """Return True if most of the members that list the node with id ``number`` flag it as ``noaddr``.
 
-    The flag means that a node with another id answers at its address, as happens after a restart without the disk.
+    The flag means that a different node id now answers at that address, for example after a restart with an empty disk.
     """
     flagged = ["noaddr" in report.lines[number].flags for report in reports if number in report.lines]
     return 2 * sum(flagged) > len(flagged)
@@ -241,8 +241,8 @@ class TableBuilder:
     def _replica_has_data(self, replica: NodeReport, primary: MemberEntry) -> bool:
         """Return True if a replica still holds the data of its primary.
 
-        A replica reconnects to its primary's address, whichever node answers there. If that node is empty, the replica
-        synchronises with it after a few seconds and so loses its own data.
+        If an empty node starts at the primary's address, the replica synchronises with that node within seconds and
+        loses the data.
         """
         if primary.state == RUNS:
             return replica.is_synced
@@ -317,8 +317,8 @@ class TableBuilder:
     def _find_open_migration(self) -> tuple[Optional[Migration], str]:
         """Return the slot migration that an interrupted run left unfinished, or a message if another tool started it.
 
-        This driver migrates the source node's highest slots, several at a time, whereas redis-cli migrates the lowest
-        slots, one at a time. The slot numbers therefore show which tool started a migration, without any stored state.
+        The slot numbers show which tool started a migration. This driver moves a node's highest slots, several at a
+        time. redis-cli moves the lowest slots, one at a time.
         """
         primaries = {
             number: report.own_cluster_nodes_line
@@ -378,8 +378,8 @@ def _union_of_slot_sets(sets: Iterable[int]) -> int:
 def _describe_missing_quorum(entries: Sequence[MemberEntry]) -> str:
     """Return a message if too few primaries are running to form a majority, and otherwise an empty string.
 
-    The check guards against changing one side of a network partition. It is skipped if all stopped members have lost
-    their data, because those members cannot be running on the other side of a partition.
+    Without a majority, the running nodes may be one side of a network partition. That is ruled out, and the check
+    skipped, if every missing member is known to have lost its data.
     """
     voters = [entry for entry in entries if entry.voter]
     running = sum(entry.state == RUNS for entry in voters)

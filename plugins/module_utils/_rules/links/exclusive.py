@@ -1,9 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rules for a mesh in which a single missing link cannot be added, so the member must leave and rejoin.
+"""Rules for a mesh in which a member that lacks a link must leave and rejoin to get it back.
 
-In such a mesh, members connect to their peers' peers automatically, and disconnect nodes that lose some of their links.
+The members of such a mesh connect to their peers' peers automatically. They also disconnect any node that loses one of
+its links, so a missing link cannot be added on its own.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ from .transitive import MeshIsland, TransitiveRules, merge_islands
 
 class ExclusiveRules(TransitiveRules):
     def member_removal_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
-        """Never block a removal because of an unsynchronised link.
+        """Return None: a half-established link to a node never blocks the node's removal in this kind of mesh.
 
         These rules treat such a link as missing, and repair it by making the member leave and rejoin.
         """

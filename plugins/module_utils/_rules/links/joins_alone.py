@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Rules for systems in which all members share one member list, and joining deletes the joining node's data.
 
-The list includes members that are down. A node joins only if it has no peers and no data, and only if one cluster is
-larger than all others. Nodes that cannot join are reported to the operator. No node joins while members disagree on the
-membership.
+Only an empty, standalone node may join, and it joins the largest cluster. No node joins while two clusters tie for
+largest, or while members disagree on the membership. A member that is down stays in the list.
 """
 
 from __future__ import annotations
@@ -131,7 +130,10 @@ class _JoinPlanner:
         return node in self._wanted and node in self._views
 
     def _main_island(self) -> Optional[IslandNodes]:
-        """Return the cluster that other nodes should join: the single largest, or the first node if all are empty."""
+        """Return the cluster that other nodes should join, which is the largest. Return None if there is a tie.
+
+        If no cluster exists yet, the first empty node that may join is used to start one.
+        """
         if not self._clusters:
             first = next(filter(self._may_join, self._empty_nodes), None)
             return (first,) if first else None
@@ -211,7 +213,10 @@ class _JoinPlanner:
         )
 
     def _refuse_unreachable_nodes(self, main: Optional[IslandNodes]) -> Iterator[Action]:
-        """Yield refusals to add unreachable nodes. Those that are already members reconnect by themselves."""
+        """Yield a refusal for each unreachable node that has yet to join.
+
+        An unreachable node that is already a member needs no action, because it reconnects by itself.
+        """
         for node in sorted(self._wanted - self._views.keys()):
             lacking = [name for name in main or () if name in self._views and node not in self._views[name].peers]
             if lacking:

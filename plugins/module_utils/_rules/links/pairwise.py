@@ -34,12 +34,12 @@ class PairwiseRules(Rules):
             yield from plan_connects_for_unreachable_node(node, observers, observation)
 
     def _views_after_auto_connect(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
-        """Return the members' links unchanged, because these members do not connect to each other automatically."""
+        """Return the members' links unchanged, because in a pairwise mesh members never add links by themselves."""
         return views
 
 
 def connect_pairs(answering: Sequence[str], views: Mapping[str, View]) -> Iterator[Action]:
-    """Yield one connect for each missing link, made by a node that lacks it. The calls are spread evenly."""
+    """Yield one connect action for each missing link, spreading the calls evenly over the members."""
     all_nodes = frozenset(answering)
     for row, name in enumerate(answering):
         view = views[name]
@@ -57,9 +57,9 @@ def connect_pairs(answering: Sequence[str], views: Mapping[str, View]) -> Iterat
 def plan_connects_for_unreachable_node(
     node: str, observers: Sequence[str], observation: Observation
 ) -> Iterator[Action]:
-    """Yield the connects for a node that the controller cannot reach, since a member may still reach it.
+    """Yield actions that make the members connect to a node that the controller cannot reach, as they still might.
 
-    A node that accepted the connection but never responded is refused instead.
+    If the node seems frozen (it accepted the controller's connection but never responded), yield a refusal instead.
     """
     why = observation.unreachable.get(node)
     if why and why.silent and observers:
@@ -75,7 +75,7 @@ def _build_connect_action(node: str, observer: str, view: View) -> Action:
 
 
 def _build_connect_actions(nodes: Sequence[str], observer: str, view: View) -> Iterable[Action]:
-    """Build the connect actions for many nodes at once. This is optimised for plans with half a million actions."""
+    """Build the actions that connect ``observer`` to each of ``nodes``, fast enough for half a million actions."""
     if view.down:
         return [_build_connect_action(node, observer, view) for node in nodes]
     template = _build_connect_action("", observer, view)

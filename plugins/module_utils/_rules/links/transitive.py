@@ -35,9 +35,9 @@ class TransitiveRules(Rules):
             yield from self._connect_unreachable(node, hub, answering, observation)
 
     def _islands(self, mesh: Sequence[str], views: Mapping[str, View], staying: frozenset[str]) -> list[MeshIsland]:
-        """Group the responding desired nodes into islands (connected groups).
+        """Group the responding desired nodes into islands (connected groups), largest first.
 
-        The island with the most nodes that need not leave and rejoin comes first.
+        Nodes that must leave and rejoin do not count towards an island's size.
         """
         wanted = frozenset(mesh)
         parts = (tuple(name for name in part if name in wanted) for part in find_islands(views, staying))

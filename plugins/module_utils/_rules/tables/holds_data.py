@@ -100,7 +100,7 @@ class DataTableRules(VotingRules):
 def _why_join_may_create_second_cluster(discovery: Discovery, observation: Observation) -> Optional[Obstacle]:
     """Return an obstacle if a join would create a new cluster although one may already exist.
 
-    An existing cluster cannot be ruled out while a listed node does not respond or the discovery is partial.
+    An unresponsive node may belong to an existing cluster. So may a node that an incomplete discovery left out.
     """
     if observation.member_table and len(observation.member_table.entries) > 1:
         return None

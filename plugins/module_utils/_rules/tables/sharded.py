@@ -31,10 +31,10 @@ _NO_LIST = Obstacle(Reason.NO_QUORUM, "no member returned a member list")
 
 @dataclass(frozen=True)
 class ShardedRules(VotingRules):
-    """The rules of a sharded cluster.
+    """The rules for changing the members, replicas and hash slots of a sharded cluster.
 
-    ``repair_command``: the system's command that assigns slots to stray keys. The other fields hold the user's options
-    of the same names.
+    ``repair_command`` is the system's own repair command, for use in advice. ``accept_loss``, ``replicas``,
+    ``rebalance`` and ``create`` hold the user's options of the same names.
     """
 
     guarded: ClassVar[bool] = False  # the driver calls why_step_is_unsafe itself, under its lock in the cluster
@@ -46,9 +46,9 @@ class ShardedRules(VotingRules):
     repair_command: str = "the system's repair tool"
 
     def is_settled(self, called_member: str, observation: Observation) -> bool:
-        """Return True if an unanswered command that was sent to the member ``called_member`` can no longer take effect.
+        """Return True if a command that ``called_member`` never answered can no longer take effect.
 
-        A node runs a command as soon as it reads it, so only a frozen node could still run the command later.
+        Nodes run commands as soon as they read them. Only a frozen node could still have the command waiting.
         """
         table = observation.member_table
         return table is not None and not any(
@@ -168,7 +168,10 @@ class ShardedRules(VotingRules):
         return None
 
     def replica_limit(self, shards: ShardMap) -> int:
-        """Return the target number of replicas per primary: as configured, or else the most that any primary has."""
+        """Return the target number of replicas per primary.
+
+        This is the option ``replicas`` if set, and otherwise the highest number of replicas that a primary has now.
+        """
         if self.replicas is not None:
             return self.replicas
         return max((len(shards.replicas_of_primary(name)) for name in shards.slot_counts_by_primary), default=0)
@@ -228,7 +231,10 @@ class ShardedRules(VotingRules):
         )
 
     def _dead_primary_obstacle(self, entry: MemberEntry, table: MemberTable) -> Optional[Obstacle]:
-        """Return why a dead primary that still owns slots is kept. Removing it would also prevent its failover."""
+        """Return why a dead primary that still owns slots may not be removed, or None if it may.
+
+        A replica must take over first, because failover is impossible once the primary is removed.
+        """
         member = get_shard_map(table).members[entry.name]
         if entry.state != DEAD or not member.slots:
             return None
@@ -439,7 +445,7 @@ def _shard_changed_obstacle(name: str) -> Obstacle:
 
 
 def _choose_member_to_call(table: MemberTable, node: str) -> str:
-    """Choose the running member that receives the command for a step on ``node``, preferring another primary."""
+    """Choose the running member through which to change ``node``. Other members are preferred, primaries first."""
     running: Sequence[MemberEntry] = [entry for entry in table.entries if entry.state == RUNS]
     return min(running, key=lambda entry: (entry.name == node, not entry.voter, entry.name)).name
 

@@ -36,9 +36,10 @@ class VotingRules(Rules):
     drain: bool = False
 
     def is_settled(self, called_member: str, observation: Observation) -> bool:
-        """Return True if a change that was requested from the member ``called_member`` can no longer happen.
+        """Return True if a change request that ``called_member`` never answered can no longer take effect.
 
-        Once the cluster has committed a later request, only an unresponsive member could still forward the change.
+        The cluster must have committed a later request. ``called_member`` must also be running, dead or removed,
+        because a frozen member could still wake up and forward the change.
         """
         table = observation.member_table
         if not table or table.blocker:

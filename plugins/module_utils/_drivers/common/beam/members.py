@@ -89,7 +89,7 @@ class BeamMembers:
         return frozenset(self._desired)
 
     def clear_cache(self) -> None:
-        """Discard cached data that may be stale in a new round, such as credentials."""
+        """Discard the transport's cached data, such as Kubernetes credentials, which may have expired."""
         self._opener.transport.clear_cache()
 
     def close_connections_except(self, names: AbstractSet[str]) -> None:

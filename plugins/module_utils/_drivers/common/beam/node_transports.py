@@ -66,7 +66,7 @@ class Transport:
         )
 
     def clear_cache(self) -> None:
-        """Discard cached data that may be stale in a new round."""
+        """Discard cached data that may have expired, such as credentials. The default transport caches nothing."""
 
     async def close(self) -> None:
         """Release the transport's resources after all connections are closed."""

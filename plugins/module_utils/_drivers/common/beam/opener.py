@@ -111,6 +111,6 @@ class ConnectionOpener:
 
 
 def connection_phases(config: Mapping[str, Any]) -> Sequence[ConnectionPhase]:
-    """Return the steps needed to connect to a member and read it, which depend on the driver's options."""
+    """Return the steps of connecting to a member. The driver's options decide on the port-forward and epmd steps."""
     forward = (_FORWARD_PHASE,) if config["transport"] == PORT_FORWARD else ()
     return (*forward, *(() if config["port"] else (_EPMD_PHASE,)), *_NODE_PHASES)

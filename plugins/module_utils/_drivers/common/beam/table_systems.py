@@ -1,11 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The Erlang applications that keep their own member table, so that being connected does not make a node a member.
+"""Describes RabbitMQ and Mnesia, two Erlang applications that keep their own member table.
 
-Disconnecting a node does not remove it: the other members see a network partition (on RabbitMQ 3.10,
-``global:disconnect()`` on a member forces a restart of its application). Connecting a node that is not in the table, or
-that was partitioned, does not add it. For Mnesia, a new connection does no harm.
+Connecting or disconnecting a node does not change that table. The other members treat a disconnect as a network
+partition, and on RabbitMQ 3.10 ``global:disconnect()`` forces the application to restart. A connect neither adds a node
+nor heals a partition, although it is harmless for Mnesia.
 """
 
 from __future__ import annotations
