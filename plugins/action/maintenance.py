@@ -62,7 +62,7 @@ class ActionModule(ModuleAction):
 
     @property
     def _runs_for_another_host(self) -> bool:
-        """Whether the task targets a host other than the topology's host. If so, its connection must not be used."""
+        """Whether the task runs on an inventory host other than the one that defines the topology."""
         target = self._task.delegate_to or self._variables["inventory_hostname"]
         return self._topology_host is not None and self._topology_host.name != target
 

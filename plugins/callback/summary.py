@@ -49,7 +49,7 @@ class CallbackModule(Default):
             super().v2_playbook_on_play_start(play)
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
-        """Print the task's name only with -v. Otherwise Ansible still prints it above the first visible result."""
+        """Print each task name with -v. Without -v, a name appears only if its task prints a result."""
         if not self._is_quiet:
             super().v2_playbook_on_task_start(task, is_conditional)
 

@@ -118,7 +118,9 @@ def _parse_names_by_observer(argument: str, value: Any) -> dict[str, frozenset[s
 
 
 def _discoveries_from_confirmed_argument(discovery: Discovery, policy: Policy, confirmed: Any) -> tuple[Discovery, ...]:
-    """Return copies of the discovery, to stand in for the earlier polls that confirm a removal.
+    """Turn the argument ``confirmed`` into the earlier polls that the planner requires before it removes a member.
+
+    Each of these polls is a copy of the current discovery.
 
     :param confirmed: the number of polls that agreed, or True for as many as the policy requires.
     """

@@ -23,7 +23,7 @@ _INVENTORY_HINT = (
 
 @pass_context
 def play_hosts(variables: Any, play: str, allow: list[str] | None = None) -> list[str]:
-    """Return the host patterns for the play that runs or reports the topologies. See play_hosts.yml."""
+    """Return the host patterns for one play of the collection's playbooks. See play_hosts.yml."""
     topologies = list(variables.get("groups", {}).get("topologies", ()))
     within_limit = set(variables.get("ansible_play_hosts_all", ()))
     if play == "run":

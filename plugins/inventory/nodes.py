@@ -203,7 +203,10 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                     self._call_and_collect_errors(topology, self._add_nodes, topology, nodes_by_topology[topology])
 
     def _check_top_level_keys(self, path: str) -> None:
-        """Check the file's top-level keys early: Ansible would report a misspelt option only as a missing option."""
+        """Reject unknown top-level keys in the inventory file.
+
+        This runs before Ansible's own validation, which would report a misspelt key as a missing option.
+        """
         document = parse_inventory_text(
             self.loader.get_text_file_contents(path).rstrip()
         )  # as the lookup ``file`` returns it
@@ -260,8 +263,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
     def _check_name_unused(self, topology: str) -> None:
         """Check that the topology's name is not already used in the inventory.
 
-        :raises PluginError: a group or another host has this name. Plays meant for that group or host would run on the
-            controller instead.
+        :raises PluginError: a group or another host has this name. A topology is added as a local host, so plays meant
+            for that group or host would run on the controller.
         """
         known = self.inventory.hosts.get(topology)
         if known and any(group.name == "topologies" for group in known.get_groups()):

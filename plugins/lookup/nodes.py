@@ -114,7 +114,7 @@ class LookupModule(LookupBase):
 
 
 def _remove_client_files() -> None:
-    """Delete the Kubernetes client's temporary key files. Its own cleanup does not run in an Ansible worker."""
+    """Delete the Kubernetes client's temporary key files, which the client leaves behind in an Ansible worker."""
     client: Any = sys.modules.get("kubernetes.config.kube_config")
     if client:
         client._cleanup_temp_files()

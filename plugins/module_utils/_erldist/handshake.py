@@ -55,8 +55,8 @@ class Handshake:
 
     :param peer: the full name of the expected node.
     :param where: node, address and port, for messages.
-    :param own_name: our node name, or None to let the peer assign one. An assigned name is better: it cannot be in use
-        already, and the peer reuses it later, whereas a fixed name stays in the peer's tables.
+    :param own_name: our node name, or None to let the peer assign one. Prefer None: an assigned name cannot clash with
+        another node, and the peer recycles it after we disconnect.
     :param length_bytes: the size of a frame's length prefix: 2 over plain TCP, 4 over TLS.
     """
 

@@ -26,8 +26,8 @@ class AbortableConnection:
     def __init__(self, on_limit: Callable[[float], None] = lambda _seconds: None) -> None:
         """Create the connection without a socket.
 
-        :param on_limit: a callback that schedules the abort of the connection after the given seconds. Each call
-            replaces the previous schedule.
+        :param on_limit: called with a number of seconds whenever the time limit is set. It must abort the connection
+            after that time, and cancel any earlier timer.
         """
         self._on_limit = on_limit
         self._deadline: Optional[float] = None

@@ -135,7 +135,7 @@ def api_server_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
 
 
 def options_that_identify_connection(config: Mapping[str, Any]) -> tuple[Any, ...]:
-    """Return a key made of the connection options. Equal keys mean the same API server and credentials."""
+    """Return the values of the connection options. Topologies with equal values share a server and credentials."""
     return tuple(config[option] for option in _VARIABLES_BY_OPTION)
 
 

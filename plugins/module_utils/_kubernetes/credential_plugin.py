@@ -287,9 +287,10 @@ class _PluginRun(NamedTuple):
 
     @property
     def token(self) -> Optional[str]:
-        """The reusable token from this plugin run; None unless the run succeeded and returned only a token.
+        """The token that the credential plugin returned, for reuse by other topologies.
 
-        Client certificates are never reused, because it is hard to detect that a server has rejected one.
+        None if the plugin is still running, failed or returned a client certificate. Certificates are not reused,
+        because it is hard to detect that a server has rejected one.
         """
         user = self.answer.result().user if self.answer.done() and not self.answer.exception() else {}
         return user["token"].strip() if set(user) == {"token"} else None
@@ -327,7 +328,7 @@ class _CredentialCache:
 
 
 def _run_plugin_or_reuse_token(plugin: Hashable, run: Callable[[], Credentials]) -> Credentials:
-    """Run the credential plugin, or reuse a cached run that is in progress or whose token is still valid.
+    """Run the credential plugin, unless another topology is already running it or has cached a valid token.
 
     The cache exists only inside :func:`share_instances`.
 
@@ -339,7 +340,7 @@ def _run_plugin_or_reuse_token(plugin: Hashable, run: Callable[[], Credentials])
 
 
 def evict_tokens(refused: Collection[str]) -> None:
-    """Remove tokens that an API server rejected from the cache, so that their plugins run again."""
+    """Remove rejected tokens from the cache, so that the next request runs the credential plugin again."""
     runs = get_shared_instance(_CredentialCache)
     if runs:
         runs.forget_tokens(refused)

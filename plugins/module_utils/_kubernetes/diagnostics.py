@@ -65,7 +65,7 @@ def _unauthorized_advice(connection: ApiConnection) -> str:
 
 
 def _client_certificate_advice(connection: ApiConnection) -> Optional[str]:
-    """Describe what may be wrong with the client certificate; None if none was sent."""
+    """Explain why the API server may have rejected the client certificate. Return None if no certificate was sent."""
     path = connection.configuration.cert_file
     if not path or not connection.host.startswith("https:"):
         return None

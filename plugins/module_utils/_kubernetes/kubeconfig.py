@@ -3,9 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Loads a kubeconfig into a client configuration, with error messages that contain no secrets.
 
-The kubernetes client's own messages may quote whole entries of the file. The client also differs from kubectl in how it
-merges files, runs credential plugins and impersonates. The client is therefore given a single, already resolved
-context, and handles only auth providers and the temporary files for embedded certificates.
+The kubernetes client's own messages may quote whole entries of the file. The client also merges files, runs credential
+plugins and impersonates users differently from kubectl, so this package does those things itself. The client only
+handles auth providers and writes embedded certificates to temporary files.
 """
 
 from __future__ import annotations

@@ -37,7 +37,7 @@ class MalformedKubeconfigError(ValueError):
 
 @dataclass(frozen=True)
 class KubeconfigSource:
-    """The kubeconfig files to read. Without ``must_exist``, missing files are skipped, as they are for KUBECONFIG."""
+    """The kubeconfig files to read. ``must_exist``: whether a missing file is an error instead of being skipped."""
 
     paths: tuple[str, ...]
     must_exist: bool

@@ -129,7 +129,8 @@ class _ConnectionQueues:
     def _close_expired(self) -> None:
         """Close the expired idle connections to all API servers.
 
-        All queues are checked, because a queue is never used again once its client certificate has been renewed.
+        Every queue is checked, not only the current one: renewing a client certificate creates a new queue, and the old
+        queue's connection would otherwise stay open.
         """
         for route, queue in list(self._queues.items()):
             if queue.free and queue.free.is_expired:

@@ -113,7 +113,7 @@ def list_all_pages(
 ) -> list[T]:
     """Read all pages of a Kubernetes list, and return the data extracted from each page.
 
-    :param config: supplies the user's selectors for the error message about an invalid selector.
+    :param config: the strategy's options, used only in the error message for an invalid selector.
     :param take: reduces the items of one page to the data to keep, so that only one decoded page is in memory.
     :param pages: the maximum number of pages to read, if part of the list is enough.
     :raises ApiError: any page failed.

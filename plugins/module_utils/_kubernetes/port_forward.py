@@ -183,7 +183,7 @@ def _websocket_connector() -> type[Connect]:
 
     class WithoutRedirects(connect):
         def process_redirect(self, exc: Exception) -> Exception:
-            """Never follow a redirect: another host must not get the token."""
+            """Refuse to follow redirects, which could send the API token to another host."""
             return exc
 
     return WithoutRedirects

@@ -82,10 +82,10 @@ def peek_continue_token(body: bytes) -> str:
 
 
 def drop_unused_fields(decoded: dict[str, Any]) -> dict[str, Any]:
-    """Delete the large lists that discovery does not use from a decoded JSON object.
+    """Delete the large lists that discovery does not use from a decoded JSON object, to save memory.
 
-    These lists make up most of a pod. This function is a JSON ``object_hook``, so their memory is freed during
-    decoding. A label that is named like one of these fields is kept.
+    This function is a JSON ``object_hook``, so it sees every nested object. Only lists are deleted, which protects a
+    label with the same key.
     """
     if decoded and not _UNUSED_FIELDS.isdisjoint(decoded):  # managedFields is mostly empty objects
         for key in _UNUSED_FIELDS:

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs one attempt to watch a Kubernetes list: gets a resourceVersion if needed, then reads the event stream.
 
-The watch starts from a list's resourceVersion. The kubernetes client instead resumes from the last event's version,
-which can be outdated after the initial events, so that live pods are reported as deleted.
+The first resourceVersion comes from a list request. The kubernetes client starts without one, so the server replays
+existing objects with their old versions. Resuming from such a version can report live pods as deleted.
 
 An attempt blocks, so it runs in its own thread. Another thread stops it by aborting its connection.
 https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes

@@ -60,9 +60,9 @@ def nodes_from_srv_records(
 
     :param several_ports: True if records that differ only in their port describe one node, False if they describe
         separate instances.
-    :param query: the queried name, whose service label shows what the port is used for.
-    :returns: the nodes, and a reason for each record that was skipped or stands for several instances. There is one
-        node per target, sorted by name, with the attributes of the target's preferred record.
+    :param query: the queried DNS name. Its prefix, such as ``_etcd-client``, identifies the kind of port.
+    :returns: the nodes, and a reason for each record that was skipped or that may describe several servers. There is
+        one node per target, sorted by name, with the attributes of the target's preferred record.
     """
     if [record.target for record in answer.records] == [_ROOT]:
         # A single record with target "." means that the service is not available (RFC 2782, "Target").
@@ -123,7 +123,10 @@ def _node_from_target(name: str, host: str, records: Sequence[SrvRecord], addres
 def _shared_target_problems(
     host: str, records: Sequence[SrvRecord], addresses: Sequence[str], several_ports: bool
 ) -> list[str]:
-    """Report an SRV target that several instances share. One IPv4 and one IPv6 address count as one instance."""
+    """Report an SRV target with several ports or addresses, since several servers would then count as one node.
+
+    A target may have one IPv4 and one IPv6 address.
+    """
     ipv6_count = sum(":" in address for address in addresses)
     counts = {
         "ports": 0 if several_ports else len({record.port for record in records}),

@@ -43,8 +43,8 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
 def service_dns_name(service: str, search: Sequence[str]) -> str:
     """Expand a bare Service name to its full DNS name in this pod's namespace.
 
-    Only the search domain ``<namespace>.svc.<cluster domain>`` is used, which kubelet writes first in a pod's search
-    list. Trying the rest of the list, as a resolver does, could find another domain's records once the Service is gone.
+    Only the Kubernetes search domain, ``<namespace>.svc.<cluster domain>``, is appended. If the Service were deleted,
+    the other search domains could match unrelated records.
     """
     for domain in search:
         labels = domain.split(".")

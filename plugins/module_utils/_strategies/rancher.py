@@ -85,7 +85,7 @@ def _decode_json(body: bytes) -> Any:
 class _MetadataRequest:
     """One HTTP request to Rancher's metadata service.
 
-    It uses no proxy and follows no redirect, because the service selects the containers by the client's address.
+    Proxies and redirects are not used, because the service identifies the calling container by its source IP address.
     """
 
     def __init__(self, url: str) -> None:
@@ -168,9 +168,9 @@ def parse_service(basename: Optional[str], service: Any) -> Discovery:
 
 
 def _deduplicate_nodes(nodes: Sequence[Node]) -> tuple[list[Node], list[str]]:
-    """Keep one node per name, preferring ready over not ready over terminating.
+    """Keep one node per name. The order of preference is: ready, not ready, terminating.
 
-    :returns: the nodes, and a problem for each name that several non-terminating containers share.
+    :returns: the nodes, and a message for each name that is used by several containers, not counting terminating ones.
     """
     by_name: dict[str, list[Node]] = {}
     for node in nodes:

@@ -43,8 +43,8 @@ class MembershipDiff:
     def is_empty(self) -> bool:
         """Whether the last discovery was complete and listed no nodes.
 
-        The cause may be a renamed label or a cluster that was scaled to zero. The two look the same, and a rulebook
-        would act on the event without confirmation, so no node is reported as gone.
+        No node is reported as gone in this case. A renamed label looks the same as a cluster that was scaled to zero,
+        and a rulebook would act on the event without confirmation.
         """
         last = self._last
         return last is not None and last.status == COMPLETE and self._authoritative and not last.nodes
@@ -66,7 +66,10 @@ class MembershipDiff:
         return self._build_event(CHANGED, **differences) if differences or self.is_empty != was_empty else None
 
     def build_repeat_event(self) -> SourceEvent | None:
-        """Return an event that repeats the known nodes; None before the first poll or while the source is failing."""
+        """Return an "unchanged" event that lists the known nodes again.
+
+        Return None if the source has not been polled yet, or if the last poll failed.
+        """
         return None if self._known is None or self.is_failing else self._build_event(UNCHANGED)
 
     def _find_node_differences(self, before: Mapping[str, Node]) -> dict[str, list[dict[str, Any]]]:

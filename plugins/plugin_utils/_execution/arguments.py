@@ -26,7 +26,7 @@ _SHORTEST_SECRET = 6
 def arguments_from_host_variables(
     host: str, variables: Mapping[str, Any], options: Iterable[str], resolve: Callable[[str], Any]
 ) -> dict[str, Any]:
-    """Return the module arguments that the ``topology_*`` variables of a host set.
+    """Convert a host's ``topology_*`` variables into module arguments.
 
     :param options: the names of the arguments to look for.
     :param resolve: returns the templated value of a variable.

@@ -57,7 +57,7 @@ class EventTailer:
             pass
 
     def _show_next_chunk(self) -> bool:
-        """Show the next chunk of events, and return whether there may be more to read."""
+        """Read and print the next part of the events file. Return True if there may be more to read."""
         try:
             file = self._file = self._file or self._open(os.SEEK_SET)
             # Checked before the read, so that the rest of a rotated file is shown before its successor.

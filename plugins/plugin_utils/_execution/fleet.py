@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs all topologies of a play together in one process (the runner).
+"""Runs the topologies of a play concurrently in one process.
 
-It also identifies the topologies that still need ordinary tasks from the role ``converge``.
+Topologies that cannot run there, or that have hooks to call, are handed back to the role ``converge``.
 """
 
 from __future__ import annotations
@@ -85,8 +85,8 @@ class TopologyHost:
 class Fleet:
     """The topologies of a play.
 
-    After :meth:`run`, ``results`` holds the result of each finished host. ``pending`` maps a host to the role's task
-    file that it must still run, either to process its topology or to call its hooks.
+    After :meth:`run`, ``results`` holds the result of each finished host. ``pending`` lists the hosts that have work
+    left (the whole run, or only hooks), with the role's task file that does it.
 
     :param task: the task that runs once for the whole play. ``task_vars`` and ``templar`` belong to it.
     """

@@ -73,8 +73,8 @@ def is_interrupted() -> bool:
 def forward_interrupts_to_runner() -> Iterator[None]:
     """Forward Ctrl-C and SIGTERM from an Ansible worker to its child process, which runs the topologies.
 
-    If Ansible has exited, the worker exits too, because it would block when returning its results. The child process
-    then notices that its parent is gone.
+    If Ansible's main process has exited, the worker exits too: it would otherwise block forever while sending its
+    results. The child process stops when it sees that the worker is gone.
     """
     parent, was_sent = os.getppid(), False
 

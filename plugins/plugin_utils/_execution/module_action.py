@@ -89,9 +89,9 @@ class ModuleAction(ActionBase):
             )
 
     def _find_configuration_error(self, variables: Mapping[str, Any]) -> str | None:
-        """Return the error that the inventory found in this host's topology, or an error about misspelt variables.
+        """Return the error message if the host's topology is invalid or has a misspelt variable, or else None.
 
-        This is checked here because a separate task would cost time for every topology.
+        The action plugin checks this itself, because a separate Ansible task would slow down every topology.
         """
         in_role = variables.get("ansible_role_name") == _ROLE
         if variables.get("topology_problem") and (in_role or not self._task.args.get("strategy")):
@@ -104,8 +104,8 @@ class ModuleAction(ActionBase):
     def _module_arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         """Merge the task's arguments with the host's ``topology_*`` variables.
 
-        A task argument overrides the matching variable entirely. In the role ``converge`` the variable takes precedence
-        instead, because any task arguments there come from the user's ``module_defaults``.
+        A task argument normally overrides the matching variable. In the role ``converge`` the variable wins, because
+        task arguments there are only the user's ``module_defaults``.
         """
         task_args = dict(self._task.args)
 

@@ -50,8 +50,8 @@ class RoleOptions:
     def describe_invalid_options(self, needs_fork: bool) -> str | None:
         """Return one message that lists all invalid options, or None.
 
-        :param needs_fork: whether the topology runs as an ordinary task, in which case its loop occupies one of
-            Ansible's forks.
+        :param needs_fork: whether the topology runs as its own Ansible task. A reconciliation loop then occupies one of
+            Ansible's forks until it ends.
         """
         problems = "; ".join((*self._missing_files(), *self._option_conflicts(), *self._loop_problems(needs_fork)))
         name = self._option_value("name") or self._variables["inventory_hostname"]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The order of the members in the playbook ``rolling``, and its final report."""
+"""Orders the members for a rolling operation (the playbook ``rolling``), and formats its final report."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def find_delegate_host(node: Result, topology: str, hosts: Sequence[str]) -> str
 
 
 def report_lines(plan: Result, visits: Sequence[Result], check_mode: bool) -> Iterator[str]:
-    """Yield the table of members, waits and outcomes.
+    """Yield the lines of the rolling run's report: each member, its wait times and its outcome.
 
     :param plan: the result of the step ``plan``.
     :param visits: one entry per member handled so far, with the results of starting and ending its maintenance
@@ -89,7 +89,10 @@ def report_lines(plan: Result, visits: Sequence[Result], check_mode: bool) -> It
 
 
 def format_resume_option(plan: Result, done: int) -> str:
-    """Return the ``-e rolling_skip=...`` option that resumes after the finished members; empty if none is skipped."""
+    """Return the ``-e rolling_skip=...`` argument that makes a new run skip the members that are already done.
+
+    The result is empty if there are no members to skip.
+    """
     names = [*plan["skip"], *(node["name"] for node in plan["members"][:done])]
     return f"-e {shlex.quote('rolling_skip=' + ','.join(names))}" if names else ""
 

@@ -47,7 +47,7 @@ def run_topologies(
     events: AbstractContextManager[Any],
     restart_loops: bool = False,
 ) -> dict[str, dict[str, Any]]:
-    """Run the command for each request, and return what the module would have returned, under the request's key.
+    """Run a module's logic for all topologies in a child process, and return the results under the requests' keys.
 
     :param directory: where relative paths start.
     :param events: a context manager that prints events during the runs. It starts a thread, so it is entered after the
@@ -121,7 +121,7 @@ def run_in_threads(
 
 
 def run_command(command: Command, request: CommandRequest) -> dict[str, Any]:
-    """Run the command, and return what the module would have returned."""
+    """Run a module's logic in this process, and return its Ansible result with secrets masked."""
     done = execute_command(command, request)
     values, warnings = done.returned
     result: dict[str, Any] = request.mask_secrets(values)
@@ -163,7 +163,7 @@ def _is_loop_request(request: CommandRequest) -> bool:
 
 
 def _wait_for_threads(threads: Sequence[threading.Thread]) -> None:
-    """Wait for the threads, and interrupt their runs if the parent process is gone."""
+    """Wait for all threads to finish. If the parent process exits first, stop their runs with SIGTERM."""
     worker = parent_process()
     parent = worker.pid if worker else os.getppid()
     for thread in threads:

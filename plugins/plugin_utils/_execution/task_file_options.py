@@ -41,10 +41,10 @@ _OPTIONS_SPEC: dict[str, dict[str, Any]] = {
 def next_step_from_options(
     log: Any, strategy: Any, config: Any = None, topology: str = "default", is_reported: bool = False, **options: Any
 ) -> dict[str, Any]:
-    """Validate the topology's options, and return the next step for the role's tasks; see :func:`next_step`.
+    """Validate the options of a topology that uses task files, and return the step that the role must run next.
 
     :param is_reported: whether the playbook prints a report afterwards that includes the result's problems.
-    :raises AnsibleActionFail: an option is invalid, or the log does not fit the run.
+    :raises AnsibleActionFail: an option is invalid, or the log of completed steps does not match the replayed run.
     """
     try:
         source = validate_source(topology, {"strategy": strategy, "config": config or {}})

@@ -107,11 +107,11 @@ class _NextStepRequired(Exception):
 
 
 class _LoggedTasks(TaskFileRunner):
-    """A task file runner that returns logged outcomes in order instead of running tasks.
+    """A stand-in for the user's task files during a replay. It returns their logged results in order.
 
-    It keeps the node addresses for later steps.
+    It also stores each node's address for later steps.
 
-    :param record: the record of the run, from which error messages state whether anything was changed.
+    :param record: the run's record. Error messages use it to state whether the cluster was changed.
     :param replay: the replay of the state directory's reads and writes. It ends when the log is exhausted.
     """
 
@@ -123,7 +123,7 @@ class _LoggedTasks(TaskFileRunner):
         self._addresses: dict[str, str | None] = {}
 
     def discover(self, attempt: int, pause: float) -> Any:
-        """Return the discovery result from the log. This method does not sleep: the role's tasks apply the pause."""
+        """Return the logged result of the next discovery, without sleeping: the role waits for ``pause``."""
         return self._next_log_entry(DISCOVER, attempt=attempt, pause=pause)["listing"]
 
     def list_nodes(self, desired: Sequence[Node], pause: float) -> Observation:

@@ -221,7 +221,7 @@ def check_filters(filters: list[dict[str, Any]]) -> None:
 def host_vars(
     path: str, topology: str, options: Mapping[str, Any], is_template: Callable[[Any], bool]
 ) -> dict[str, Any]:
-    """Return the variables of a topology's host.
+    """Return the Ansible variables of the inventory host that represents a topology.
 
     Templates stay unresolved, so that a secret is resolved only when a task needs it. A plain-text secret is replaced
     by a template that reads it from the file, because inventories get printed and exported.

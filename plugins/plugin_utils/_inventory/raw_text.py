@@ -53,7 +53,7 @@ class TagLoader(yaml.SafeLoader):
 
 
 class _FastLoader(getattr(yaml, "CSafeLoader", yaml.SafeLoader)):  # type: ignore[misc]
-    """The C version of ``TagLoader``. It is faster, but its error messages are less precise."""
+    """A faster version of ``TagLoader`` that uses PyYAML's C parser. Its error messages are less precise."""
 
 
 def _construct_without_tag(loader: Any, node: yaml.Node) -> Any:

@@ -54,7 +54,7 @@ def validate_options(topology: str, spec: Spec, params: Mapping[str, Any]) -> di
 
 
 def validate_source(topology: str, params: Mapping[str, Any]) -> Source:
-    """Validate a topology's discovery options and return its source.
+    """Validate a topology's ``strategy`` and ``config``, and return them as a ``Source``.
 
     :param params: ``strategy`` and ``config``, with templates resolved.
     :raises PluginError: an option is unknown, missing or invalid.
@@ -76,7 +76,7 @@ def run_discovery(source: Source) -> Discovery:
 
 
 def export_nodes_and_show_warnings(topology: str, discovery: Discovery) -> list[dict[str, Any]]:
-    """Return the discovered nodes as plain data. Warn about each note of the discovery, and if it is incomplete."""
+    """Return the discovered nodes as dictionaries. Print the discovery's warnings, and warn if it is incomplete."""
     for note in discovery.notes:
         Display().warning(f"topology {topology!r}: {note}")
     if discovery.status != COMPLETE:

@@ -115,7 +115,7 @@ def _exclude_variables_declared_by_user(findings: Mapping[str, str | None], own:
 
 
 def _suggest_role_variable(name: str) -> str | None:
-    """Return the variable that was probably meant. Only the part after the role's name is compared."""
+    """Return the role variable that ``name`` is probably a typo of, or None. The role prefix must match exactly."""
     word, _underscore, part = name.partition("_")
     if word not in ROLE_VARIABLES or not part or name in ROLE_VARIABLES[word]:
         return None
@@ -175,7 +175,7 @@ def _nested_key_error(option: str, key: str) -> str:
 
 
 def _first_word(name: str) -> str:
-    """Return ``topology`` if the name starts with it, and otherwise the part before the first separator."""
+    """Return the first word of a variable name, in lower case. Any name that starts with "topology" gives that word."""
     lower = name.lower()
     return _TOPOLOGY if lower.startswith(_TOPOLOGY) else lower.replace("-", "_").replace(".", "_").partition("_")[0]
 

@@ -30,7 +30,7 @@ class ReportFile:
     without_timestamps: Callable[[str], str]
 
     def write(self, check_mode: bool) -> tuple[bool, dict[str, Any]]:
-        """Write the file, even if only its timestamps differ, so that they show the latest run.
+        """Write the file, even if only the timestamps in its text have changed.
 
         :returns: whether anything other than timestamps changed (or would change, in check mode), and the diff.
 

@@ -59,14 +59,17 @@ def refusal_findings(result: TopologyResult) -> Iterator[Finding]:
 
 
 def explain_action(row: ActionRow, result: TopologyResult) -> str:
-    """Return an action's reason code with its detail, or with the generic explanation if the detail is redundant."""
+    """Return an action's reason code and its explanation.
+
+    If the action's own detail is missing or is shown elsewhere in the report, the code's standard description is used.
+    """
     if not row.detail or row.detail == result.paused or row.detail in result.reasons:
         return describe_reason(row.reason)
     return f"{row.reason}: {row.detail}"
 
 
 def reason_findings(result: TopologyResult) -> Iterator[Finding]:
-    """Yield a message for each discovery problem (``reasons``) that the run's error does not already mention."""
+    """Yield a message for each discovery problem, unless the run's error message already contains it."""
     for number, reason in enumerate(one for one in result.reasons if one not in result.failure):
         yield Finding(f"{PARTIAL_DISCOVERY}{reason}" if result.status == "partial" and not number else reason, reason)
 

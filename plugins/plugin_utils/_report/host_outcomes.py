@@ -20,7 +20,7 @@ def host_results(hosts: Iterable[str], hostvars: Any) -> list[TopologyResult]:
 
 
 def host_result(host: str, variables: Mapping[str, Any]) -> TopologyResult | None:
-    """Return the outcome of one host, or None if the last run left the host out."""
+    """Return the result of the topology that this inventory host represents; None if it was not in the last run."""
     run = variables.get("__playbook_run") or {}
     if "pending" in run and host not in run["topologies"] and host not in run["pending"]:
         return None
@@ -31,7 +31,7 @@ def host_result(host: str, variables: Mapping[str, Any]) -> TopologyResult | Non
 
 
 def failed_task_result(one: TopologyResult, allow: Collection[str] | None) -> dict[str, Any]:
-    """Return the task result that fails the topology's host, or an empty dictionary if the host should not fail.
+    """Return a task result that marks the topology's inventory host as failed, or ``{}`` if the topology passed.
 
     :param allow: the verdicts that pass a health check, besides the healthy verdict ``whole``. If None, the verdict is
         ignored and the host fails only if its run failed.

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The member list and the quorum of a cluster that keeps a member table, for the terminal and the page."""
+"""Formats the member list of a cluster such as etcd, for the terminal and the status page."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def member_rows(result: TopologyResult, table: MemberList) -> list[MemberRow]:
 
 
 def non_empty_column_headings(rows: list[MemberRow]) -> list[str]:
-    """Return the headings of the columns that have a value."""
+    """Return the headings of the columns in which at least one row has a value."""
     return [heading for heading in _HEADINGS if any(heading in row.cells for row in rows)]
 
 

@@ -57,7 +57,7 @@ def graph_alt_text(result: TopologyResult) -> str:
 
 
 def link_states_in_islands(result: TopologyResult) -> frozenset[str]:
-    """Return the link states that occur within the groups of connected nodes (islands)."""
+    """Return the link states, such as missing or one-way, that occur inside any group of connected nodes."""
     return frozenset(kind for kind, pairs in _links_by_state(result).items() if pairs)
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Formats the explanation of one node (``story``) for the terminal."""
+"""Formats the report on a single node for the terminal. The data comes from the result key ``story``."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def node_explanations(query: str, results: Sequence[TopologyResult], width: int 
 
 
 def _unexplained_topologies(query: str, results: Sequence[TopologyResult]) -> Iterator[TableLine]:
-    """Yield a line for each topology that cannot explain the node, because its run failed or it uses task files."""
+    """Yield a line for each topology that has no details on the node: its run failed, or it uses task files."""
     for result in results:
         if result.failure:
             yield TableLine(make_printable(f"{result.topology}: {truncate(result.failure, _MAX_TEXT_LENGTH)}"), BAD)

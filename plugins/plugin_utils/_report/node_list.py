@@ -117,7 +117,7 @@ def _describe_planned_action(action: str, reason: str) -> str:
 
 
 def _peers_with_broken_links(result: TopologyResult) -> Mapping[str, tuple[list[str], list[str]]]:
-    """Map each node to two lists of peers in its island: those with a missing link, and those with a one-way link."""
+    """Map each node to ``(peers with no link, peers with a one-way link)``, within its group of connected nodes."""
     partners: dict[str, tuple[list[str], list[str]]] = {}
     for one, other in (pair for island in result.islands for pair in result.iter_missing_links(island)):
         kind = int(result.link_state(one, other) == ONE_END)

@@ -111,10 +111,7 @@ def diagram_lines(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
 
 
 def node_counts(result: TopologyResult) -> tuple[int, int] | None:
-    """Return how many desired nodes are in the largest connected group, and how many there are in total.
-
-    The result is None if the discovery failed.
-    """
+    """Return ``(desired nodes in the largest connected group, all desired nodes)``; None if the discovery failed."""
     if not result.has_desired_nodes:
         return None
     largest = result.islands[0] if result.islands else ()

@@ -47,5 +47,5 @@ def _jinja_environment() -> Environment:
 
 
 def _escape_invisible_in_value(value: object) -> object:
-    """Make the invisible characters in a template value visible, before the value is escaped."""
+    """Replace the invisible characters in a plain-text Jinja value with visible escape sequences."""
     return escape_invisible(value) if isinstance(value, str) and not isinstance(value, Markup) else value

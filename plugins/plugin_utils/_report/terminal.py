@@ -68,7 +68,8 @@ def show_check(topology_results: Sequence[TopologyResult], allow: Sequence[str],
 def show_diffs(results: Mapping[str, Mapping[str, Any]]) -> None:
     """Print the diff of each topology that changed.
 
-    Ansible's own diff output needs a changed task, which the play recap would wrongly count for the first topology.
+    Ansible's own diff output is not used. It requires a changed task, so the play recap would attribute every change to
+    the first topology.
     """
     lines = []
     for name, result in results.items():
@@ -83,10 +84,11 @@ def show_diffs(results: Mapping[str, Mapping[str, Any]]) -> None:
 def _warn_of_omitted_findings(
     topology_results: Sequence[TopologyResult], shown: Callable[[TopologyResult], str]
 ) -> None:
-    """Warn about each problem that the printed output for a topology does not mention.
+    """Print a warning for each problem in a topology's result that the report left out.
 
-    The modules do not warn about these problems when a report follows. ``Display.warning`` is not used, because it
-    would attach the warnings to the task's result, which a callback may hide.
+    The modules suppress their own warnings when a report follows, so these problems would otherwise go unseen.
+    ``Display.warning`` is not used, because it would attach the warnings to the task's result, which a callback may
+    hide.
     """
     for topology_result in topology_results:
         for warning in omitted_findings(topology_result, shown(topology_result)):
@@ -115,7 +117,10 @@ def _colour_line(line: TableLine) -> str:
 
 
 def _split_into_messages(lines: Iterable[str], longest: int) -> Iterator[str]:
-    """Join whole lines into messages of at most ``longest`` characters, counting two characters per line ending."""
+    """Join lines into messages of at most ``longest`` characters, without splitting a line.
+
+    Each line ending counts as two characters (CRLF).
+    """
     taken: list[str] = []
     length = 0
     for line in lines:

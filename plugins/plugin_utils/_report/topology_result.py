@@ -118,7 +118,7 @@ class MemberList:
         return any(member.role in (Role.PRIMARY, Role.REPLICA) for member in self.members)
 
     def shard_index(self, member: Member) -> int | None:
-        """Return the position of a member's shard, or None if it is in no shard that has slots."""
+        """Return the index in ``shards`` of the member's shard, or None if no listed shard contains the member."""
         return next((n for n, one in enumerate(self.shards) if member.name in (one.primary, *one.replicas)), None)
 
     @property
@@ -220,7 +220,11 @@ class TopologyResult:
         return {name: lacks for name, lacks in pairs if lacks}
 
     def link_state(self, one: str, other: str) -> str:
-        """Return the state of the link between two nodes: reported by all, some or none of the responding ends."""
+        """Return the state of the link between two nodes, judging only by the nodes that responded.
+
+        The state is BOTH if each of them reports the link, ONE_END if they disagree, and NONE if the link is not
+        reported. It is UNKNOWN if neither node responded.
+        """
         listed = [b in self.views[a] for a, b in ((one, other), (other, one)) if a in self.views]
         if not listed:
             return UNKNOWN
@@ -255,7 +259,7 @@ class TopologyResult:
 
     @property
     def has_queried_members(self) -> bool:
-        """Whether the run queried the members."""
+        """Whether the run got as far as querying the cluster, and found a member or an unreachable node."""
         return bool(self.members or self.unreachable)
 
 
@@ -372,7 +376,11 @@ def _parse_refusals(raw: Mapping[str, Any]) -> Iterator[ActionRow]:
 
 
 def _parse_finished_actions(raw: Mapping[str, Any]) -> Iterator[ActionRow]:
-    """Yield the result's finished operations in order, then any connects and prunes that they do not cover."""
+    """Yield a row for each change that the run made.
+
+    Finished membership operations, such as adding a learner, come first. Connects and prunes that have no finished
+    operation follow.
+    """
     changes = [*_action_rows(raw.get("connected"), "connect"), *_action_rows(raw.get("pruned"), "prune")]
     changed = {(row.action, row.node) for row in changes}
     finished: dict[ActionRow, None] = {}

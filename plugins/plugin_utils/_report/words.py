@@ -56,7 +56,7 @@ def topology_status(result: TopologyResult) -> Status:
 
 
 def summarize_cluster(result: TopologyResult, with_causes: bool = True) -> str:
-    """Describe the cluster and name the nodes at fault.
+    """Return a short summary of the cluster's health that names the nodes with problems.
 
     :param with_causes: whether to add why nodes are unreachable.
     """
@@ -81,7 +81,7 @@ def summarize_cluster(result: TopologyResult, with_causes: bool = True) -> str:
 
 
 def describe_quorum(result: TopologyResult, table: MemberList) -> Status:
-    """Describe the quorum of a member table. The level is WARN if the cluster cannot tolerate another failure."""
+    """Return a status line on the cluster's quorum: the running voters, the leader and the failures it can tolerate."""
     has_leader = not table.is_sharded and all(member.role != Role.MEMBER for member in table.members)
     running = (
         f"{table.running_voter_count} of {format_count(table.voters, 'voter' if has_leader else 'member')} running"

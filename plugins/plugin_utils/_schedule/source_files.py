@@ -87,7 +87,10 @@ def _topologies_with_files(text: str) -> Iterator[tuple[str, str, Mapping[str, A
 
 
 def _needed_files(directory: Path, strategy: str, config: Mapping[str, Any]) -> Iterator[tuple[str, Path | str]]:
-    """Yield each option with its file: a ``Path`` to install, or a string with an absolute path on the target."""
+    """Yield ``(option name, file)`` for each file that a topology reads.
+
+    The file is a ``Path`` if it must be installed, or a string if it must already exist on the target host.
+    """
     base = config.get("directory")
     if base is not None and not str(base).startswith("/"):
         raise PluginError(

@@ -25,9 +25,10 @@ EpmdAnswer = Union[Sequence[Tuple[str, int]], str]
 
 
 def discover_with_pattern(config: Mapping[str, Any], discover: Callable[[Mapping[str, Any]], Discovery]) -> Discovery:
-    """Discover the addresses with a strategy, and return a node for each matching name at each address.
+    """Discover the hosts, and then query each host's epmd for the nodes whose names match ``node_basename``.
 
-    If no name matches at an address, the discovery is partial, because a member with an unknown name may run there.
+    A host without a matching node makes the discovery partial, because a member may be running there under an unknown
+    name.
     """
     pattern = config["node_basename"]
     found = discover({**config, "node_basename": _PLACEHOLDER})
@@ -65,7 +66,10 @@ async def query_epmds(hosts: Sequence[str], epmd_port: int, timeout: float) -> l
 def _resolve_node_names(
     nodes: Sequence[Node], pattern: str, answers: Mapping[str, EpmdAnswer]
 ) -> tuple[list[Node], list[str]]:
-    """Return the nodes with the names that epmd reports, and a reason for each node whose name is unknown."""
+    """Complete each node's name with the names in its host's epmd that match the pattern.
+
+    :returns: the named nodes, and a message for each node whose name was not found.
+    """
     named: list[Node] = []
     problems: list[str] = []
     for node in nodes:

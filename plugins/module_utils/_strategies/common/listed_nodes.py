@@ -27,7 +27,7 @@ def discovery_from_entries(
     """Parse a program's node entries into a discovery.
 
     :param entries: pairs of an entry's label in messages, and the entry.
-    :param doubts: the reasons that already make the discovery partial.
+    :param doubts: problems found before parsing. Any such problem makes the discovery partial.
     """
     reasons = list(doubts)
     seen: dict[str, tuple[Node, str]] = {}

@@ -59,7 +59,7 @@ def require_dnspython() -> None:
 
 
 def choose_nameservers(config: Mapping[str, Any], attempt: int) -> list[Nameserver]:
-    """Return the configured nameservers, or those in resolv.conf, rotated so that each poll starts with another.
+    """Return the nameservers from ``config`` or else from resolv.conf. Each poll starts with the next server.
 
     :raises OptionError: an entry is not ``ip``, ``ip:port`` or ``[ipv6]:port``.
     :raises DiscoveryError: none is configured, and resolv.conf has none either.
@@ -170,10 +170,10 @@ def _query_with_edns_fallback(
     queries: Sequence[Message],
     deadline: float,
 ) -> tuple[Message, Message]:
-    """Send the query, and retry without EDNS if the server rejects EDNS. Return the response and its query.
+    """Send a DNS query, and repeat it without EDNS if the server rejects EDNS.
 
-    :param queries: the forms of the query to try in order: with EDNS, then without. The first is omitted if the server
-        is known to reject EDNS.
+    :param queries: the query with EDNS and then without, or only the latter.
+    :returns: the response, and the query that it answers.
     """
     import dns.rcode
 
@@ -185,10 +185,10 @@ def _query_with_edns_fallback(
 
 
 def _query_over_udp(server: Nameserver, queries: Sequence[Message], deadline: float) -> tuple[Message, Message]:
-    """Send the query over UDP until a valid response arrives. Other packets are skipped: any host can send them.
+    """Send a DNS query over UDP, and resend it until a valid response arrives or the deadline passes.
 
-    An invalid packet or a timeout may mean that the server rejects EDNS, so retries alternate between the query with
-    and without EDNS. The first timeout only repeats the query, because a lost datagram is more likely.
+    A server that does not support EDNS may stay silent or send an invalid packet. After one invalid packet or two
+    timeouts, the retries therefore alternate between the query without and with EDNS.
     """
     skipped = ""
     schedule: Iterator[Message] = itertools.chain(queries[:1], itertools.cycle(queries))
@@ -233,7 +233,7 @@ def _receive_datagram(sock: socket.socket, queries: Sequence[Message], timeout: 
 
 
 def _query_over_tcp(server: Nameserver, queries: Sequence[Message], deadline: float) -> tuple[Message, Message]:
-    """Send the query over TCP. Try its next form if the server disconnects or its response is unreadable."""
+    """Send a DNS query over TCP. If the server disconnects or sends a malformed response, retry without EDNS."""
     import dns.query
 
     query, *fallback = queries

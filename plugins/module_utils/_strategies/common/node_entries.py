@@ -28,7 +28,10 @@ def parse_node(option: str, entry: Any, verbatim: bool) -> Node:
 
 
 def _parse_node_from_name(option: str, text: Any, verbatim: bool) -> Node:
-    """Parse a node from its name. A ``host:port`` name keeps its port, to distinguish nodes on one host."""
+    """Build a node from a string such as ``app@host``, ``host:port`` or a URL.
+
+    A ``host:port`` node keeps the port in its name, so several nodes can share a host.
+    """
     if not isinstance(text, str):
         check_name(option, text)
     if has_credentials(text):
@@ -68,7 +71,7 @@ def _parse_node_from_mapping(option: str, entry: Mapping[str, Any], verbatim: bo
 
 
 def _peer_address(option: str, given: Mapping[str, Any]) -> Optional[str]:
-    """Return a node's peer addresses as one string. The driver parses them."""
+    """Validate a node entry's ``peer_address``, and return it as a comma-separated string; None if it is not set."""
     if "peer_address" not in given:
         return None
     value = given["peer_address"]

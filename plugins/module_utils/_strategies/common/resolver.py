@@ -81,9 +81,9 @@ class RecordsAnswer:
 
 
 class CnameTarget(NamedTuple):
-    """The name that a CNAME chain ends at, when the response has no records for that name.
+    """The final name of a CNAME chain, which needs another query because the response had no records for it.
 
-    It also holds the chain's lowest TTL in seconds.
+    ``ttl``: the chain's lowest TTL in seconds.
     """
 
     target: str
@@ -104,7 +104,7 @@ class NameserverFailure(NamedTuple):
 class ReceivedAnswer(NamedTuple):
     """A DNS answer with its server and arrival time (``time.monotonic``).
 
-    For ``from_source``, see :class:`SourceAnswer`.
+    ``from_source``: whether the server is authoritative for the zone, and not a cache.
     """
 
     answer: RecordsAnswer
@@ -126,7 +126,7 @@ class QueryResult:
     def build_discovery(self, nodes: Sequence[Node], left_out: Sequence[str] = ()) -> Discovery:
         """Build a discovery from the nodes found in DNS.
 
-        If a query failed or a record was skipped, the discovery is partial. If there are also no nodes, it is failed.
+        A failed query or a skipped record makes the discovery partial, or failed if no node was found.
 
         :param nodes: the nodes built from the records.
         :param left_out: the reasons why records were skipped.
@@ -143,7 +143,7 @@ class QueryResult:
     def send_extra_query(self, answered: str, query: str, rdtype: str, tcp: bool) -> tuple[Any, ...]:
         """Send a follow-up query to a nameserver that has already answered in this discovery.
 
-        :param answered: the record type of the earlier answer, which selects the nameserver.
+        :param answered: a record type that was queried earlier. The query goes to the nameserver that answered it.
         :returns: the record data; empty if there is no answer within a second or by the discovery's deadline.
         """
         import dns.name
@@ -158,9 +158,8 @@ class QueryResult:
     def _cacheable_answers(self) -> tuple[SourceAnswer, ...]:
         """List the answers that a DNS cache may keep serving, with their TTLs.
 
-        Empty answers are left out unless all answers are empty. For example, a cache may keep "no AAAA records" for
-        hours, which is irrelevant if the nodes have A records. An empty answer is listed under a separate key, because
-        its TTL differs from the TTL of the records.
+        An empty answer is listed only if all answers are empty: a cached "no AAAA records" is irrelevant if the nodes
+        have A records.
         """
         holds_records = any(reply.answer.records for reply in self.received.values())
         what = "" if holds_records else ", no records"
@@ -343,7 +342,10 @@ def _record_data(rdtype: str, rdata: Any) -> Union[str, SrvRecord]:
 
 
 def _is_referral(response: Message) -> bool:
-    """Return True if an empty response is a referral rather than proof that there are no records."""
+    """Return True if a DNS response without records only refers to other nameservers.
+
+    Such a referral does not prove that the name has no records.
+    """
     import dns.flags
 
     if response.flags & dns.flags.AA or _select_rrsets(response.authority, "SOA"):

@@ -114,8 +114,8 @@ class HeartbeatCollector:
     def _exceeds_rate_limit(self, sender: tuple[str, int], now: float) -> bool:
         """Count a packet, and return True if its sender exceeds the rate limit.
 
-        A sender is an address and a port, because all nodes on a host send from the gossip port, while other programs
-        send from other ports.
+        The limit applies per source address and port. Another program on a node's host therefore cannot use up the
+        node's allowance.
         """
         if int(now) != self._second:
             self._second, self._this_second = int(now), {}

@@ -184,7 +184,7 @@ def _not_broadcast_address_error(channel: GossipChannel) -> OptionError:
 def _is_broadcast(channel: GossipChannel) -> bool:
     """Return True if the channel's address is a broadcast address, or if that cannot be checked.
 
-    Linux refuses to connect to a broadcast address without SO_BROADCAST. Other systems offer no such test.
+    Only Linux allows the check: it refuses to connect a socket to a broadcast address unless SO_BROADCAST is set.
     """
     if not _is_linux():
         return True

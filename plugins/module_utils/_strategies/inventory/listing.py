@@ -156,10 +156,10 @@ def _problems_from_ansible_warnings(messages: str) -> Iterator[str]:
 
 
 def _source_file_problems(path: str, plugin: str) -> Iterator[str]:
-    """Yield the reasons why an inventory file's hosts may be incomplete, although Ansible gave no warning.
+    """Check an inventory file for problems that can hide hosts without an Ansible warning, and yield each problem.
 
-    :raises DiscoveryError: the inventory plugin meant for the file failed. Ansible hides this failure if a later plugin
-        accepts the file, as ``ini`` does with any file that has one word on each line.
+    :raises DiscoveryError: the file is a failed script or invalid YAML, and Ansible silently parsed it as another
+        format, such as INI.
     """
     try:
         with open(path, "rb", opener=lambda name, flags: os.open(name, flags | os.O_NONBLOCK)) as file:

@@ -82,7 +82,10 @@ def discovery_from_hosts(
 
 
 class _Host:
-    """One inventory host. Only the variables in use become node attributes, since the others may be secrets."""
+    """An inventory host that is being converted to a node.
+
+    Only the host variables that the conversion reads become node attributes, since the others may be secrets.
+    """
 
     def __init__(self, name: str, variables: Mapping[str, Any]) -> None:
         self._name = name
@@ -139,7 +142,7 @@ class _Host:
         return port
 
     def _variable_as_text(self, variable: str) -> str:
-        """Return a variable as text, and record it as an attribute. Dots in its name select keys of a dictionary."""
+        """Return a host variable as text, and store it as a node attribute. ``a.b`` means key b of variable a."""
         value: Any = self._variables
         for key in [variable] if variable in self._variables else variable.split("."):
             value = value.get(key) if isinstance(value, Mapping) else None

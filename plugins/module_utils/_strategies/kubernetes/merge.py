@@ -155,10 +155,10 @@ def _merge_same_address_endpoints(endpoints: Sequence[Endpoint]) -> Endpoint:
 
 
 def _merge_same_name_endpoints(endpoints: Sequence[Endpoint], merged: PageContent) -> Endpoint:
-    """Choose among endpoints with the same node name: ready first, then not ready, then terminating.
+    """Choose one of the endpoints with the same node name. The order of preference is: ready, not ready, terminating.
 
-    This order lets an address pass from an old pod to a new pod. If several pods with the same name have the same
-    state, a problem is reported, because only one can be listed.
+    A new pod thus wins over a terminating pod whose IP address it reuses. A tie between pods that are not terminating
+    is reported as a problem.
     """
     winner = _preferred_endpoint(endpoints)
     state = winner.node.state
@@ -171,8 +171,8 @@ def _merge_same_name_endpoints(endpoints: Sequence[Endpoint], merged: PageConten
 def _count_distinct_instances(endpoints: Sequence[Endpoint]) -> int:
     """Count the distinct pods or other servers behind these endpoints.
 
-    An address without a ``targetRef`` may belong to a known pod, or be one of the two addresses of a dual-stack
-    instance.
+    An address without a ``targetRef`` is not counted if it belongs to a known pod. Among the rest, an IPv4 and an IPv6
+    address are assumed to be one dual-stack server.
     """
     targets = {endpoint.instance for endpoint in endpoints if endpoint.has_target_reference}
     known = {endpoint.node.address for endpoint in endpoints if endpoint.has_target_reference}
@@ -182,7 +182,7 @@ def _count_distinct_instances(endpoints: Sequence[Endpoint]) -> int:
 
 
 def _preferred_endpoint(endpoints: Sequence[Endpoint]) -> Endpoint:
-    """Return the preferred endpoint among those with the same node name, independent of their order."""
+    """Return the best endpoint for a node: ready ones first, then IPv4. The input order does not matter."""
     orders = [_preference_key(endpoint) for endpoint in endpoints]
     least = min(orders)
     best = [endpoint for endpoint, order in zip(endpoints, orders) if order == least]

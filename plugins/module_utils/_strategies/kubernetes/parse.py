@@ -81,8 +81,8 @@ class NodeNamingRules:
     def needs_ip(self) -> bool:
         """Whether node names are built from the pod's IP address.
 
-        In the other naming modes, a pod keeps its node name when its address changes. A pod that has no address yet may
-        then be an existing member that is waiting for its Kubernetes Node, volume or image.
+        False in the mode ``hostname``. In that mode, a pod without an IP address may be an existing member that is
+        being rescheduled.
         """
         return self.mode != "hostname"
 

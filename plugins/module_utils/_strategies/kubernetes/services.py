@@ -106,7 +106,7 @@ def unlisted_live_pods(
 
 
 def _live_pod_node_names(naming: NodeNamingRules, service: Service, pods: Iterable[Any]) -> Iterator[str]:
-    """Yield the node names of a Service's live pods, as they would be built from its EndpointSlices.
+    """Yield the node name of each live pod of a Service, using the same naming rules as for EndpointSlices.
 
     Pods that were already discovered are included, because a dual-stack pod may be discovered under one address but be
     a cluster member under the other.

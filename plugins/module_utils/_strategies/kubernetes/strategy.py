@@ -97,9 +97,9 @@ _DOMAIN = re.compile(r"[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?")
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     """List the EndpointSlices, Endpoints or pods in each namespace, and return their nodes.
 
-    The discovery is partial if only some namespaces could be read, and fails if none could. A namespace without any
-    matching EndpointSlice or Endpoints counts as unread, because a misspelt namespace or a selector for pod labels
-    gives the same result.
+    The discovery is partial if only some namespaces could be read, and fails if none could. A namespace with no
+    matching EndpointSlice or Endpoints counts as a failure, because the usual cause is a misspelt namespace or a wrong
+    selector.
 
     :param attempt: the number of this poll, from 0. Later polls confirm a member's removal, so they also check the
         result against the Services' pods.
@@ -185,9 +185,9 @@ def _read_namespace(reader: ApiReader, namespace: str) -> list[PageContent]:
 
 
 def _empty_namespace_reason(reader: ApiReader, namespace: str, plural: str) -> str:
-    """Explain why nothing matches in a namespace.
+    """Return the error message for a namespace that has no matching EndpointSlice or Endpoints object.
 
-    A lack of pods is not the cause: a Service without pods still has an empty EndpointSlice or Endpoints object.
+    The message does not blame missing pods, because a Service without pods still has such an object.
     """
     service, selector = reader.config["service_name"], reader.config["selector"]
     if service:
