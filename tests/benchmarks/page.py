@@ -55,8 +55,8 @@ _BASELINES = {
     "Restart etcd: time in the gate for one member": None,
     "Read the nodes of a Redis Cluster": "as many bare commands, side by side",
     "Drain 5,461 slots of Redis": "redis-cli --cluster rebalance",
-    "A client's p99 latency during that drain": "redis-cli --cluster rebalance",
-    "Memory that a Redis drain allocates": None,
+    "Drain 5,461 slots of Redis: a client's p99 latency": "redis-cli --cluster rebalance",
+    "Drain 5,461 slots of Redis: peak memory": None,
     "Drain 5,461 slots of Valkey 9": "CLUSTER MIGRATESLOTS by hand",
 }
 """The operations in the table, each with its baseline. The table shows the largest size."""

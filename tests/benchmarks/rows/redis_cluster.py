@@ -10,13 +10,14 @@ from __future__ import annotations
 
 import json
 import multiprocessing
+import re
 import statistics
 import subprocess
 import time
-import tracemalloc
 from collections.abc import Callable, Iterator
 from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from functools import partial
+from pathlib import Path
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
@@ -40,22 +41,25 @@ _ALLOWANCE = 1.0
 """Seconds that a run may take beyond 1.2 times CLUSTER MIGRATESLOTS."""
 
 
-def _run(topology: str, state: str, is_traced: bool = False) -> float:
-    """Drain in a process that does not share the client's interpreter lock. Return the peak of memory in MB."""
-    if is_traced:
-        tracemalloc.start()
+def _run(topology: str, state: str) -> float:
+    """Drain in a process that does not share the client's interpreter lock. Return its peak of memory in MB."""
     result = run_once(parse_topology(json.loads(topology)), memory=state)
     assert result["pruned"], result["warnings"]
-    return tracemalloc.get_traced_memory()[1] / 1e6
+    # getrusage would include the peak of the parent process, which holds all keys.
+    return int(re.findall(r"VmHWM:\s+(\d+)", Path("/proc/self/status").read_text())[0]) / 1000
+
+
+def _new_controller() -> ProcessPoolExecutor:
+    return ProcessPoolExecutor(1, multiprocessing.get_context("spawn"))
 
 
 def _load_library() -> None:
     build_client_class()
 
 
-def _drain(controller: ProcessPoolExecutor, cluster: Cluster, is_traced: bool = False) -> float:
+def _drain(controller: ProcessPoolExecutor, cluster: Cluster) -> float:
     topology = json.dumps(cluster.topology(cluster[1:], {**LIVE, "confirmation_interval": 0}))
-    return controller.submit(_run, topology, str(cluster.home / "state"), is_traced).result()
+    return controller.submit(_run, topology, str(cluster.home / "state")).result()
 
 
 def _rebalance(cluster: Cluster, *options: str) -> None:
@@ -97,11 +101,13 @@ def _drains(controller: ProcessPoolExecutor, quick: bool) -> Iterator[Finding]:
         yield Finding("Drain 5,461 slots of Valkey 9", keys, seconds, at_most=round(limit, 2))
         return
     yield Finding("Drain 5,461 slots of Redis", keys, seconds, goals={_REBALANCE: 0.5})
-    yield Finding("A client's p99 latency during that drain", keys, latencies, unit="ms", goals={_REBALANCE: 1.0})
+    yield Finding(
+        "Drain 5,461 slots of Redis: a client's p99 latency", keys, latencies, unit="ms", goals={_REBALANCE: 1.0}
+    )
     for count in (keys,) if quick else (keys // 10, keys):
-        with redis_cluster(replicas=0, keys=3 * count) as cluster:
-            peak = _drain(controller, cluster, is_traced=True)
-        yield Finding("Memory that a Redis drain allocates", count, {"membership": [peak]}, unit="MB")
+        with redis_cluster(replicas=0, keys=3 * count) as cluster, _new_controller() as fresh:
+            peak = _drain(fresh, cluster)
+        yield Finding("Drain 5,461 slots of Redis: peak memory", count, {"membership": [peak]}, unit="MB")
 
 
 def _default_node_timeout(node: Any) -> None:
@@ -118,6 +124,6 @@ def findings(quick: bool) -> Iterator[Finding]:
         }
         read = time_alternately(rivals, 1 if quick else 20)
     yield Finding("Read the nodes of a Redis Cluster", 2 * primaries, read, goals={_BARE: 1.5})
-    with ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as controller:
+    with _new_controller() as controller:
         controller.submit(_load_library).result()
         yield from _drains(controller, quick)

@@ -18,7 +18,7 @@ from .table_builder import BATCH
 
 _KEYS_PER_CALL = 100
 """The maximum number of keys in one MIGRATE command, which blocks the source node's clients while it runs."""
-_KEYS_PER_PIPELINE = 20
+_KEYS_PER_PIPELINE = 40
 """The number of keys at which a pipeline of MIGRATE commands is sent. Pipelining speeds up slots with few keys."""
 _MIGRATE_TIMEOUT = 60
 """Seconds for which MIGRATE waits for the target, as in redis-cli. A large key takes long to restore."""

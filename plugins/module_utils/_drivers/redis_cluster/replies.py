@@ -126,10 +126,7 @@ def parse_nodes(reply: Any) -> list[ClusterNodesLine]:
         found = _LINE.fullmatch(text)
         if not found:
             raise ValueError("CLUSTER NODES has a malformed line")
-        number, ip, port, bus_port, hostname, flags, primary, ping, epoch, link, slots = found.groups("")
-        address = ip, int(port), int(bus_port), hostname
-        state = _parse_flags(flags), None if primary == "-" else primary, ping != "0", int(epoch), link == "connected"
-        lines.append(ClusterNodesLine._make((number, *address, *state, *_parse_slots(slots))))
+        lines.append(_build_nodes_line(found.groups("")))
     if sum("myself" in line.flags for line in lines) != 1:
         raise ValueError("CLUSTER NODES does not have exactly one line for the node itself")
     return lines
@@ -225,17 +222,17 @@ def _parse_version(text: str) -> tuple[int, ...]:
     return tuple(map(int, re.findall("[0-9]{1,9}", text)[:2]))
 
 
-@lru_cache(maxsize=64)
-def _parse_flags(text: str) -> frozenset[str]:
-    return frozenset(text.split(","))
-
-
 @lru_cache(maxsize=1024)
-def _parse_slots(text: str) -> tuple[int, OpenSlots, OpenSlots]:
-    """Parse the slot fields of a CLUSTER NODES line into the owned, the migrating and the importing slots.
+def _build_nodes_line(fields: tuple[str, ...]) -> ClusterNodesLine:
+    """Convert the fields of a CLUSTER NODES line. The result is cached, because most nodes report the same fields."""
+    number, ip, port, bus_port, hostname, flags, primary, ping, epoch, link, slots = fields
+    address = ip, int(port), int(bus_port), hostname
+    role = frozenset(flags.split(",")), None if primary == "-" else primary
+    return ClusterNodesLine(number, *address, *role, ping != "0", int(epoch), link == "connected", *_parse_slots(slots))
 
-    The result is cached, because every node reports the same slot fields for a given primary.
-    """
+
+def _parse_slots(text: str) -> tuple[int, OpenSlots, OpenSlots]:
+    """Parse the slot fields of a CLUSTER NODES line into the owned, the migrating and the importing slots."""
     ranges = []
     open_slots: dict[str, dict[int, str]] = {">": {}, "<": {}}
     for word in text.split():
