@@ -8,7 +8,6 @@ A set of slots is an integer in which bit N stands for slot N, so union, interse
 
 from __future__ import annotations
 
-import re
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Iterable, Mapping, NamedTuple, Optional
@@ -28,7 +27,13 @@ def slot_set(ranges: Iterable[tuple[int, int]]) -> int:
 
 def slot_ranges(slots: int) -> list[tuple[int, int]]:
     """Return a set of slots as ascending, inclusive ranges."""
-    return [(run.start(), run.end() - 1) for run in re.finditer("1+", f"{slots:b}"[::-1])]
+    ranges = []
+    while slots:
+        end = slots.bit_length()
+        start = (slots ^ ((1 << end) - 1)).bit_length()
+        ranges.append((start, end - 1))
+        slots &= (1 << start) - 1
+    return ranges[::-1]
 
 
 def slot_list(slots: int) -> list[int]:

@@ -304,7 +304,8 @@ class TableBuilder:
                 yield f"only {name} knows the node {number}. {wait}"
             for owner in owners:
                 line = report.lines.get(owner.id)
-                if line and (owner.own_cluster_nodes_line.slots & ~line.slots or "fail" in line.flags):
+                slots = owner.own_cluster_nodes_line.slots
+                if line and ((slots != line.slots and slots & ~line.slots) or "fail" in line.flags):
                     yield f"{name} does not yet agree with {self._names[owner.id]} on its slots or its health. {wait}"
         for epoch, count in Counter(owner.own_cluster_nodes_line.epoch for owner in owners).items():
             if count > 1:
@@ -368,7 +369,8 @@ class TableBuilder:
                     f"primary {entry.name} has {len(shards.replicas_of_primary(entry.name))} replicas, and "
                     f"driver_config.replicas is {self._rules.replicas}. List another empty node"
                 )
-        yield from list(self._describe_disagreements())[:1]
+        if shards.unsettled:
+            yield shards.unsettled
 
 
 def _union_of_slot_sets(sets: Iterable[int]) -> int:
