@@ -366,9 +366,12 @@ def plugins_directory() -> str:
 
     Each start reads all plugins, even disabled ones. Leaving them out saves more than half of the CPU time of a reset.
     """
+    installed = _installed_plugins()
+    if not installed.is_dir():  # make releases has it inside a Debian root directory
+        return str(installed)
     directory = Path(mkdtemp(prefix="rabbitmq-plugins-"))
     atexit.register(shutil.rmtree, directory, ignore_errors=True)
-    for application in _installed_plugins().iterdir():
+    for application in installed.iterdir():
         if not re.match(r"rabbitmq_(?!prelaunch-|shovel-)", application.name):
             (directory / application.name).symlink_to(application)
     return str(directory)
