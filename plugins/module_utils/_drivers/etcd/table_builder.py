@@ -72,7 +72,7 @@ def _add_member_advice(
     else:
         entry = entry._replace(to_remove=f"If it is gone for good, add {member.id} to driver_config.lost, or {command}")
     if entry.state == DEAD:
-        todo = f"The other members have lost member {member.id} too: start it again. {_lost_data_advice(member.id)}"
+        todo = f"No other member reaches member {member.id} either: start it again. {_lost_data_advice(member.id)}"
         return entry._replace(start_instructions=todo)
     if entry.state == UNSTARTED and member.peers:
         options = layout.startup_environment(member, snapshot.main.members, entry.name, node)
@@ -134,7 +134,7 @@ def _foreign_node_advice(report: MemberStatus, main: MemberStatus, entry: Option
     advice = f"{problem}. To make it join, stop it and move its data directory away"
     if entry and entry.state != UNSTARTED:
         return f"{advice}. This cluster still has member {entry.id} at its address. {_lost_data_advice(entry.id)}"
-    return f"{advice}. The next run prints its start options"
+    return f"{advice}. The next run prints the options to start etcd with"
 
 
 def _why_changes_are_blocked(table: MemberTable, snapshot: Snapshot) -> str:

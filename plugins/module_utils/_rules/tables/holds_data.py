@@ -52,7 +52,7 @@ class DataTableRules(VotingRules):
                 yield refuse_connect(node, Reason.NO_ANSWER, "it is not a member, and cannot join until it responds")
         for node in sorted((table.needs_replicas & wanted).difference(table.unjoinable)):
             obstacle = self.removal_blocker(observation)
-            detail = f"it has no replica of some {self.replicated}"
+            detail = f"some {self.replicated} have no replica on it"
             add_replicas = Action(
                 CONNECT, node, Reason.MISSING, choose_member_to_send_change_to(table, node), detail=detail
             )

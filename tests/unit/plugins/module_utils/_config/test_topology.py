@@ -20,7 +20,7 @@ def error_of(**params):
     return caught.value
 
 
-def test_defaults_are_filled_in_and_the_scope_comes_from_the_basename() -> None:
+def test_topology_gets_default_options_and_a_scope_from_its_node_basename() -> None:
     topology = parse_topology({"topology": "chat", "strategy": "dns", "config": DNS})
     assert topology.name == "chat"
     assert topology.driver == "erlang"

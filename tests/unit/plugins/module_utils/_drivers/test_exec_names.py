@@ -27,7 +27,7 @@ def listings(**names: str) -> dict[str, ListedNames]:
         (listings(a="x"), False),
     ],
 )
-def test_foreign_names_are_detected_when_no_member_lists_a_discovered_node(
+def test_name_mismatch_is_detected_when_no_member_lists_a_discovered_node(
     found: dict[str, ListedNames], expected: bool
 ) -> None:
     assert lists_only_foreign_names(found, AB) is expected

@@ -164,7 +164,7 @@ def test_out_of_scope_member_is_kept_and_cluster_is_converged() -> None:
     assert found.islands == ((name(1), name(2)),)
 
 
-def test_stopping_undesired_member_is_kept() -> None:
+def test_unlisted_member_is_kept_while_it_shuts_down() -> None:
     views = {**FIVE.views, name(5): dataclasses.replace(FIVE.views[name(5)], stopping=True)}
     found = plan(discovered(1, 2, 3, 4), Observation(views), AT_ONCE, EXCLUSIVE)
     assert [(action.kind, action.reason) for action in found.actions] == [("keep", "terminating")]
