@@ -20,10 +20,10 @@ from ..module_utils._model.plan import KEEP, Plan
 from ..module_utils._model.policy import Policy
 from ..module_utils._planner.plan import plan
 from ..module_utils._results.discovery_data import discovery_from_result
-from ..module_utils._rules.declared import DeclaredFacts, rules_from_facts
+from ..module_utils._rules.declared import UserDeclaredClusterBehaviour, rules_from_facts_option
 from ..plugin_utils._inventory.source_options import PluginError, validate_options
 
-_FACTS_SPEC = {fact.name: {"type": "bool", "default": False} for fact in fields(DeclaredFacts)}
+_FACTS_SPEC = {fact.name: {"type": "bool", "default": False} for fact in fields(UserDeclaredClusterBehaviour)}
 
 
 def membership_plan(
@@ -58,16 +58,18 @@ def membership_plan(
             plan(
                 _reject_failed_discovery(discovery),
                 _build_observation(
-                    _parse_names_by_observer("views", views),
-                    _parse_names_by_observer("down", down),
-                    _parse_names_by_observer("holds", holds),
+                    _parse_names_listed_by_each_member("views", views),
+                    _parse_names_listed_by_each_member("down", down),
+                    _parse_names_listed_by_each_member("holds", holds),
                     _require_mapping("unreachable", unreachable),
                 ),
                 checked_policy,
-                rules_from_facts(
-                    DeclaredFacts(**validate_options(topology, _FACTS_SPEC, _require_mapping("facts", facts)))
+                rules_from_facts_option(
+                    UserDeclaredClusterBehaviour(
+                        **validate_options(topology, _FACTS_SPEC, _require_mapping("facts", facts))
+                    )
                 ),
-                _discoveries_from_confirmed_argument(discovery, checked_policy, confirmed),
+                _simulate_earlier_confirming_polls(discovery, checked_policy, confirmed),
             )
         )
     except ClusterError as error:
@@ -108,7 +110,7 @@ def _build_observation(
     )
 
 
-def _parse_names_by_observer(argument: str, value: Any) -> dict[str, frozenset[str]]:
+def _parse_names_listed_by_each_member(argument: str, value: Any) -> dict[str, frozenset[str]]:
     """Validate an argument that maps each observer to a list of names, and return the lists as sets."""
     by_observer = _require_mapping(argument, value)
     for observer, names in by_observer.items():
@@ -117,7 +119,7 @@ def _parse_names_by_observer(argument: str, value: Any) -> dict[str, frozenset[s
     return {str(observer): frozenset(names) for observer, names in by_observer.items()}
 
 
-def _discoveries_from_confirmed_argument(discovery: Discovery, policy: Policy, confirmed: Any) -> tuple[Discovery, ...]:
+def _simulate_earlier_confirming_polls(discovery: Discovery, policy: Policy, confirmed: Any) -> tuple[Discovery, ...]:
     """Turn the argument ``confirmed`` into the earlier polls that the planner requires before it removes a member.
 
     Each of these polls is a copy of the current discovery.

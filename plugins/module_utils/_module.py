@@ -12,7 +12,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ._io.secrets import MASK, mask
 from ._model.endpoints import has_credentials, rejoin_split_passwords
-from ._model.errors import ClusterError, FailedWithResult, MissingLibraryError
+from ._model.errors import ClusterError, ErrorWithModuleResult, MissingLibraryError
 from ._model.results import ModuleResult
 from ._model.suggestions import unknown_options
 from ._private_api import module_verbosity
@@ -75,7 +75,7 @@ def execute_command(command: Command, request: CommandRequest) -> CommandResult:
 def _run_catching_errors(command: Command, request: CommandRequest) -> CommandResult:
     try:
         return CommandResult(command.run(request))
-    except FailedWithResult as error:
+    except ErrorWithModuleResult as error:
         return CommandResult(ModuleResult(error.result, error.warnings), str(error))
     except MissingLibraryError as error:
         return CommandResult(ModuleResult({}), str(error), error.traceback)

@@ -183,7 +183,7 @@ notes:
 
 from ..module_utils._config.argument_spec import DISCOVERY_SPEC
 from ..module_utils._config.topology import parse_source
-from ..module_utils._model.errors import FailedWithResult
+from ..module_utils._model.errors import ErrorWithModuleResult
 from ..module_utils._model.nodes import FAILED, PARTIAL
 from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, CommandRequest, run_as_module
@@ -200,7 +200,7 @@ def run_module(request: CommandRequest) -> ModuleResult:
     result = discovery_to_result(discovery)
     reasons = "; ".join(result["reasons"])
     if result["status"] == FAILED:
-        raise FailedWithResult(f"the discovery failed: {reasons}", result)
+        raise ErrorWithModuleResult(f"the discovery failed: {reasons}", result)
     warnings = list(result.get("notes", ()))
     if result["status"] == PARTIAL:
         warnings.insert(0, f"the discovery is partial: {reasons}")

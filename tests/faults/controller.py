@@ -81,7 +81,7 @@ def _main() -> None:
 
 def kill_in_phase(record_class: Any, phase: str, after: float) -> None:
     """Patch the class ``RunRecord`` so that this process gets SIGKILL ``after`` seconds into the phase."""
-    timed = record_class.time_phase
+    timed = record_class.measure_phase_duration
 
     @contextmanager
     def timed_with_kill(self: Any, name: str) -> Any:
@@ -90,7 +90,7 @@ def kill_in_phase(record_class: Any, phase: str, after: float) -> None:
         with timed(self, name):
             yield
 
-    record_class.time_phase = timed_with_kill
+    record_class.measure_phase_duration = timed_with_kill
 
 
 if __name__ == "__main__":

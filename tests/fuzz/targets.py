@@ -14,7 +14,7 @@ from typing import Callable
 
 import dns.message
 import dns.rdatatype
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.view import StateQuery
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.view import ConnectionsAndSettingsQuery
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd import replies as etcd_answers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec import output
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import decoder, epmd
@@ -58,7 +58,7 @@ def term(data: bytes) -> bool:
 def view(data: bytes) -> bool:
     """Fuzz the parser of a member's reply to the query for its view."""
     try:
-        StateQuery(_DESIRED, 1.0).parse_member_state(decoder.decode(data))
+        ConnectionsAndSettingsQuery(_DESIRED, 1.0).parse_member_state(decoder.decode(data))
     except (TermError, ClusterError):
         return False
     return True

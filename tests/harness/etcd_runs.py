@@ -10,7 +10,7 @@ from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment, now
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import ClockReading, now
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import StateBackend, open_state
 
 from tests.harness.erlang.clusters import with_warnings
@@ -21,7 +21,7 @@ LIVE = {**AT_ONCE, "prune_live": True, "drain": True}
 
 
 def heal(
-    nodes: Sequence[Member], *, check: bool = False, clock: Callable[[], Moment] = now, **options: Any
+    nodes: Sequence[Member], *, check: bool = False, clock: Callable[[], ClockReading] = now, **options: Any
 ) -> dict[str, Any]:
     """Run ``membership`` once with these nodes as the desired nodes, and return its result."""
     params = {

@@ -16,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node, SourceAnswer
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import AbsenceCounter
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import CacheDetector
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import CachedDnsAnswerDetector
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import ReconcileLoop
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import LoopTiming
@@ -103,7 +103,7 @@ def false_absence_rate(members: int, cached: bool, trials: int, seed: int = 7) -
     """
     at_risk = 0
     for trial in range(trials):
-        source, caches, now = SampledSource(members, seed * trials + trial, cached), CacheDetector(), 0.0
+        source, caches, now = SampledSource(members, seed * trials + trial, cached), CachedDnsAnswerDetector(), 0.0
         absences = AbsenceCounter(300.0, caches, samples=True)
         all_members = frozenset(name(number) for number in range(1, members + 1))
         while now <= 420 and not absences.build_absence_evidence(now).samples:

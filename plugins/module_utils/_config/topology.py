@@ -113,7 +113,9 @@ def parse_topology(params: Mapping[str, Any]) -> Topology:
     return Topology(
         source,
         preset or driver,
-        drivers.get_declared_options(preset).select_own_values(driver_config) if preset else driver_config,
+        drivers.get_declared_options(preset).select_values_of_declared_options(driver_config)
+        if preset
+        else driver_config,
         policy,
         **{call: _none_if_driver_default(options, call, params.get(call)) for call in CALLS},
         paused_until=parse_paused_until(params.get("paused_until")),
@@ -249,31 +251,34 @@ def check_driver_supports_options(driver: str, options: DriverOptions, params: M
     """
     for word in _OPTIONAL_FEATURES:
         if word not in options.supported and _get_option_value(word, params) is not None:
-            choices = ", ".join(map(_feature_option_path, options.supported)) or "no option of this kind"
+            choices = ", ".join(map(_option_that_enables_feature, options.supported)) or "no option of this kind"
             raise OptionError(
-                _feature_option_path(word), f"is not supported by {driver} (which supports {choices}). Remove it"
+                _option_that_enables_feature(word),
+                f"is not supported by {driver} (which supports {choices}). Remove it",
             )
     for reason, without in options.conflicts.items():
         value = _none_if_driver_default(options, reason, _get_option_value(reason, params))
         for word in without if value is not None else ():
             if _get_option_value(word, params) is not None:
                 setting = (
-                    f"{_feature_option_path(reason)} {value!r}"
+                    f"{_option_that_enables_feature(reason)} {value!r}"
                     if isinstance(value, str)
-                    else _feature_option_path(reason)
+                    else _option_that_enables_feature(reason)
                 )
-                raise OptionError(_feature_option_path(word), f"cannot be combined with {setting}. Remove one of them")
+                raise OptionError(
+                    _option_that_enables_feature(word), f"cannot be combined with {setting}. Remove one of them"
+                )
 
 
 def _get_option_value(key_name: str, params: Mapping[str, Any]) -> Any:
     """Return the value of an option, or None if it is unset or false."""
     current: Any = params
-    for key in _feature_option_path(key_name).split("."):
+    for key in _option_that_enables_feature(key_name).split("."):
         current = (current or {}).get(key)
     return None if current is False else current
 
 
-def _feature_option_path(word: str) -> str:
+def _option_that_enables_feature(word: str) -> str:
     return _OPTIONAL_FEATURES.get(word) or f"driver_config.{word}"
 
 

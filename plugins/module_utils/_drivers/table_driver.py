@@ -31,9 +31,17 @@ from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from .._model.plan import PRUNE, Action, Stage
 from .._rules.tables.voting import VotingRules
 from .base import Driver, OutcomeCallback
-from .common.atomic import apply_and_report
-from .common.member_lists import ClusterSnapshot, Member, NodePorts, R, authoritative_report, is_foreign_node, node_host
-from .common.polling import observe_until_settled, poll_until
+from .common.atomic import perform_action_and_report_outcome
+from .common.member_lists import (
+    ClusterSnapshot,
+    Member,
+    PortsAndHostsForMatching,
+    R,
+    authoritative_report,
+    is_foreign_node,
+    node_host,
+)
+from .common.polling import observe_until_done_or_unchanging, poll_until
 
 _POLL_SECONDS = 0.5
 _RETRY_POLL = 0.25
@@ -141,14 +149,14 @@ class TableDriver(Driver, Generic[R]):
         """Return True if the reporting node is not a member of the managed cluster."""
         return is_foreign_node(report, main)
 
-    async def desired_node_ports(
+    async def desired_ports_and_hosts(
         self, desired: Sequence[Node], snapshot: ClusterSnapshot[R]
-    ) -> Mapping[str, NodePorts]:
+    ) -> Mapping[str, PortsAndHostsForMatching]:
         """Return each desired node's ports and hosts, which are used to match an unresponsive node to a member.
 
         :param snapshot: the observation so far. Its fields ``ports`` and ``silent`` are not filled in yet.
         """
-        return {node.name: NodePorts(node.known_port, node.peer_port) for node in desired}
+        return {node.name: PortsAndHostsForMatching(node.known_port, node.peer_port) for node in desired}
 
     def endpoints_from_member_list(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
         """Return the addresses at which to query a started member, taken from its entry in the member list."""
@@ -174,12 +182,12 @@ class TableDriver(Driver, Generic[R]):
         """Read the desired nodes and the other members, and build the member table.
 
         A subclass that overrides this method must read the nodes with :meth:`read_nodes_concurrently` and pass the
-        results to :meth:`store_reports`.
+        results to :meth:`store_member_list_and_reports`.
         """
         reports, unreachable, others = await self._read_desired_and_other_members(desired)
         main = self.choose_authoritative_report(reports.values())
         if not main:
-            self.store_reports((), {})
+            self.store_member_list_and_reports((), {})
             return Observation(
                 {}, {**unreachable, **dict.fromkeys(reports, Unreachable(_why_no_authoritative_list(reports)))}
             )
@@ -206,7 +214,7 @@ class TableDriver(Driver, Generic[R]):
             },
             listed_as=self.listed_as,
         )
-        ports = await self.desired_node_ports(desired, snapshot)
+        ports = await self.desired_ports_and_hosts(desired, snapshot)
         places = {
             node.name: {node_host(node), *snapshot.addresses[node_host(node)], *ports[node.name].hosts}
             for node in silent
@@ -217,7 +225,7 @@ class TableDriver(Driver, Generic[R]):
             snapshot.build_member_table(self.system, wanted, self.needs_leader), snapshot
         )
         blank = {name: (nodes[name], report) for name, report in foreign_reports.items() if report.blank}
-        self.store_reports(
+        self.store_member_list_and_reports(
             main.members,
             {**blank, **{snapshot.member_names_by_id[member_id]: one for member_id, one in responding.items()}},
         )
@@ -228,7 +236,7 @@ class TableDriver(Driver, Generic[R]):
         unreachable.update((name, Unreachable(why)) for name, why in table.foreign_nodes.items())
         for name, other in snapshot.member_names_by_alias.items():
             unreachable[name] = Unreachable(_LISTED_TWICE.format(other), answers_as=other)
-        return Observation(snapshot.build_member_views(table), unreachable, table)
+        return Observation(snapshot.peer_lists_from_member_table(table), unreachable, table)
 
     async def close(self) -> None:
         """Close every connection. The base class has no connections to close."""
@@ -241,7 +249,7 @@ class TableDriver(Driver, Generic[R]):
     async def settle(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
     ) -> Observation:
-        return await observe_until_settled(lambda: self._observe(desired, in_scope), done, _POLL_SECONDS)
+        return await observe_until_done_or_unchanging(lambda: self._observe(desired, in_scope), done, _POLL_SECONDS)
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         latest: dict[Action, Outcome] = {}
@@ -252,7 +260,7 @@ class TableDriver(Driver, Generic[R]):
 
         for action in stage:
             while action not in latest or _is_change_partly_done(latest[action]):
-                await apply_and_report(
+                await perform_action_and_report_outcome(
                     action, partial(self._apply_and_verify, action, desired), store_and_report_outcome
                 )
 
@@ -268,7 +276,9 @@ class TableDriver(Driver, Generic[R]):
         """Return the node (address and port) at which a member responded in the last observation, or None."""
         return self._responding[name][0] if name in self._responding else None
 
-    def store_reports(self, members: Sequence[Member], responding: Mapping[str, tuple[Node, R]]) -> None:
+    def store_member_list_and_reports(
+        self, members: Sequence[Member], responding: Mapping[str, tuple[Node, R]]
+    ) -> None:
         """Store the member list and each member's report, for use by the changes that follow this observation."""
         self._members, self._responding = members, responding
 
@@ -290,7 +300,7 @@ class TableDriver(Driver, Generic[R]):
             if not table or now() > deadline:
                 return observation
             problems = {entry.id for entry in table.entries if entry.peer_problem}
-            if (table.can_commit or table.failure_tolerance < 0) and problems <= self._peer_problems_seen:
+            if (table.can_commit_changes or table.failure_tolerance < 0) and problems <= self._peer_problems_seen:
                 return observation
             self._peer_problems_seen |= problems
             await asyncio.sleep(_POLL_SECONDS)

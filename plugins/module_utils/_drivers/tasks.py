@@ -49,7 +49,7 @@ class TaskDriver(Driver):
         self._rules = rules
         self._last: Optional[Observation] = None
 
-    def discard_cached_views(self) -> None:
+    def discard_cached_member_lists(self) -> None:
         """Discard the cached member lists, so that :meth:`settle` reads them again."""
         self._last = None
 
@@ -68,7 +68,7 @@ class TaskDriver(Driver):
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         """Run the user's tasks once for a whole stage, and then report the outcomes of all its actions."""
-        self.discard_cached_views()
+        self.discard_cached_member_lists()
         if stage[0].kind == PRUNE:
             report_action_outcomes(await self._prune(stage, desired), report)
         else:
@@ -79,7 +79,7 @@ class TaskDriver(Driver):
         problems = self._tasks.run_change_tasks(DISCONNECT, actions)
         gone = frozenset(action.node for action in actions)
         seen = await self.settle(
-            desired, lambda _name: True, lambda seen: not _members_that_list_nodes(seen, gone, gone)
+            desired, lambda _name: True, lambda seen: not _members_still_listing_nodes(seen, gone, gone)
         )
         return {action: _why_prune_failed(action, problems[action], seen, gone) for action in actions}
 
@@ -91,13 +91,13 @@ class TaskDriver(Driver):
         return self._last
 
 
-def _members_that_list_nodes(seen: Observation, nodes: frozenset[str], gone: frozenset[str]) -> list[str]:
+def _members_still_listing_nodes(seen: Observation, nodes: frozenset[str], gone: frozenset[str]) -> list[str]:
     """Return the remaining members that list any of ``nodes``."""
     return sorted(name for name, view in seen.views.items() if name not in gone and view.peers & nodes)
 
 
 def _why_prune_failed(action: Action, problem: Optional[str], seen: Observation, gone: frozenset[str]) -> Optional[str]:
-    listing = _members_that_list_nodes(seen, frozenset({action.node}), gone)
+    listing = _members_still_listing_nodes(seen, frozenset({action.node}), gone)
     if listing:
         return problem or f"{listing[0]} still lists it"
     if action.observer not in seen.views:

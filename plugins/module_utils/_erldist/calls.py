@@ -80,7 +80,7 @@ class PendingCalls:
     def _build_request_reference(self, number: int) -> Ref:
         return Ref(self._node, self._creation, (0, number, 0))
 
-    def register_and_encode(self, batch: CallBatch) -> bytes:
+    def register_pending_calls_and_encode(self, batch: CallBatch) -> bytes:
         """Register the calls of a batch as pending, and return their encoded frames."""
         frames = []
         for index, call in enumerate(batch.calls):

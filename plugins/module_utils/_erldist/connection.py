@@ -87,8 +87,8 @@ class NodeConnection(asyncio.Protocol):
         :param port: the distribution port. If None, it is looked up in epmd.
         :param own_name: our node name. If None, the member assigns a name.
         :param first: remote calls to send during the handshake, with the challenge reply. The member is not
-            authenticated at that point, so they must not contain a secret. :meth:`initial_call_results` returns their
-            results after authentication.
+            authenticated at that point, so they must not contain a secret.
+            :meth:`results_of_calls_sent_with_handshake` returns their results after authentication.
         :param dial: the function that opens a socket to a port of the member.
         :param tls: the TLS settings, or None for plain TCP. The connection to epmd never uses TLS.
         :param timeout: seconds for the whole operation, including name resolution.
@@ -160,10 +160,10 @@ class NodeConnection(asyncio.Protocol):
         if not calls:
             return []
         batch = CallBatch(calls, self._loop.create_future())
-        self._send(self._calls.register_and_encode(batch))
+        self._send(self._calls.register_pending_calls_and_encode(batch))
         return await self._wait_for_results(batch, self._calls, timeout)
 
-    async def initial_call_results(self, timeout: float) -> list[CallResult]:
+    async def results_of_calls_sent_with_handshake(self, timeout: float) -> list[CallResult]:
         """Return the results of the calls that were sent with the handshake; see :meth:`call_all`."""
         if not self._calls:
             raise ConnectionLost(f"the connection to {self._where} is not open")
@@ -264,7 +264,7 @@ class NodeConnection(asyncio.Protocol):
         if reply:
             self.own_name = self._handshake.own_name
             self._after_handshake = PendingCalls(self.own_name, self._handshake.creation, self._where)
-            self._send(reply + self._after_handshake.register_and_encode(self._first_batch))
+            self._send(reply + self._after_handshake.register_pending_calls_and_encode(self._first_batch))
         if self._handshake.done:
             self._calls = self._after_handshake
             if not self._ready.done():

@@ -103,7 +103,7 @@ class _TermParser:
             raise TermError(f"{count} terms do not fit in the remaining {left} bytes")
         if self._depth == MAX_DEPTH:
             raise TermError(f"terms are nested more than {MAX_DEPTH} levels deep")
-        self._count_terms(count)
+        self._count_terms_against_limit(count)
         self._depth += 1
         items = [self.read_term() for _each in range(count)]
         self._depth -= 1
@@ -124,7 +124,7 @@ class _TermParser:
             raise TermError(f"an atom has {len(text)} characters, but the limit is {MAX_ATOM_CHARACTERS}")
         return Atom(text)
 
-    def _count_terms(self, terms: int) -> None:
+    def _count_terms_against_limit(self, terms: int) -> None:
         self._terms_left -= terms
         if self._terms_left < 0:
             raise TermError("the message has more terms than the limit allows")
@@ -145,7 +145,7 @@ class _TermParser:
 
     def read_string(self) -> list[int]:
         size = self.read_uint(2)
-        self._count_terms(size)
+        self._count_terms_against_limit(size)
         return list(self.read_bytes(size))
 
     def read_bitstring(self) -> Bitstring:

@@ -29,7 +29,7 @@ from .._model.errors import OptionError
 from .kubeconfig import LoadedConfig, client_configuration, load_kubeconfig
 from .kubeconfig_files import KubeconfigSource, parse_kubeconfig_paths, select_context
 from .token_configuration import TokenConfiguration, load_service_account
-from .transport import create_pool, create_tls_context, is_proxied, require_urllib3, tls_digest
+from .transport import create_pool, create_tls_context, hash_tls_settings, is_proxied, require_urllib3
 
 USER_AGENT = "ansible-selfheal.cluster"
 SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -99,7 +99,7 @@ def build_api_connection(config: Mapping[str, Any]) -> ApiConnection:
     require_urllib3()
     _apply_options(options, configuration)
     host = _validate_host(configuration.host)
-    digest = tls_digest(configuration)
+    digest = hash_tls_settings(configuration)
     tls = create_tls_context(configuration) if host.startswith("https:") else None
     credentials = _authorization_header(configuration)
     return ApiConnection(
@@ -111,7 +111,7 @@ def build_api_connection(config: Mapping[str, Any]) -> ApiConnection:
         (("Accept", "application/json"), ("User-Agent", USER_AGENT), *credentials.items(), *loaded.headers),
         tuple(part for part in credentials.get("authorization", "").split(" ")[1:] if part),
         # If a certificate file was replaced meanwhile, it is unknown which version was loaded: match nothing.
-        digest if digest == tls_digest(configuration) else object(),
+        digest if digest == hash_tls_settings(configuration) else object(),
     )
 
 

@@ -181,12 +181,12 @@ class ApiServer:
 def _websocket_connector() -> type[Connect]:
     from websockets.asyncio.client import connect
 
-    class WithoutRedirects(connect):
+    class ConnectorWithoutRedirects(connect):
         def process_redirect(self, exc: Exception) -> Exception:
             """Refuse to follow redirects, which could send the API token to another host."""
             return exc
 
-    return WithoutRedirects
+    return ConnectorWithoutRedirects
 
 
 def _proxy_url(connection: ApiConnection) -> Optional[str]:
@@ -222,7 +222,7 @@ class PortForward:
         self._closed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self.problem: Optional[str] = None
         self.task = asyncio.ensure_future(self._relay_data())
-        self.socket: socket.socket = _NotifyingSocket(near, self.close)
+        self.socket: socket.socket = _SocketWithCloseCallback(near, self.close)
         for end in (self.socket, self._inner):
             end.setblocking(False)
 
@@ -297,7 +297,7 @@ class PortForward:
                 await loop.sock_sendall(self._inner, message[1:])
 
 
-class _NotifyingSocket(socket.socket):
+class _SocketWithCloseCallback(socket.socket):
     """A socket that calls back when it is closed."""
 
     def __init__(self, sock: socket.socket, on_close: Callable[[], None]) -> None:

@@ -54,7 +54,7 @@ def create_tls_context(configuration: Any) -> ssl.SSLContext:
     return context
 
 
-def tls_digest(configuration: Any) -> bytes:
+def hash_tls_settings(configuration: Any) -> bytes:
     """Hash all TLS settings. Certificate files are hashed by content, because they are renewed in place."""
     files = (configuration.ssl_ca_cert, configuration.cert_file, configuration.key_file)
     settings = (configuration.verify_ssl, configuration.tls_server_name, getattr(configuration, "ca_cert_data", None))

@@ -109,7 +109,7 @@ class Watch:
         :raises ClusterError: the watch failed, and retrying would not help.
         """
         while True:
-            relay = _CallbackRelay(self._on_stream_opened, self._changed, self._mark_healthy, self._labels)
+            relay = _ThreadToEventLoopRelay(self._on_stream_opened, self._changed, self._mark_healthy, self._labels)
             attempt = WatchAttempt(
                 self._config,
                 self._listing,
@@ -162,7 +162,7 @@ class Watch:
         return self._backoff.next_delay(error.delay if isinstance(error, ApiError) else 0.0)
 
 
-class _CallbackRelay:
+class _ThreadToEventLoopRelay:
     """Relays callbacks from a watch attempt's thread to the event loop, until the attempt ends.
 
     Changes that arrive faster than the event loop handles them are merged into one callback. The relay also aborts the
@@ -222,7 +222,7 @@ class _CallbackRelay:
             self._on_changed(values)
 
 
-async def _run_watch_attempt(attempt: WatchAttempt, relay: _CallbackRelay) -> Optional[ClusterError]:
+async def _run_watch_attempt(attempt: WatchAttempt, relay: _ThreadToEventLoopRelay) -> Optional[ClusterError]:
     """Run a watch attempt in a thread, and return its error or None. Cancellation aborts the attempt at once."""
     future = to_thread(attempt.run)
     future.add_done_callback(lambda done: done.cancelled() or done.exception())  # or asyncio logs it as never retrieved

@@ -72,7 +72,7 @@ class PortForwardError(UnreachableError):
     phase = "port-forward"
 
 
-class FailedWithResult(ClusterError):
+class ErrorWithModuleResult(ClusterError):
     """A failure after which the module still returns ``result`` and ``warnings``."""
 
     def __init__(self, problem: str, result: Mapping[str, Any], warnings: Sequence[str] = ()) -> None:
@@ -85,5 +85,5 @@ class RoundAborted(ClusterError):
     """An internal error that ends the current reconcile round. Plugins receive it as a :class:`RoundError`."""
 
 
-class RoundError(FailedWithResult):
+class RoundError(ErrorWithModuleResult):
     """A reconcile round was aborted or interrupted."""

@@ -10,7 +10,7 @@ from typing import Collection, Mapping
 from .observation import View
 
 
-def find_islands(views: Mapping[str, View], among: Collection[str]) -> tuple[tuple[str, ...], ...]:
+def find_connected_groups(views: Mapping[str, View], among: Collection[str]) -> tuple[tuple[str, ...], ...]:
     """Return the islands (groups of connected nodes), largest first and then by name.
 
     A link counts even if only one end reports it.
@@ -58,10 +58,10 @@ def missing_links(views: Mapping[str, View], among: Collection[str]) -> dict[str
     return missing
 
 
-def missing_links_inside_islands(views: Mapping[str, View], among: Collection[str]) -> dict[str, set[str]]:
+def missing_links_within_connected_groups(views: Mapping[str, View], among: Collection[str]) -> dict[str, set[str]]:
     """Return the missing links between nodes of the same island (group of connected nodes)."""
     missing: dict[str, set[str]] = {}
-    for island in find_islands(views, among):
+    for island in find_connected_groups(views, among):
         missing.update(missing_links(views, island))
     return missing
 

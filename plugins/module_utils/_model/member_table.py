@@ -15,7 +15,7 @@ from .shards import ShardMap
 RUNS, SILENT, DEAD, UNSTARTED = "runs", "silent", "dead", "unstarted"
 
 
-class TableSystem(NamedTuple):
+class SystemWithOwnMemberTable(NamedTuple):
     """A system with its own member table, such as a database, that was detected on the nodes of a mesh.
 
     ``allows_connects``: whether linking two nodes is harmless to the system.
@@ -37,7 +37,7 @@ class TableReport(NamedTuple):
     ``partitions``: the members from which that system reports the node to be partitioned. None if the query timed out.
     """
 
-    system: TableSystem
+    system: SystemWithOwnMemberTable
     partitions: Optional[frozenset[str]] = frozenset()
 
 
@@ -171,7 +171,7 @@ class MemberTable:
         return frozenset(entry.name for entry in self.entries if entry.state == RUNS)
 
     @property
-    def can_commit(self) -> bool:
+    def can_commit_changes(self) -> bool:
         """Whether the cluster can commit a change: it has a leader, or a quorum if the system has no leader."""
         return self.leader is not None if self.needs_leader else self.failure_tolerance >= 0
 

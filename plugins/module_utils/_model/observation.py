@@ -129,7 +129,7 @@ class Observation:
         disagreements: dict[str, str] = {}
         listing = sorted(name for name, view in self.views.items() if view.peers and not view.stopping)
         for one, other in combinations(listing, 2):
-            if self._do_views_disagree(self.views[one], self.views[other]):
+            if self._do_member_lists_disagree(self.views[one], self.views[other]):
                 disagreements.setdefault(one, other)
                 disagreements.setdefault(other, one)
         return disagreements
@@ -144,7 +144,7 @@ class Observation:
         )
 
     @staticmethod
-    def _do_views_disagree(one: View, other: View) -> bool:
+    def _do_member_lists_disagree(one: View, other: View) -> bool:
         if other.observer not in one.peers and one.observer not in other.peers:
             return False
         both_run = other.observer in one.connected_peers and one.observer in other.connected_peers
@@ -158,6 +158,6 @@ class Observation:
         return replace(self, member_table=replace(self.member_table, entries=entries))
 
     @cached_property
-    def table_reports_by_observer(self) -> Mapping[str, TableReport]:
+    def member_table_reports_by_node(self) -> Mapping[str, TableReport]:
         """The reports of the nodes that run a system with its own member table, sorted by node name."""
         return {name: view.table for name, view in sorted(self.views.items()) if view.table}

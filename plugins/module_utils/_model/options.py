@@ -95,7 +95,7 @@ class Options:
     def spec(self) -> dict[str, dict[str, Any]]:
         return {name: option.spec for name, option in self.options.items()}
 
-    def select_own_values(self, values: Mapping[str, Any]) -> dict[str, Any]:
+    def select_values_of_declared_options(self, values: Mapping[str, Any]) -> dict[str, Any]:
         """Return the entries of ``values`` that this strategy or driver declares as options."""
         return {name: value for name, value in values.items() if name in self.options}
 

@@ -158,7 +158,7 @@ class Diff(TypedDict):
     after: str
 
 
-class SharedResultKeys(TypedDict):
+class CommonModuleResultKeys(TypedDict):
     """The result keys that ``membership`` and ``membership_info`` have in common."""
 
     time: str
@@ -216,7 +216,7 @@ class OkToStop(TypedDict):
     maintenance_until: Optional[str]
 
 
-class InfoResult(SharedResultKeys):
+class InfoResult(CommonModuleResultKeys):
     """The result of ``membership_info``."""
 
     changed: bool
@@ -226,7 +226,7 @@ class InfoResult(SharedResultKeys):
     ok_to_stop: Mapping[str, OkToStop]
 
 
-class MembershipResult(SharedResultKeys):
+class MembershipResult(CommonModuleResultKeys):
     """The result of ``membership``."""
 
     changed: bool

@@ -123,7 +123,7 @@ class ShardMap:
         return {name: slot_count(member.slots) for name, member in self.members.items() if member.slots}
 
     @property
-    def is_being_created(self) -> bool:
+    def is_cluster_being_created(self) -> bool:
         """Whether the cluster is still being created: it has slots without an owner, and no keys."""
         return bool(self.unassigned) and not any(member.has_keys for member in self.members.values())
 

@@ -14,7 +14,7 @@ from typing import AbstractSet, Iterable, NamedTuple, Optional, Sequence
 
 from .._model.nodes import COMPLETE, Discovery, SourceAnswer
 from .._model.policy import AbsenceEvidence
-from .evidence import CacheDetector
+from .evidence import CachedDnsAnswerDetector
 
 _HOUR, _DAY = 3600.0, 86400.0
 _MIN_INTERVALS = 3
@@ -51,7 +51,7 @@ class MissingMember(NamedTuple):
     ran: Optional[bool] = None
 
 
-class Reappearance(NamedTuple):
+class OmissionOfRunningMember(NamedTuple):
     """A period (``since`` to ``back``) in which the source omitted a member that was running the whole time."""
 
     name: str
@@ -75,7 +75,7 @@ class PollHistory:
     answers: Sequence[SourceAnswer] = ()
     missing: dict[str, MissingMember] = field(default_factory=dict)
     lists: list[ListedNodes] = field(default_factory=list)
-    returns: list[Reappearance] = field(default_factory=list)
+    returns: list[OmissionOfRunningMember] = field(default_factory=list)
     sampled_until: Optional[float] = None
     proof: str = ""
 
@@ -98,7 +98,7 @@ class AbsenceCounter:
     def __init__(
         self,
         period: float,
-        caches: CacheDetector,
+        caches: CachedDnsAnswerDetector,
         samples: bool,
         polls: Optional[PollHistory] = None,
         may_be_empty: bool = False,
@@ -114,7 +114,7 @@ class AbsenceCounter:
         if discovery.status != COMPLETE or not (discovery.nodes or self._may_be_empty):
             return
         polls = self.polls
-        if self._caches.may_be_older_than_earlier_answers(discovery.answers, polls.answers):
+        if self._caches.may_be_cached_before_earlier_queries(discovery.answers, polls.answers):
             # A cached answer is not a poll, but it still resets the absence of the nodes that it lists.
             for name in discovery.names - polls.nodes_in_last_poll:
                 absent = polls.missing.get(name, MissingMember(0.0, now, False))
@@ -135,7 +135,9 @@ class AbsenceCounter:
         if self._samples and self._period:
             # Members that went missing in the same poll are recorded as one return.
             returns = {
-                absent.since: Reappearance(name, absent.since, now) for name, absent in back.items() if absent.ran
+                absent.since: OmissionOfRunningMember(name, absent.since, now)
+                for name, absent in back.items()
+                if absent.ran
             }
             self._detect_partial_answers(returns.values(), now)
 
@@ -180,12 +182,14 @@ class AbsenceCounter:
         del polls.lists[: max(current[-1] if current else 0, len(polls.lists) - _MAX_LISTS)]
         polls.returns = [one for one in polls.returns if one.back >= now - _HOUR][-_MAX_RETURNS:]
 
-    def _detect_partial_answers(self, returns: Iterable[Reappearance], now: float) -> None:
+    def _detect_partial_answers(self, returns: Iterable[OmissionOfRunningMember], now: float) -> None:
         if self._has_recent_partial_answers(now):
             return
         polls = self.polls
         for one in returns:
-            other = next((other for other in polls.returns if self._did_nodes_alternate_in_polls(one, other)), None)
+            other = next(
+                (other for other in polls.returns if self._was_each_listed_while_other_was_absent(one, other)), None
+            )
             if other:
                 polls.sampled_until = now + _DAY
                 polls.proof = (
@@ -197,9 +201,11 @@ class AbsenceCounter:
                 return
             polls.returns.append(one)
 
-    def _did_nodes_alternate_in_polls(self, one: Reappearance, other: Reappearance) -> bool:
+    def _was_each_listed_while_other_was_absent(
+        self, one: OmissionOfRunningMember, other: OmissionOfRunningMember
+    ) -> bool:
         return self._was_listed_during_absence(one, other.name) and self._was_listed_during_absence(other, one.name)
 
-    def _was_listed_during_absence(self, one: Reappearance, other: str) -> bool:
+    def _was_listed_during_absence(self, one: OmissionOfRunningMember, other: str) -> bool:
         """Return True if the source listed the node ``other`` while it omitted the member that ``one`` describes."""
         return any(one.since <= listed.at < one.back and other in listed.names for listed in self.polls.lists)

@@ -28,7 +28,7 @@ _MAX_STALE_TTL = 30.0
 _DAY = 86400.0
 
 
-class CacheDetector:
+class CachedDnsAnswerDetector:
     """Detects DNS answers that may come from a cache, by comparing their TTLs.
 
     A cache counts the TTL down, so the longest TTL seen for a query, minus an answer's TTL, is the age of that answer.
@@ -49,19 +49,21 @@ class CacheDetector:
             counts = older.ttl > newer.ttl and newer.asked - older.asked < _DAY
             self.longest[one.question] = older if counts else newer
 
-    def may_be_older_than_earlier_answers(self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]) -> bool:
+    def may_be_cached_before_earlier_queries(
+        self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]
+    ) -> bool:
         """Return True if a ``later`` answer may be a cached copy that predates the ``before`` queries.
 
         Such an answer is not independent confirmation. Pass both sets of answers to :meth:`record_answers` first.
         """
         return any(
-            self._may_be_older_than_answer(one, other)
+            self._may_be_cached_before_other_query(one, other)
             for one in later
             for other in before
             if one.question == other.question
         )
 
-    def _may_be_older_than_answer(self, one: SourceAnswer, other: SourceAnswer) -> bool:
+    def _may_be_cached_before_other_query(self, one: SourceAnswer, other: SourceAnswer) -> bool:
         if one.asked - other.asked >= _MIN_QUERY_GAP and one.ttl == other.ttl and not self._may_be_stale(one):
             return False
         left_source = one.asked + one.ttl - max(self.longest[one.question].ttl, _ASSUMED_TTL)
@@ -69,7 +71,7 @@ class CacheDetector:
 
     def are_answers_fresh(self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]) -> bool:
         """Return True if the ``later`` answers are definitely newer than the ``before`` answers, not cached copies."""
-        return not self.may_be_older_than_earlier_answers(later, before) and not any(map(self._may_be_stale, later))
+        return not self.may_be_cached_before_earlier_queries(later, before) and not any(map(self._may_be_stale, later))
 
     def _may_be_stale(self, one: SourceAnswer) -> bool:
         """Return True if the answer may be a stale record from a cache that cannot reach the source."""
@@ -78,7 +80,7 @@ class CacheDetector:
             return longest > 0  # CoreDNS serves stale records with TTL 0 and marks them authoritative
         return one.ttl <= _MAX_STALE_TTL < longest and not one.from_source
 
-    def explain_caching(self, answers: Sequence[SourceAnswer]) -> str:
+    def explain_why_answers_may_be_cached(self, answers: Sequence[SourceAnswer]) -> str:
         """Return a message that explains why these recorded answers may be cached, and how to get fresh ones."""
         one = max(answers, key=lambda one: self.longest[one.question].ttl - one.ttl)
         return (

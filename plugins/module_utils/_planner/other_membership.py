@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from typing import Iterable, Iterator, Optional
 
-from .._model.member_table import TableSystem
+from .._model.member_table import SystemWithOwnMemberTable
 from .._model.names import abbreviate_names
 from .._model.observation import Observation
 from .._model.plan import CONNECT, REFUSE, Action
@@ -21,9 +21,11 @@ from .._rules.base import Rules
 
 def why_disconnect_is_unsafe(observation: Observation, rules: Rules) -> Optional[str]:
     """Return why no member may be disconnected, or None if disconnecting is allowed."""
-    if not observation.table_reports_by_observer or "disconnect" not in rules.by_link:
+    if not observation.member_table_reports_by_node or "disconnect" not in rules.by_link:
         return None
-    return f"{_describe_table_owners(observation)}: {_strictest_member_table_system(observation).to_leave}"
+    return (
+        f"{_describe_nodes_with_own_member_table(observation)}: {_strictest_member_table_system(observation).to_leave}"
+    )
 
 
 def refuse_harmful_connects(actions: Iterable[Action], observation: Observation, rules: Rules) -> Iterator[Action]:
@@ -31,11 +33,11 @@ def refuse_harmful_connects(actions: Iterable[Action], observation: Observation,
 
     If the system tolerates new links, only rejoins (a disconnect followed by a connect) are refused.
     """
-    if not observation.table_reports_by_observer or "connect" not in rules.by_link:
+    if not observation.member_table_reports_by_node or "connect" not in rules.by_link:
         yield from actions
         return
     system = _strictest_member_table_system(observation)
-    detail = f"{_describe_table_owners(observation)}: {system.to_connect}"
+    detail = f"{_describe_nodes_with_own_member_table(observation)}: {system.to_connect}"
     refused = set()
     for action in actions:
         if action.kind != CONNECT or (system.allows_connects and not action.rejoin):
@@ -49,12 +51,12 @@ def refuse_harmful_connects(actions: Iterable[Action], observation: Observation,
 
 def describe_member_table_faults(observation: Observation, rules: Rules) -> Iterator[str]:
     """Yield a message for each problem, such as a partition, in a system on the nodes that has its own member table."""
-    if observation.table_reports_by_observer and "list_nodes" in rules.by_link:
+    if observation.member_table_reports_by_node and "list_nodes" in rules.by_link:
         yield (
-            f"links do not show whether this cluster is whole: {_describe_table_owners(observation)}; "
+            f"links do not show whether this cluster is whole: {_describe_nodes_with_own_member_table(observation)}; "
             f"{_strictest_member_table_system(observation).to_configure}"
         )
-    for name, table in observation.table_reports_by_observer.items():
+    for name, table in observation.member_table_reports_by_node.items():
         if table.partitions is None:
             yield f"{table.system.name} on {name} did not report in time whether it is partitioned"
         elif table.partitions:
@@ -62,18 +64,18 @@ def describe_member_table_faults(observation: Observation, rules: Rules) -> Iter
             yield f"{table.system.name} on {name} reports that it is partitioned from {peers}: {table.system.to_heal}"
 
 
-def _strictest_member_table_system(observation: Observation) -> TableSystem:
+def _strictest_member_table_system(observation: Observation) -> SystemWithOwnMemberTable:
     return min(
-        (table.system for table in observation.table_reports_by_observer.values()),
+        (table.system for table in observation.member_table_reports_by_node.values()),
         key=lambda system: system.allows_connects,
     )
 
 
-def _describe_table_owners(observation: Observation) -> str:
+def _describe_nodes_with_own_member_table(observation: Observation) -> str:
     """Return a phrase that says which nodes run a system with its own member table.
 
     If there are several such systems, the phrase names the one that allows the fewest changes.
     """
     system = _strictest_member_table_system(observation)
-    names = [name for name, table in observation.table_reports_by_observer.items() if table.system == system]
+    names = [name for name, table in observation.member_table_reports_by_node.items() if table.system == system]
     return f"{system.name} keeps its own member table on {abbreviate_names(names)}"

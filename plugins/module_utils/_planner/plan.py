@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Iterator, Sequence
 
-from .._model.graph import find_islands
+from .._model.graph import find_connected_groups
 from .._model.nodes import COMPLETE, FAILED, NOT_READY, TERMINATING, Discovery
 from .._model.observation import Observation
 from .._model.plan import KEEP, PRUNE, Action, Plan
@@ -54,8 +54,10 @@ def plan(
         *_find_prune_blockers(discovery, observation, policy),
         *describe_member_table_faults(observation, rules),
     )
-    actions = tuple(rules.assign_operations(map(gates.refuse_action_if_blocked, (*prunes, *linked)), observation))
-    return Plan(actions, find_islands(observation.views, members), blockers, rules.group_into_stages)
+    actions = tuple(
+        rules.label_actions_with_operations(map(gates.refuse_action_if_blocked, (*prunes, *linked)), observation)
+    )
+    return Plan(actions, find_connected_groups(observation.views, members), blockers, rules.group_into_stages)
 
 
 def _plan_connects(

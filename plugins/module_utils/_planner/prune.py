@@ -41,10 +41,12 @@ def prune_actions(
         verdict = (
             _keep_member_if_exempt_from_pruning(name, observation, policy)
             or (_refuse_prune(name, Reason.MAINTENANCE, maintenance[name]) if name in maintenance else None)
-            or _refuse_if_removal_unproven(
+            or _refuse_unless_source_proves_member_gone(
                 observation.name_in_source(name, absence.known), name, discovery, policy, absence
             )
-            or _refuse_for_member_state(name, discovery, observation, policy, rules, other_names, unmatched)
+            or _refuse_if_cluster_state_forbids_prune(
+                name, discovery, observation, policy, rules, other_names, unmatched
+            )
             or _refuse_until_absent_long_enough(name, observation, policy, absence)
         )
         if verdict and verdict.reason not in _TEMPORARY_REFUSALS:
@@ -58,7 +60,11 @@ def prune_actions(
     if limit_refusal and limit_refusal[0] != Reason.MIN_NODES:
         too_few = {}
     polls = [one for one in (*earlier, discovery) if one.status != COMPLETE or one.nodes or policy.allow_empty]
-    confirmed = [name for name, _why in candidates if _count_confirmations(name, polls) >= policy.confirmations]
+    confirmed = [
+        name
+        for name, _why in candidates
+        if _count_consecutive_polls_without_member(name, polls) >= policy.confirmations
+    ]
     leaving = frozenset(confirmed).difference(name for name, verdict in candidates if verdict or name in too_few)
     why = f"the source does not list the member{_DELETE_DATABASE_ADVICE if rules.comes_back else ''}"
     for name, verdict in candidates:
@@ -124,7 +130,7 @@ def _is_protected(pattern: str, name: str) -> bool:
     return any(fnmatchcase(part, loose) for word in words for part in (word, word.rpartition("@")[2]))
 
 
-def _refuse_if_removal_unproven(
+def _refuse_unless_source_proves_member_gone(
     listed_as: str, name: str, discovery: Discovery, policy: Policy, absence: AbsenceEvidence
 ) -> Optional[Action]:
     """Return a refusal if pruning is off or the source does not prove that the member is gone."""
@@ -156,7 +162,7 @@ def _refuse_if_removal_unproven(
             f"{'; '.join(discovery.reasons)}",
         )
     if listed_as in absence.claimed:
-        return _refuse_prune(name, Reason.CLAIMED, _describe_other_topology_claim(absence.claimed[listed_as]))
+        return _refuse_prune(name, Reason.CLAIMED, _describe_other_topology_listing_member(absence.claimed[listed_as]))
     if listed_as in discovery.still_running:
         return _refuse_prune(
             name,
@@ -167,7 +173,7 @@ def _refuse_if_removal_unproven(
     return None
 
 
-def _describe_other_topology_claim(topology: str) -> str:
+def _describe_other_topology_listing_member(topology: str) -> str:
     if not topology:
         return (
             "the state directory could not be read, so another topology may still list the member. The next run "
@@ -179,7 +185,7 @@ def _describe_other_topology_claim(topology: str) -> str:
     )
 
 
-def _refuse_for_member_state(
+def _refuse_if_cluster_state_forbids_prune(
     name: str,
     discovery: Discovery,
     observation: Observation,
@@ -191,7 +197,7 @@ def _refuse_for_member_state(
     why_not = why_disconnect_is_unsafe(observation, rules)
     if why_not:
         return _refuse_prune(name, Reason.OTHER_MEMBERSHIP, why_not)
-    blocker = rules.removal_blocker(observation)
+    blocker = rules.why_all_removals_are_blocked(observation)
     if blocker:
         return _refuse_prune(name, *blocker)
     if name in other_names:
@@ -201,14 +207,14 @@ def _refuse_for_member_state(
             "a desired node answers under this name, so the member is probably that node. Check "
             "config.node_basename and config.mode",
         )
-    misspelt = _find_other_listed_spelling(observation.member_aliases(name), unmatched)
+    misspelt = _find_name_spelled_differently_in_source(observation.member_aliases(name), unmatched)
     if misspelt:
         return _refuse_prune(
             name,
             Reason.OTHER_NAME,
             f"the source lists {misspelt!r}, which may be a misspelling of this member. Correct that entry",
         )
-    unsteady = rules.member_removal_obstacle(name, observation)
+    unsteady = rules.why_member_may_not_be_removed(name, observation)
     if unsteady:
         return _refuse_prune(name, *unsteady)
     if name not in observation.responding_or_linked_nodes:
@@ -357,7 +363,7 @@ def _names_reported_by_desired_nodes(discovery: Discovery, observation: Observat
     return frozenset(why.answers_as for why in failures if why and why.answers_as)
 
 
-def _find_other_listed_spelling(names: Sequence[str], unmatched: Mapping[str, str]) -> Optional[str]:
+def _find_name_spelled_differently_in_source(names: Sequence[str], unmatched: Mapping[str, str]) -> Optional[str]:
     """Return the name under which the source lists a member in a different spelling, or None.
 
     :param names: the member's names.
@@ -375,7 +381,7 @@ def _have_different_ports(one: str, other: str) -> bool:
     return one.count(":") == other.count(":") == 1 and one.partition(":")[2] != other.partition(":")[2]
 
 
-def _count_confirmations(name: str, discoveries: Sequence[Discovery]) -> int:
+def _count_consecutive_polls_without_member(name: str, discoveries: Sequence[Discovery]) -> int:
     confirmed = 0
     for one in reversed(discoveries):
         if one.status != COMPLETE or name in one.names:

@@ -39,7 +39,7 @@ def find_verdicts(
         Verdict.SPLIT: answered and _is_cluster_split(discovery, plan),
         Verdict.CHANGING: under_way or _is_change_in_progress(plan, observation),
         Verdict.NOT_WHOLE: not plan.converged
-        or _is_information_incomplete(discovery, observation)
+        or _is_discovery_partial_or_node_unreachable(discovery, observation)
         or _has_voter_down(observation),
     }
     return tuple(word for word in Verdict if holds.get(word)) or (Verdict.WHOLE,)
@@ -49,13 +49,13 @@ def _is_partitioned(observation: Observation, plan: Plan) -> bool:
     """Return True if members report a partition, or their member lists disagree."""
     if observation.member_table and observation.member_table.is_partitioned:
         return True
-    return any(table.partitions for table in observation.table_reports_by_observer.values()) or any(
+    return any(table.partitions for table in observation.member_table_reports_by_node.values()) or any(
         action.reason == Reason.PARTITIONED for action in plan.refusals
     )
 
 
 def _lacks_quorum(observation: Observation) -> bool:
-    return observation.member_table is not None and not observation.member_table.can_commit
+    return observation.member_table is not None and not observation.member_table.can_commit_changes
 
 
 def _has_voter_down(observation: Observation) -> bool:
@@ -82,7 +82,7 @@ def _is_cluster_split(discovery: Discovery, plan: Plan) -> bool:
     return sum(1 for island in plan.islands if not ready.isdisjoint(island)) > 1
 
 
-def _is_information_incomplete(discovery: Discovery, observation: Observation) -> bool:
+def _is_discovery_partial_or_node_unreachable(discovery: Discovery, observation: Observation) -> bool:
     """Return True if the discovery is partial or a ready node is unreachable."""
     return discovery.status == PARTIAL or any(
         node.state == READY and node.name in observation.unreachable for node in discovery.nodes

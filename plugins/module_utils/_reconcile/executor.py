@@ -51,7 +51,7 @@ class PlanExecutor:
                     record.warn(f"the topology was paused during this round: {paused}")
                     break
                 if self._driver.rules.guarded:
-                    stage = self._still_allowed_actions(planned, await observe(), record)
+                    stage = self._actions_still_allowed_by_rules(planned, await observe(), record)
             if not stage:
                 continue
             if not self._store_pending_change(stage, record):
@@ -61,7 +61,7 @@ class PlanExecutor:
                 break
         return outcomes
 
-    def _still_allowed_actions(self, stage: Stage, observation: Observation, record: RunRecord) -> Stage:
+    def _actions_still_allowed_by_rules(self, stage: Stage, observation: Observation, record: RunRecord) -> Stage:
         """Return the actions that the rules still allow after the earlier stages."""
         held_back = self._driver.rules.find_actions_to_cancel(stage, observation)
         for action, obstacle in held_back.items():
@@ -81,11 +81,11 @@ class PlanExecutor:
             return False
         if not self._driver.rules.keeps_table:
             return True
-        state.table.store_intent(stage[0].kind, stage[0].node, str(stage[0].observer))
+        state.table.store_pending_change(stage[0].kind, stage[0].node, str(stage[0].observer))
         if leaving and not state.folder:
             # A removal that gets no response may still happen, and the next run would not know of it.
-            state.table.clear_intent()
-            state.prune_budget.release_reservation(leaving)
+            state.table.clear_pending_change()
+            state.prune_budget.release_reserved_prunes(leaving)
             return False
         return True
 
@@ -102,7 +102,7 @@ class PlanExecutor:
             log_outcome(action, outcome, now() - start)
 
         try:
-            with record.time_phase(stage[0].kind), log_duration(f"{stage[0].kind} stage"):
+            with record.measure_phase_duration(stage[0].kind), log_duration(f"{stage[0].kind} stage"):
                 await self._driver.perform(stage, desired, report_outcome)
             for action in stage:
                 if action not in reported:
@@ -121,7 +121,7 @@ class PlanExecutor:
         """
         prunes = {action: outcome for action, outcome in outcomes.items() if action.kind == PRUNE}
         removed = {action.node for action, outcome in prunes.items() if not isinstance(outcome, Failed)}
-        self._state.prune_budget.release_reservation({action.node for action in prunes} - removed)
+        self._state.prune_budget.release_reserved_prunes({action.node for action in prunes} - removed)
         connected = {
             action.node
             for action, outcome in outcomes.items()
@@ -129,7 +129,7 @@ class PlanExecutor:
         }
         self._connects += [(now, node) for node in connected]
         if self._driver.rules.keeps_table and outcomes and not pending_nodes(outcomes):
-            self._state.table.clear_intent()
+            self._state.table.clear_pending_change()
 
 
 def pruned_nodes(outcomes: Outcomes) -> frozenset[str]:

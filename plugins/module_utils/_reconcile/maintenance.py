@@ -33,7 +33,7 @@ from .._planner.plan import plan
 from .._results.events import Emit, add_timestamp, build_event
 from .._results.node_explanation import matching_nodes
 from .._results.record import RunRecord
-from .._rules.base import Obstacle
+from .._rules.base import ReasonToRefuse
 from .._rules.stopping import StopRules
 from .._state.clock import iso_time
 from .._state.maintenance import pid_if_still_running
@@ -142,7 +142,7 @@ class MaintenanceRun:
         self._last: Optional[_ClusterPoll] = None
         self._start = self._waited = 0.0
         self._progress = (0.0, "")
-        self._obstacles: Sequence[Obstacle] = ()
+        self._obstacles: Sequence[ReasonToRefuse] = ()
         self._operations: list[str] = []
         self._warnings = list(topology.warnings)
 
@@ -181,7 +181,7 @@ class MaintenanceRun:
         is_recorded, problem = False, ""
         while True:
             poll = await self._read_cluster()
-            obstacles = self._find_obstacles_to_stopping(poll)
+            obstacles = self._reasons_member_may_not_stop(poll)
             if not (obstacles or is_recorded or request.check_mode):
                 poll, obstacles = await self._acquire_lock(poll)
             if not (obstacles or is_recorded):
@@ -195,7 +195,7 @@ class MaintenanceRun:
                     continue
                 if problem or not request.check_mode:
                     detail = f"{poll.name} has not handed over: {problem or 'the cluster does not show it yet'}"
-                    obstacles = self._apply_force_option([Obstacle(Reason.CHANGING, detail)])
+                    obstacles = self._apply_force_option([ReasonToRefuse(Reason.CHANGING, detail)])
             self._obstacles = obstacles
             if not obstacles:
                 self._warnings += poll.rules.may_stop(poll.name).warnings
@@ -209,10 +209,10 @@ class MaintenanceRun:
         good_polls = 0
         while True:
             poll = await self._read_cluster()
-            obstacles = self._check_other_play_maintenance(poll)
+            obstacles = self._refuse_if_other_play_maintains_member(poll)
             if request.force or not obstacles:
                 why = await self._return_to_service(poll)
-                obstacles += [Obstacle(Reason.CHANGING, why)] if why else []
+                obstacles += [ReasonToRefuse(Reason.CHANGING, why)] if why else []
             self._obstacles = obstacles
             good_polls = 0 if obstacles else good_polls + 1
             if good_polls >= (1 if request.check_mode else _GOOD_POLLS):
@@ -221,7 +221,7 @@ class MaintenanceRun:
                 await asyncio.sleep(_POLL_SECONDS)
             elif request.force and not (self._operations and _event_loop_time() - self._start < _FORCED_WAIT):
                 self._warnings.append(
-                    f"force: {poll.name} leaves maintenance although {_join_obstacle_details(obstacles)}"
+                    f"force: {poll.name} leaves maintenance although {_format_refusal_details(obstacles)}"
                 )
                 self._obstacles = ()
                 break
@@ -244,7 +244,9 @@ class MaintenanceRun:
         log_observation(observation)
         table, records = observation.member_table, self._state.maintenance
         readiness = await self._driver.read_readiness(observation)
-        pending = self._state.table.pending_change(lambda member: self._driver.rules.is_settled(member, observation))
+        pending = self._state.table.pending_change(
+            lambda member: self._driver.rules.is_unanswered_request_over(member, observation)
+        )
         rules = StopRules(discovery.names, observation, readiness, policy, records.describe_members(table), pending)
         name = self._member_name(discovery, observation, rules)
         self._last = _ClusterPoll(
@@ -290,12 +292,12 @@ class MaintenanceRun:
             raise OptionError("node", f"{name} is not a member. The members are {abbreviate_names(rules.members)}")
         return name
 
-    def _find_obstacles_to_stopping(self, poll: _ClusterPoll) -> list[Obstacle]:
-        return self._check_other_play_maintenance(poll) + self._apply_force_option(
+    def _reasons_member_may_not_stop(self, poll: _ClusterPoll) -> list[ReasonToRefuse]:
+        return self._refuse_if_other_play_maintains_member(poll) + self._apply_force_option(
             list(poll.rules.may_stop(poll.name).obstacles)
         )
 
-    def _apply_force_option(self, obstacles: list[Obstacle]) -> list[Obstacle]:
+    def _apply_force_option(self, obstacles: list[ReasonToRefuse]) -> list[ReasonToRefuse]:
         """Return the obstacles that still block stopping the member, after applying the option ``force``.
 
         With ``force``, every obstacle becomes a warning, except a conflicting maintenance.
@@ -306,7 +308,7 @@ class MaintenanceRun:
         self._warnings += [f"force: the stop is not safe: {one.detail}" for one in waived]
         return [one for one in obstacles if one not in waived]
 
-    def _check_other_play_maintenance(self, poll: _ClusterPoll) -> list[Obstacle]:
+    def _refuse_if_other_play_maintains_member(self, poll: _ClusterPoll) -> list[ReasonToRefuse]:
         """Return an obstacle if another running play on this host has the same member in maintenance.
 
         If two plays shared the maintenance, the faster one could end it and stop the next member while the slower one
@@ -315,16 +317,16 @@ class MaintenanceRun:
         holder = poll.record.holder if poll.record else ""
         pid = pid_if_still_running(holder) if holder != self._request.holder else None
         detail = f"another play (process {pid}) has {poll.name} in maintenance"
-        return [Obstacle(Reason.MAINTENANCE, detail)] if pid else []
+        return [ReasonToRefuse(Reason.MAINTENANCE, detail)] if pid else []
 
-    async def _acquire_lock(self, poll: _ClusterPoll) -> tuple[_ClusterPoll, list[Obstacle]]:
+    async def _acquire_lock(self, poll: _ClusterPoll) -> tuple[_ClusterPoll, list[ReasonToRefuse]]:
         """Acquire the cluster lock, and decide again if another run may have changed the cluster since the poll."""
         holder = await self._state.lock.acquire(_POLL_SECONDS)
         if holder:
-            return poll, [Obstacle(Reason.CHANGING, f"{holder} is changing this cluster")]
+            return poll, [ReasonToRefuse(Reason.CHANGING, f"{holder} is changing this cluster")]
         if self._state.lock.was_contended:
             poll = await self._read_cluster()
-        return poll, self._find_obstacles_to_stopping(poll)
+        return poll, self._reasons_member_may_not_stop(poll)
 
     def _store_maintenance_record(self, poll: _ClusterPoll) -> None:
         """Store the member's maintenance record, or renew the existing one."""
@@ -385,12 +387,12 @@ class MaintenanceRun:
             self._topology.policy.with_resolved_scope(poll.discovery).is_member_in_scope,
         )
 
-        def is_settled(observation: Observation) -> bool:
+        def plans_no_rejoin(observation: Observation) -> bool:
             return not any(action.rejoin for action in self._plan_link_actions(poll, observation))
 
         observation = poll.observation
-        if not is_settled(observation):  # a mesh that is completing itself must not be torn by a rejoin
-            observation = await self._driver.settle(nodes, in_scope, is_settled)
+        if not plans_no_rejoin(observation):  # a mesh that is completing itself must not be torn by a rejoin
+            observation = await self._driver.settle(nodes, in_scope, plans_no_rejoin)
         actions = self._plan_link_actions(poll, observation)
         connects = tuple(action for action in actions if action.kind == CONNECT)
         if not connects:
@@ -425,7 +427,7 @@ class MaintenanceRun:
 
     async def _wait_for_next_poll(self, subject: str) -> bool:
         """Show the obstacles and sleep until the next poll. Return False if the time is over, or in check mode."""
-        waited, text = _event_loop_time() - self._start, _join_obstacle_details(self._obstacles)
+        waited, text = _event_loop_time() - self._start, _format_refusal_details(self._obstacles)
         log.debug("%s: %s", subject, text)
         if self._request.check_mode or waited >= self._request.wait_timeout:
             return False
@@ -439,7 +441,7 @@ class MaintenanceRun:
         return True
 
     def _timeout_error(self, subject: str, consequence: str) -> RoundAborted:
-        seconds, causes = f"{self._request.wait_timeout:g} s (wait_timeout)", _join_obstacle_details(self._obstacles)
+        seconds, causes = f"{self._request.wait_timeout:g} s (wait_timeout)", _format_refusal_details(self._obstacles)
         if self._request.check_mode:
             return RoundAborted(f"{subject} now: {causes}. A real run would wait for up to {seconds}")
         return RoundAborted(". ".join(filter(None, (f"{subject} after {seconds}: {causes}", consequence))))
@@ -449,5 +451,5 @@ def _event_loop_time() -> float:
     return asyncio.get_running_loop().time()
 
 
-def _join_obstacle_details(obstacles: Sequence[Obstacle]) -> str:
+def _format_refusal_details(obstacles: Sequence[ReasonToRefuse]) -> str:
     return "; ".join(one.detail.rstrip(".") for one in obstacles)

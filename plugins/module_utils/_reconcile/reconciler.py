@@ -119,7 +119,7 @@ class Reconciler:
             self._report_state()
         self._executor.trim_connect_history(self.record.nodes_with_pending_actions)
         if self._policy.on_unreachable == "fail" and self.record.has_unreachable_desired_node(READY):
-            raise RoundAborted("policy.on_unreachable is 'fail': " + self.record.unreachable_text())
+            raise RoundAborted("policy.on_unreachable is 'fail': " + self.record.describe_unreachable_nodes())
 
     async def _reconcile(self, mode: RunMode) -> bool:
         """Run one round: discover, observe, plan, confirm, lock, apply, verify.
@@ -132,18 +132,18 @@ class Reconciler:
             discovery = await self._discover()
             observation = await self._observe(discovery)
             draft = self._build_plan(discovery, (), observation)
-            if not _is_settled(draft.plan):
-                draft = self._build_plan(discovery, (), await self._wait_until_settled(discovery, ()))
+            if not _do_members_agree_and_link_fully(draft.plan):
+                draft = self._build_plan(discovery, (), await self._wait_for_mesh_to_complete(discovery, ()))
             self._record_initial_plan(draft)
             had_work = _plan_has_work(draft.plan)
 
             # One discovery does not prove that a member is gone.
             if mode is not RunMode.INSPECT and _has_unconfirmed_prunes(draft.plan):
                 discovery, earlier = await self._repeat_discovery_before_pruning(discovery)
-                draft = self._build_plan(discovery, earlier, await self._wait_until_settled(discovery, earlier))
+                draft = self._build_plan(discovery, earlier, await self._wait_for_mesh_to_complete(discovery, earlier))
 
             # A round with nothing to change waits for no other run.
-            may_change = mode is RunMode.APPLY and bool(draft.plan.stages or self._state.table.has_intent)
+            may_change = mode is RunMode.APPLY and bool(draft.plan.stages or self._state.table.has_pending_change)
             if may_change and not await self._acquire_lock():
                 return False
             if not (may_change and self._state.lock.was_contended):
@@ -152,10 +152,12 @@ class Reconciler:
 
         # The final plan has the inputs that other runs change, so it is made under the lock.
         if may_change:
-            self._state.table.clear_intent_if_change_is_over(
-                self._build_is_settled_check(draft.observation), draft.observation.member_table
+            self._state.table.clear_pending_change_if_over(
+                self._build_unanswered_request_check(draft.observation), draft.observation.member_table
             )
-        self._read_other_topology_claims(draft, exact=may_change or (mode is RunMode.CHECK and bool(draft.plan.prunes)))
+        self._find_members_listed_by_other_topologies(
+            draft, exact=may_change or (mode is RunMode.CHECK and bool(draft.plan.prunes))
+        )
         self._state.cluster.record_cluster(draft.observation.member_table, may_replace=mode is RunMode.APPLY)
         final = self._make_final_plan(draft.discovery, draft.earlier, draft.observation)
         if mode is RunMode.CHECK:
@@ -168,12 +170,12 @@ class Reconciler:
             final.plan, discovery.nodes, self.record, lambda: self._read_views(discovery)
         )
         remaining = await self._verify_changes(final, outcomes)
-        return _may_make_progress(remaining, outcomes)
+        return _may_another_round_make_progress(remaining, outcomes)
 
     async def _discover(self) -> Discovery:
-        self._state.store.retry_file_on_next_update()
+        self._state.store.retry_state_file_on_next_update()
         self._state.lock.note_last_acquired_time()
-        with self.record.time_phase("discover"):
+        with self.record.measure_phase_duration("discover"):
             discovery = await self._query_source(0, 0.0)
         if discovery.status == FAILED:
             self.record.discovery = discovery
@@ -197,7 +199,7 @@ class Reconciler:
     async def _read_views(self, discovery: Discovery) -> Observation:
         in_scope = self._policy.with_resolved_scope(discovery).is_member_in_scope
         self.driver.listed_as = self._state.table.source_names_by_member_id
-        with self.record.time_phase("observe"), log_duration("observe"):
+        with self.record.measure_phase_duration("observe"), log_duration("observe"):
             observation = await self.driver.observe(discovery.nodes or self._nodes, in_scope)
         log_observation(observation)
         if observation.member_table:
@@ -217,7 +219,7 @@ class Reconciler:
         maintenance = state.maintenance.describe_members(observation.member_table)
         gates = ChangeBlockers(
             paused=state.pause.pause_message(),
-            pending_change=state.table.pending_change(self._build_is_settled_check(observation)),
+            pending_change=state.table.pending_change(self._build_unanswered_request_check(observation)),
             recent_connects=self._executor.recent_connects() if is_final else {},
             new_cluster=state.cluster.describe_mismatch(observation.member_table),
             maintenance=maintenance,
@@ -227,34 +229,34 @@ class Reconciler:
         planned = plan(discovery, observation, self._policy, self.driver.rules, earlier, pruned, absence, gates)
         return PlanWithInputs(discovery, earlier, observation, planned)
 
-    def _build_is_settled_check(self, observation: Observation) -> Callable[[str], bool]:
-        return lambda member: self.driver.rules.is_settled(member, observation)
+    def _build_unanswered_request_check(self, observation: Observation) -> Callable[[str], bool]:
+        return lambda member: self.driver.rules.is_unanswered_request_over(member, observation)
 
-    async def _wait_until_settled(
+    async def _wait_for_mesh_to_complete(
         self, discovery: Discovery, earlier: Sequence[Discovery], until: Callable[[Plan], bool] = lambda _plan: True
     ) -> Observation:
         """Observe until the mesh has completed itself and ``until`` holds, or the driver's time limit is reached."""
 
         def is_done(observation: Observation) -> bool:
             draft = self._build_plan(discovery, earlier, observation).plan
-            return _is_settled(draft) and until(draft)
+            return _do_members_agree_and_link_fully(draft) and until(draft)
 
         in_scope = self._policy.with_resolved_scope(discovery).is_member_in_scope
-        with self.record.time_phase("settle"), log_duration("settle"):
+        with self.record.measure_phase_duration("settle"), log_duration("settle"):
             observation = await self.driver.settle(discovery.nodes or self._nodes, in_scope, is_done)
         log_observation(observation)
         return observation
 
     def _record_initial_plan(self, draft: PlanWithInputs) -> None:
         discovery, _earlier, observation, planned = draft
-        self.record.record_returned_members(
+        self.record.record_undesired_members_that_returned(
             self._state.run_log.departure_times(observation.responding_or_linked_nodes - discovery.names)
         )
         self.record.record_plan(discovery, observation, planned, self.driver.rules)
         if discovery.nodes and not observation.views:
             raise RoundAborted(
                 f"none of the {len(discovery.nodes)} desired nodes answered, {self.record.changes_made_text}: "
-                + self.record.unreachable_text()
+                + self.record.describe_unreachable_nodes()
             )
 
     async def _repeat_discovery_before_pruning(self, first: Discovery) -> tuple[Discovery, Sequence[Discovery]]:
@@ -267,7 +269,7 @@ class Reconciler:
         """
         discoveries, counted = [first], [first]
         delay, waited, caches = self._confirmation_interval, 0.0, self._state.absence.caches
-        with self.record.time_phase("confirm"):
+        with self.record.measure_phase_duration("confirm"):
             while len(counted) < self._policy.confirmations:
                 latest = await self._query_source(len(discoveries), delay)
                 if latest.status != COMPLETE:
@@ -287,7 +289,7 @@ class Reconciler:
                 if waited > MAX_FRESH_ANSWER_WAIT:
                     # A loop that follows the TTL starts its next run in time to wait for the cached answer to expire.
                     self.ttl = max(delay, MAX_FRESH_ANSWER_WAIT) - MAX_FRESH_ANSWER_WAIT / 2
-                    why = caches.explain_caching(latest.answers)
+                    why = caches.explain_why_answers_may_be_cached(latest.answers)
                     self.record.warn(f"nothing is pruned, because the discovery is not confirmed: {why}")
                     return first, ()
         union = merge_discoveries_if_answers_are_partial(discoveries)
@@ -297,7 +299,7 @@ class Reconciler:
         """Acquire the cluster lock. Return False if another run holds it for longer than ``lock_timeout``."""
         holder = None
         try:
-            with self.record.time_phase("turn"), log_duration("lock"):
+            with self.record.measure_phase_duration("turn"), log_duration("lock"):
                 holder = await self._state.lock.acquire(self._state.lock_timeout)
         except StateError as error:
             self._state.warn(f"{error}. Without the lock, two runs may change this cluster at the same time")
@@ -306,12 +308,12 @@ class Reconciler:
             self.record.lock_holder = holder
         return not holder
 
-    def _read_other_topology_claims(self, draft: PlanWithInputs, exact: bool) -> None:
+    def _find_members_listed_by_other_topologies(self, draft: PlanWithInputs, exact: bool) -> None:
         candidates = prune_candidates(draft.discovery, draft.observation, self._policy)
         names = {
             draft.observation.name_in_source(name, self._state.table.source_names_by_member_id) for name in candidates
         }
-        self._state.claims.refresh_claims(names, draft.observation.members, exact)
+        self._state.claims.refresh_nodes_listed_by_other_topologies(names, draft.observation.members, exact)
 
     def _make_final_plan(
         self, discovery: Discovery, earlier: Sequence[Discovery], observation: Observation
@@ -328,7 +330,7 @@ class Reconciler:
         self._state.cluster.record_removal(pruned_nodes(outcomes))
         pending = pending_nodes(outcomes)
         not_awaited = failed_nodes(outcomes) | pending
-        observation = await self._wait_until_settled(
+        observation = await self._wait_for_mesh_to_complete(
             discovery, earlier, lambda draft: all(action.node in not_awaited for action in draft.connects)
         )
         self._state.absence.record_members(observation)  # a node that joins under a removed member's name is new
@@ -347,7 +349,7 @@ class Reconciler:
             return
         readiness = await self.driver.read_readiness(observation)
         policy, table = self._policy.with_resolved_scope(discovery), observation.member_table
-        pending = self._state.table.pending_change(self._build_is_settled_check(observation))
+        pending = self._state.table.pending_change(self._build_unanswered_request_check(observation))
         rules = StopRules(discovery.names, observation, readiness, policy, records.describe_members(table), pending)
         expiries = {name: iso_time(record.until) for name, record in records.unexpired_records(table).items()}
         self.record.record_ok_to_stop({name: rules.may_stop(name) for name in sorted(rules.members)}, expiries)
@@ -361,7 +363,7 @@ class Reconciler:
             log.debug("verdict: %s", self.record.verdict or "none")
 
 
-def _is_settled(draft: Plan) -> bool:
+def _do_members_agree_and_link_fully(draft: Plan) -> bool:
     """Return True if the cluster has settled: all members agree, and each connected group of nodes is a full mesh.
 
     Links between separate groups are ignored, because waiting would not create them.
@@ -381,7 +383,7 @@ def _has_unknown_outcome(outcomes: Outcomes) -> bool:
     return any(isinstance(outcome, Unknown) for outcome in outcomes.values())
 
 
-def _may_make_progress(remaining: Plan, outcomes: Outcomes) -> bool:
+def _may_another_round_make_progress(remaining: Plan, outcomes: Outcomes) -> bool:
     """Return True if another reconcile round could make progress.
 
     Pending actions are planned again, but failed actions are not. If any action has an unknown outcome, the run makes

@@ -18,7 +18,7 @@ from .._model.options import Topology
 from .._model.results import ModuleResult, NodeExplanation
 from .._results.events import Emit
 from .._results.node_explanation import RunSnapshot, explain_node, matching_nodes
-from .._results.record import EarlierRun, RunRecord
+from .._results.record import PreviousRunEndState, RunRecord
 from .._state.topology_state import TopologyState
 from .._strategies.registry import discover
 from .reconciler import Reconciler
@@ -43,7 +43,7 @@ def inspect_cluster(
         try:
             await reconciler.inspect()
         finally:
-            plan = record.feasible_plan if node else None
+            plan = record.plan_without_impossible_connects if node else None
             if node and plan and record.discovery:
                 phases = reconciler.driver.phases
                 snapshot = RunSnapshot(topology.source.strategy, phases, record.discovery, record.observation, plan)
@@ -92,7 +92,7 @@ def converge(
     """
     check_max_rounds(max_rounds)
     record = RunRecord(
-        topology.name, full, check_mode, EarlierRun(verdict=state.run_log.verdict if state else None), emit
+        topology.name, full, check_mode, PreviousRunEndState(verdict=state.run_log.verdict if state else None), emit
     )
     return run_reconciler(
         topology,
@@ -103,7 +103,7 @@ def converge(
     )
 
 
-def run_with_fail_on(words: Collection[str], run: Callable[[], ModuleResult]) -> ModuleResult:
+def run_and_apply_fail_on_option(words: Collection[str], run: Callable[[], ModuleResult]) -> ModuleResult:
     """Call ``run`` and raise an error if its result matches the option ``fail_on``.
 
     :raises OptionError: an entry is neither a verdict nor ``busy``. Nothing was run.

@@ -20,7 +20,7 @@ _DEBOUNCE_SECONDS = 2.0
 """Signals this close together count as one. systemd signals every process, and some processes forward their signal."""
 
 
-class _WorkerThreadRunRegistry:
+class _RunsInWorkerThreads:
     """The runs outside the main thread, and whether a signal has cancelled them."""
 
     def __init__(self) -> None:
@@ -28,7 +28,7 @@ class _WorkerThreadRunRegistry:
         self.is_cancelled = False
 
 
-_thread_runs = _WorkerThreadRunRegistry()
+_thread_runs = _RunsInWorkerThreads()
 
 
 @contextmanager

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Iterator, Mapping, Optional, Sequence
 
-from .._model.graph import find_islands
+from .._model.graph import find_connected_groups
 from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberTable, TableReport
 from .._model.names import natural_sorted
 from .._model.observation import Observation, View
@@ -28,7 +28,7 @@ def draw_mesh_diagram(topology: str, desired: frozenset[str], observation: Obser
     lists the link. ``·``: neither end lists the link. ``?``: neither end responded.
     """
     names = desired | observation.members
-    groups = [list(island) for island in find_islands(observation.views, names)]
+    groups = [list(island) for island in find_connected_groups(observation.views, names)]
     unseen = sorted(names - {name for group in groups for name in group})
     heading = (
         f"{topology}: {len(desired)} desired, {len(observation.members)} members, "
@@ -76,8 +76,8 @@ def _describe_member_problems(name: str, desired: frozenset[str], observation: O
         yield from ["unreachable"] if name in observation.unreachable else []
     if name not in desired:
         yield "not desired"
-    if name in observation.table_reports_by_observer:
-        yield from _describe_partitions(observation.table_reports_by_observer[name])
+    if name in observation.member_table_reports_by_node:
+        yield from _describe_partitions(observation.member_table_reports_by_node[name])
 
 
 def _matrix_lines(groups: Sequence[Sequence[str]], desired: frozenset[str], observation: Observation) -> Iterator[str]:
@@ -125,10 +125,10 @@ def _describe_node_problems(name: str, desired: frozenset[str], observation: Obs
         remarks.append("stopping")
     if name in observation.down:
         remarks.append("down")
-    if name in observation.table_reports_by_observer:
+    if name in observation.member_table_reports_by_node:
         remarks += [
-            observation.table_reports_by_observer[name].system.name,
-            *_describe_partitions(observation.table_reports_by_observer[name]),
+            observation.member_table_reports_by_node[name].system.name,
+            *_describe_partitions(observation.member_table_reports_by_node[name]),
         ]
     return ", ".join(remarks)
 

@@ -15,7 +15,7 @@ from .._model.plan import CONNECT, PRUNE
 from .._model.reasons import Reason
 from .._model.results import Link, MembershipResult, RunEvent, Step, TimedEvent
 from .events import Emit, add_timestamp, build_event
-from .record import FLAPPING_REASONS, MAX_ENTRIES, EarlierRun, RunRecord
+from .record import FLAPPING_REASONS, MAX_ENTRIES, PreviousRunEndState, RunRecord
 
 _REPEAT_INTERVAL = 3600.0
 """Seconds after which a flapping refusal is emitted again."""
@@ -36,7 +36,7 @@ class LoopHistory:
     """
 
     def __init__(self, topology: str, full: bool, emit: Emit, verdict: Optional[str] = None) -> None:
-        self.record = RunRecord(topology, full, earlier=EarlierRun(verdict=verdict))
+        self.record = RunRecord(topology, full, earlier=PreviousRunEndState(verdict=verdict))
         self._topology = topology
         self._full = full
         self._emit = emit
@@ -46,7 +46,7 @@ class LoopHistory:
         self._steps: deque[Step] = deque(maxlen=MAX_ENTRIES)
         self._events: deque[TimedEvent] = deque(maxlen=MAX_ENTRIES)
         self._outstanding: frozenset[_Key] = frozenset()
-        self._presence = ResponseTracker()
+        self._presence = NodeReachabilityTracker()
         self._emitted_at: dict[Optional[str], float] = {}
         self.problem: Optional[str] = None
         self._state_problems: Sequence[str] = ()
@@ -58,7 +58,7 @@ class LoopHistory:
 
     def start_next_run(self) -> RunRecord:
         """Start recording the next run. Its events are the differences from the end of the previous run."""
-        self.record = RunRecord(self._topology, self._full, earlier=self.record.baseline_for_next_run)
+        self.record = RunRecord(self._topology, self._full, earlier=self.record.end_state_to_compare_with_next_run)
         return self.record
 
     def record_run_end(self, problem: Optional[str], state_problems: Sequence[str] = ()) -> None:
@@ -171,7 +171,7 @@ class LoopHistory:
         self._emit(self._events[-1])
 
 
-class ResponseTracker:
+class NodeReachabilityTracker:
     """Detects the nodes that stop answering from one run to the next, and those that answer again.
 
     A node that is terminating or no longer listed causes no event. Nor does a run in which no node answers, because

@@ -130,7 +130,9 @@ def _explanation_lines(name: str, snapshot: RunSnapshot, resolved: Optional[str]
 def _discovery_line(name: str, node: Optional[Node], snapshot: RunSnapshot) -> ExplanationLine:
     discovery = snapshot.discovery
     if node:
-        record = [f"{key} {value}" for key, value in node.attributes.items() if _is_useful_attribute(key, value)]
+        record = [
+            f"{key} {value}" for key, value in node.attributes.items() if _attribute_helps_identify_node(key, value)
+        ]
         queries = sorted({f"{answer.question} of {answer.server}" for answer in discovery.answers})
         where = ", ".join([*record[:_MAX_ATTRIBUTES], *(queries[:2])])
         return _explanation_line(
@@ -247,7 +249,7 @@ def _name_reported_by_node(why: Optional[Unreachable]) -> Optional[str]:
     return why.answers_as if why else None
 
 
-def _is_useful_attribute(key: str, value: Any) -> bool:
+def _attribute_helps_identify_node(key: str, value: Any) -> bool:
     """Return True if an attribute helps a user find the node in the source. Flags, UIDs and long values do not."""
     if isinstance(value, bool) or not isinstance(value, (str, int)) or key.endswith("_uid"):
         return False

@@ -20,6 +20,7 @@ from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from .._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
 from .._model.reasons import Reason, Verdict
 from .._model.results import (
+    CommonModuleResultKeys,
     Diff,
     InfoResult,
     Link,
@@ -30,7 +31,6 @@ from .._model.results import (
     PlannedAction,
     RunEvent,
     ShardResult,
-    SharedResultKeys,
     StateSummary,
     Step,
     TableResult,
@@ -59,14 +59,14 @@ FLAPPING_REASONS = (Reason.NOT_YET, Reason.SAMPLES)
 _NOT_QUERIED = Discovery.failed(["the source was not queried"])
 
 
-class EarlierRun(NamedTuple):
+class PreviousRunEndState(NamedTuple):
     """The groups of connected nodes and the verdict at the end of an earlier run. Each is None if unknown."""
 
     islands: Optional[Sequence[Sequence[str]]] = None
     verdict: Optional[str] = None
 
 
-_NO_EARLIER_RUN = EarlierRun()
+_NO_EARLIER_RUN = PreviousRunEndState()
 
 log = logging.getLogger(__name__)
 
@@ -86,7 +86,7 @@ class RunRecord:
         topology: str,
         full: bool,
         check_mode: bool = False,
-        earlier: EarlierRun = _NO_EARLIER_RUN,
+        earlier: PreviousRunEndState = _NO_EARLIER_RUN,
         emit: Optional[Emit] = None,
     ) -> None:
         self.rounds = 0
@@ -117,7 +117,7 @@ class RunRecord:
         self._start = time.monotonic()
 
     @contextmanager
-    def time_phase(self, phase: str) -> Iterator[None]:
+    def measure_phase_duration(self, phase: str) -> Iterator[None]:
         start = time.monotonic()
         try:
             with report_waiting(phase, self._emit, lambda: self._progress):
@@ -151,7 +151,7 @@ class RunRecord:
             log.debug("warning: %s", text)
             self._warnings.append(text)
 
-    def record_returned_members(self, names: Mapping[str, str]) -> None:
+    def record_undesired_members_that_returned(self, names: Mapping[str, str]) -> None:
         """Record the undesired members that left earlier and are back. ``names`` maps each to the time it left."""
         self.events.returned = {
             name: (
@@ -198,12 +198,12 @@ class RunRecord:
             self.warn(f"{action.node} was pruned: {action.detail}")
 
     @property
-    def baseline_for_next_run(self) -> EarlierRun:
+    def end_state_to_compare_with_next_run(self) -> PreviousRunEndState:
         """The connected groups and the verdict with which the next run compares its own, to detect changes.
 
         If this run did not determine one of them, the value from the previous run is used.
         """
-        return EarlierRun(self.events.islands, self._verdict_unless_transient or self._verdict_before)
+        return PreviousRunEndState(self.events.islands, self._verdict_unless_transient or self._verdict_before)
 
     @property
     def nodes_with_pending_actions(self) -> frozenset[str]:
@@ -212,7 +212,7 @@ class RunRecord:
         return frozenset(action.node for action in actions if action.kind != KEEP)
 
     @property
-    def has_feasible_connect(self) -> bool:
+    def has_connect_that_could_succeed(self) -> bool:
         """Whether the plan still has a connect that could succeed."""
         return bool(self._plan and self._plan.connects)
 
@@ -226,7 +226,7 @@ class RunRecord:
         return "so nothing more was changed" if self.changed else "so nothing was changed"
 
     @property
-    def feasible_plan(self) -> Optional[Plan]:
+    def plan_without_impossible_connects(self) -> Optional[Plan]:
         return without_impossible_connects(self._plan, self.observation) if self._plan else None
 
     def has_unreachable_desired_node(self, state: str) -> bool:
@@ -234,7 +234,7 @@ class RunRecord:
         nodes = self.discovery.nodes if self.discovery else ()
         return any(node.name in self.observation.unreachable for node in nodes if node.state == state)
 
-    def unreachable_text(self) -> str:
+    def describe_unreachable_nodes(self) -> str:
         return "; ".join(
             f"{abbreviate_names(names)}: {reason}" for names, reason in group_by_cause(self._unreachable_reasons())
         )
@@ -253,7 +253,7 @@ class RunRecord:
                 "observer": action.observer,
                 "reason": action.reason.value,
             }
-            for action in (self.feasible_plan or Plan()).actions
+            for action in (self.plan_without_impossible_connects or Plan()).actions
         ]
         return {
             "changed": False,
@@ -339,7 +339,7 @@ class RunRecord:
             return None
         return f"busy: {self.lock_holder} is changing this cluster, so nothing was changed. The next run will try again"
 
-    def _build_common_result(self, plan: Plan) -> SharedResultKeys:
+    def _build_common_result(self, plan: Plan) -> CommonModuleResultKeys:
         discovery = self.discovery or _NOT_QUERIED
         return {
             "time": utc_now(),
@@ -350,7 +350,7 @@ class RunRecord:
             "reasons": [*discovery.reasons, *plan.blockers, *filter(None, [self._lock_held_message])],
             "desired": sorted(discovery.names),
             "members": list(self.members),
-            "views": self._peers_by_observer(),
+            "views": self._peer_lists_by_member(),
             "islands": [list(island) for island in plan.islands],
             "refused": [
                 {
@@ -377,7 +377,7 @@ class RunRecord:
     def _has_member_table(self) -> bool:
         return bool(self._rules and self._rules.keeps_table)
 
-    def _peers_by_observer(self) -> dict[str, list[str]]:
+    def _peer_lists_by_member(self) -> dict[str, list[str]]:
         views = self.observation.views
         chosen = sorted(views)
         if len(views) > MAX_FULL_VIEWS and not self._full:

@@ -8,7 +8,7 @@ refusals.
 
 The planner and the executor use the rules like this::
 
-    rules = driver.rules                                              # such as TransitiveRules(reversible=True)
+    rules = driver.rules                                              # such as AutoConnectMeshRules(reversible=True)
     rules.plan_additions(discovery, observation, wanted, staying)     # connects and their refusals
     rules.plan_removals("app@10.0.0.3", leaving, observation, why)    # the calls that remove one member
     rules.stages(actions)                                             # the actions in execution order
@@ -22,7 +22,7 @@ from dataclasses import dataclass, replace
 from fnmatch import fnmatchcase
 from typing import AbstractSet, ClassVar, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
 
-from .._model.graph import find_islands
+from .._model.graph import find_connected_groups
 from .._model.names import abbreviate_names
 from .._model.nodes import Discovery
 from .._model.observation import Observation, View
@@ -34,14 +34,14 @@ LINK_ONLY_CALLS = frozenset(CALLS)
 """The calls that a driver can perform using links alone."""
 
 
-class Obstacle(NamedTuple):
+class ReasonToRefuse(NamedTuple):
     """The cause of a refusal: a reason code, and its explanation for users in ``detail``."""
 
     reason: Reason
     detail: str
 
 
-def is_loss_accepted(data_name: str, accept_loss: Iterable[str]) -> bool:
+def is_data_loss_accepted(data_name: str, accept_loss: Iterable[str]) -> bool:
     """Return True if the name of a piece of data matches a pattern in ``policy.accept_loss``."""
     return any(fnmatchcase(data_name, pattern) for pattern in accept_loss)
 
@@ -51,15 +51,15 @@ def unresponsive_member_message(view: View) -> str:
     return f"{view.busy} on {view.observer} is busy or hung. No member is disconnected until it responds"
 
 
-def last_replica_obstacle(only: Iterable[str], accept_loss: Iterable[str]) -> Optional[Obstacle]:
+def why_removal_would_lose_data(only: Iterable[str], accept_loss: Iterable[str]) -> Optional[ReasonToRefuse]:
     """Return an obstacle if removing a member would lose data that ``policy.accept_loss`` does not cover.
 
     :param only: the names of the data that would be lost with this member.
     """
-    lost = [what for what in only if not is_loss_accepted(what, accept_loss)]
+    lost = [what for what in only if not is_data_loss_accepted(what, accept_loss)]
     if not lost:
         return None
-    return Obstacle(
+    return ReasonToRefuse(
         Reason.LAST_COPY,
         f"the other members hold no replica, or too few, of {abbreviate_names(lost)}. Bring the member "
         "back, or list the data that may be lost in policy.accept_loss",
@@ -93,7 +93,7 @@ class Rules:
     keeps_table: ClassVar[bool] = False
     """Whether the cluster keeps a member table, where a request that got no response may still take effect later."""
 
-    def is_settled(self, called_member: str, observation: Observation) -> bool:
+    def is_unanswered_request_over(self, called_member: str, observation: Observation) -> bool:
         """Return True if a change request that ``called_member`` never answered can no longer take effect."""
         return True
 
@@ -107,18 +107,18 @@ class Rules:
         """
         raise NotImplementedError
 
-    def removal_blocker(self, observation: Observation) -> Optional[Obstacle]:
+    def why_all_removals_are_blocked(self, observation: Observation) -> Optional[ReasonToRefuse]:
         """Return the obstacle that currently blocks all removals, if any."""
         return None
 
-    def member_removal_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
+    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
         """Return an obstacle if another member is still in the middle of adding or dropping this node."""
         reported_by = observation.nodes_with_unsynchronised_links.get(name)
         if not reported_by:
             return None
         view = observation.views[reported_by]
         unfinished = f"{reported_by} has not finished adding or dropping the node. This clears when it has"
-        return Obstacle(Reason.UNSTEADY, unresponsive_member_message(view) if view.busy else unfinished)
+        return ReasonToRefuse(Reason.UNSTEADY, unresponsive_member_message(view) if view.busy else unfinished)
 
     def _refuse_connects_of_joining_or_leaving_nodes(
         self, wanted: frozenset[str], observation: Observation
@@ -128,7 +128,7 @@ class Rules:
         A connect would have no effect until that member has finished.
         """
         for node in sorted(wanted):
-            obstacle = self.member_removal_obstacle(node, observation)
+            obstacle = self.why_member_may_not_be_removed(node, observation)
             if obstacle:
                 yield refuse_connect(node, *obstacle)
 
@@ -145,10 +145,10 @@ class Rules:
         listing = [one for one, view in sorted(observation.views.items()) if name in view.peers and one != name]
         # Make the call on a member that is also being removed only if no other member is available.
         observers = [one for one in listing if one not in leaving] or listing
-        for observer in _pick_one_observer_per_island(observers, observation) if self.spreads else observers:
+        for observer in _pick_one_member_per_connected_group(observers, observation) if self.spreads else observers:
             yield Action(PRUNE, name, Reason.NOT_DESIRED, observer, detail=detail)
 
-    def assign_operations(self, actions: Iterable[Action], observation: Observation) -> Iterable[Action]:
+    def label_actions_with_operations(self, actions: Iterable[Action], observation: Observation) -> Iterable[Action]:
         """Return the actions, each labelled with the operation that performs it, such as promoting a learner.
 
         Only clusters with a member table have operations, so this default returns the actions unchanged.
@@ -163,7 +163,7 @@ class Rules:
         stages = (tuple(action for action in actions if action.kind == kind) for kind in (PRUNE, CONNECT))
         return tuple(filter(None, stages))
 
-    def find_actions_to_cancel(self, stage: Stage, observation: Observation) -> Mapping[Action, Obstacle]:
+    def find_actions_to_cancel(self, stage: Stage, observation: Observation) -> Mapping[Action, ReasonToRefuse]:
         """Return the planned actions in ``stage`` that are no longer safe, each with the reason.
 
         This method is called only if the class attribute ``guarded`` is True.
@@ -181,21 +181,23 @@ class Rules:
             for one, other in ((action.observer, action.node), (action.node, action.observer)):
                 if one in linked and other:
                     linked[one].add(other)
-        views = {name: _copy_view_with_links(view, linked[name], gone) for name, view in staying.items()}
-        return Observation(self._views_after_auto_connect(views, gone), observation.unreachable)
+        views = {name: _copy_peer_list_with_links(view, linked[name], gone) for name, view in staying.items()}
+        return Observation(self._predict_peer_lists_after_auto_connect(views, gone), observation.unreachable)
 
-    def _views_after_auto_connect(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
+    def _predict_peer_lists_after_auto_connect(
+        self, views: Mapping[str, View], gone: frozenset[str]
+    ) -> Mapping[str, View]:
         """Predict each member's links after the members have automatically connected to their peers' peers."""
         predicted = dict(views)
-        for island in find_islands(views, Observation(views).members):
+        for island in find_connected_groups(views, Observation(views).members):
             for name in views.keys() & frozenset(island):
-                predicted[name] = _copy_view_with_links(
+                predicted[name] = _copy_peer_list_with_links(
                     views[name], views[name].connected_peers.union(island) - {name}, gone
                 )
         return predicted
 
 
-def _copy_view_with_links(view: View, linked: AbstractSet[str], gone: frozenset[str]) -> View:
+def _copy_peer_list_with_links(view: View, linked: AbstractSet[str], gone: frozenset[str]) -> View:
     """Return a copy of a member's view (its list of peers) with exactly these links, all marked as synchronised."""
     peers = frozenset(linked)
     down = view.down - peers - gone
@@ -207,7 +209,7 @@ def refuse_connect(node: str, reason: Reason, detail: str) -> Action:
     return Action(REFUSE, node, reason, refused=CONNECT, detail=detail)
 
 
-def _pick_one_observer_per_island(observers: Sequence[str], observation: Observation) -> Sequence[str]:
-    parts = find_islands(observation.views, observation.members)
+def _pick_one_member_per_connected_group(observers: Sequence[str], observation: Observation) -> Sequence[str]:
+    parts = find_connected_groups(observation.views, observation.members)
     chosen = (next((observer for observer in observers if observer in part), None) for part in parts)
     return [observer for observer in chosen if observer]

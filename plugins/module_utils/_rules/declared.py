@@ -8,14 +8,14 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from .base import Rules
-from .links.exclusive import ExclusiveRules
+from .links.exclusive import DropPartlyLinkedNodeRules
 from .links.joins_alone import SingleNodeJoinRules
-from .links.pairwise import PairwiseRules
-from .links.transitive import TransitiveRules
+from .links.pairwise import ConnectEveryPairRules
+from .links.transitive import AutoConnectMeshRules
 
 
 @dataclass(frozen=True)
-class DeclaredFacts:
+class UserDeclaredClusterBehaviour:
     """The keys of the option ``facts``, which the filter ``membership_plan`` documents."""
 
     reversible: bool = False
@@ -27,7 +27,7 @@ class DeclaredFacts:
     comes_back: bool = False
 
 
-def rules_from_facts(facts: DeclaredFacts) -> Rules:
+def rules_from_facts_option(facts: UserDeclaredClusterBehaviour) -> Rules:
     """Build the rules for joining and leaving from the option ``facts``, in which the user describes the system.
 
     The fact ``exclusive`` is ignored unless ``transitive`` is also set, because no known system is only exclusive.
@@ -41,9 +41,9 @@ def rules_from_facts(facts: DeclaredFacts) -> Rules:
     )
 
 
-def _rules_class(facts: DeclaredFacts) -> type[Rules]:
+def _rules_class(facts: UserDeclaredClusterBehaviour) -> type[Rules]:
     if facts.joins_alone:
         return SingleNodeJoinRules
     if not facts.transitive:
-        return PairwiseRules
-    return ExclusiveRules if facts.exclusive else TransitiveRules
+        return ConnectEveryPairRules
+    return DropPartlyLinkedNodeRules if facts.exclusive else AutoConnectMeshRules

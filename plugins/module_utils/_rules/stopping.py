@@ -12,7 +12,7 @@ from __future__ import annotations
 from functools import cached_property
 from typing import Iterator, Mapping, NamedTuple, Optional, Sequence
 
-from .._model.graph import find_islands
+from .._model.graph import find_connected_groups
 from .._model.member_table import DEAD, RUNS, UNSTARTED, MemberTable, quorum_size
 from .._model.names import abbreviate_names
 from .._model.observation import Observation
@@ -20,7 +20,7 @@ from .._model.policy import Policy
 from .._model.readiness import Readiness, ReplicaGroup
 from .._model.reasons import Reason
 from .._model.shards import ShardMap
-from .base import Obstacle
+from .base import ReasonToRefuse
 
 _NEVER_SAFE = "With so few, every stop causes an outage. Add more, or set force: true to accept the outage"
 
@@ -28,7 +28,7 @@ _NEVER_SAFE = "With so few, every stop causes an outage. Add more, or set force:
 class StopDecision(NamedTuple):
     """Whether a member may be stopped: only if there are no ``obstacles``. ``warnings`` list the outages to expect."""
 
-    obstacles: tuple[Obstacle, ...] = ()
+    obstacles: tuple[ReasonToRefuse, ...] = ()
     warnings: tuple[str, ...] = ()
 
 
@@ -72,7 +72,7 @@ class StopRules:
             return entry.state != RUNS
         if name in observation.views or not observation.views:
             return False
-        if table and not table.can_commit:
+        if table and not table.can_commit_changes:
             # The members that respond may be the minority of a partition, so their word proves nothing.
             why = observation.unreachable.get(name)
             return bool(why and (why.is_down or why.refused))
@@ -80,17 +80,21 @@ class StopRules:
 
     def may_stop(self, name: str) -> StopDecision:
         if not self._observation.views:
-            return StopDecision((Obstacle(Reason.NO_ANSWER, f"no member responds: {self._why_unresponsive(name)}"),))
-        obstacles = list(self._other_maintenance_obstacles(name))
+            return StopDecision(
+                (ReasonToRefuse(Reason.NO_ANSWER, f"no member responds: {self._why_unresponsive(name)}"),)
+            )
+        obstacles = list(self._refuse_while_others_are_in_maintenance(name))
         if self.is_down(name):
             return StopDecision(tuple(obstacles))
         if self._pending_change:
-            obstacles.append(Obstacle(Reason.UNKNOWN, self._pending_change))
+            obstacles.append(ReasonToRefuse(Reason.UNKNOWN, self._pending_change))
         if self._readiness.problem:
-            obstacles.append(Obstacle(Reason.NO_ANSWER, self._readiness.problem))
-        obstacles += self._quorum_obstacles(name, self._table) if self._table else self._mesh_obstacles(name)
+            obstacles.append(ReasonToRefuse(Reason.NO_ANSWER, self._readiness.problem))
+        obstacles += (
+            self._quorum_reasons_not_to_stop(name, self._table) if self._table else self._mesh_reasons_not_to_stop(name)
+        )
         at_risk = [group for group in self._readiness.groups if _is_replica_group_at_risk(group, name)]
-        obstacles += _replica_obstacles([group for group in at_risk if not group.is_optional], name)
+        obstacles += _replica_reasons_not_to_stop([group for group in at_risk if not group.is_optional], name)
         return StopDecision(tuple(obstacles), tuple(self._stop_warnings(name, at_risk)))
 
     def why_member_has_not_recovered(self, name: str) -> str:
@@ -119,7 +123,7 @@ class StopRules:
         why = self._observation.unreachable.get(name)
         return why.reason if why else "the source does not list it"
 
-    def _other_maintenance_obstacles(self, name: str) -> Iterator[Obstacle]:
+    def _refuse_while_others_are_in_maintenance(self, name: str) -> Iterator[ReasonToRefuse]:
         """Yield an obstacle for each other member that is in maintenance or drained.
 
         A cluster with a member table allows only one member in maintenance at a time. A drained member counts even if
@@ -128,12 +132,12 @@ class StopRules:
         if not self._table:
             return
         for other in sorted(self._in_maintenance.keys() - {name}):
-            yield Obstacle(Reason.MAINTENANCE, self._in_maintenance[other])
+            yield ReasonToRefuse(Reason.MAINTENANCE, self._in_maintenance[other])
         for other in sorted(self._readiness.drained - self._in_maintenance.keys() - {name}):
             advice = "To put it back into service, run selfheal.cluster.maintenance for it with state: absent"
-            yield Obstacle(Reason.MAINTENANCE, f"{other} is drained. {advice}")
+            yield ReasonToRefuse(Reason.MAINTENANCE, f"{other} is drained. {advice}")
 
-    def _shard_obstacles(self, name: str, shards: ShardMap) -> Iterator[Obstacle]:
+    def _shard_reasons_not_to_stop(self, name: str, shards: ShardMap) -> Iterator[ReasonToRefuse]:
         """Yield an obstacle if stopping the member would leave its shard fewer replicas than ``policy.min_tolerance``.
 
         The quorum of primaries needs no check, because a replica takes over before a primary stops.
@@ -141,18 +145,18 @@ class StopRules:
         primary = (shards.members[name].primary if name in shards.members else None) or name
         spare = len({primary, *shards.synced_replicas_of_primary(primary)} - {name}) - 1
         if primary in shards.slot_counts_by_primary and 0 <= spare < self._policy.min_tolerance:
-            yield Obstacle(
+            yield ReasonToRefuse(
                 Reason.MIN_TOLERANCE,
                 f"without {name}, its shard would tolerate {spare} more failures, and policy.min_tolerance is "
                 f"{self._policy.min_tolerance}. Add replicas, or lower policy.min_tolerance",
             )
 
-    def _quorum_obstacles(self, name: str, table: MemberTable) -> Iterator[Obstacle]:
+    def _quorum_reasons_not_to_stop(self, name: str, table: MemberTable) -> Iterator[ReasonToRefuse]:
         if table.blocker:
-            yield Obstacle(Reason.PARTITIONED if table.is_partitioned else Reason.NO_QUORUM, table.blocker)
+            yield ReasonToRefuse(Reason.PARTITIONED if table.is_partitioned else Reason.NO_QUORUM, table.blocker)
             return
         if table.shards:
-            yield from self._shard_obstacles(name, table.shards)
+            yield from self._shard_reasons_not_to_stop(name, table.shards)
             return
         voters = {entry.name for entry in table.voters}
         if name not in voters:
@@ -163,9 +167,9 @@ class StopRules:
         cause = f"Down or behind: {abbreviate_names(failed)}" if failed else ""
         if tolerance < 0:
             fact = f"without {name}, {len(staying)} of {len(voters)} voters would run, and the quorum is {table.quorum}"
-            yield Obstacle(Reason.NO_QUORUM, f"{fact}. {cause if len(voters) > table.quorum else _NEVER_SAFE}")
+            yield ReasonToRefuse(Reason.NO_QUORUM, f"{fact}. {cause if len(voters) > table.quorum else _NEVER_SAFE}")
         elif tolerance < self._policy.min_tolerance:
-            yield Obstacle(
+            yield ReasonToRefuse(
                 Reason.MIN_TOLERANCE,
                 f"without {name}, the cluster would tolerate {tolerance} more failures, and policy.min_tolerance is "
                 f"{self._policy.min_tolerance}. {cause or 'Add members, or lower policy.min_tolerance'}",
@@ -180,7 +184,7 @@ class StopRules:
 
     @cached_property
     def _islands(self) -> Sequence[Sequence[str]]:
-        return find_islands(self._observation.views, self._serving_nodes)
+        return find_connected_groups(self._observation.views, self._serving_nodes)
 
     @cached_property
     def _fully_linked_nodes(self) -> frozenset[str]:
@@ -191,7 +195,7 @@ class StopRules:
         views, serving = self._observation.views, self._serving_nodes
         return frozenset(name for name in serving if len(serving - views[name].connected_peers) <= 1)
 
-    def _count_islands_without_node(self, name: str) -> int:
+    def _count_connected_groups_without_node(self, name: str) -> int:
         """Return how many disconnected groups the running members would form if the member ``name`` stopped.
 
         This is called for every member, so the common cases avoid a graph search.
@@ -200,13 +204,13 @@ class StopRules:
             return 1
         if len(self._islands) > 1:
             return len(self._islands) - ((name,) in self._islands)
-        return len(find_islands(self._observation.views, self._serving_nodes - {name}))
+        return len(find_connected_groups(self._observation.views, self._serving_nodes - {name}))
 
-    def _mesh_obstacles(self, name: str) -> Iterator[Obstacle]:
+    def _mesh_reasons_not_to_stop(self, name: str) -> Iterator[ReasonToRefuse]:
         staying = len(self._serving_nodes) - (name in self._serving_nodes)
         if staying < self._policy.min_nodes:
             out = self.members - self._serving_nodes - {name}
-            yield Obstacle(
+            yield ReasonToRefuse(
                 Reason.MIN_NODES,
                 f"without {name}, {staying} nodes would run, and policy.min_nodes is {self._policy.min_nodes}. "
                 + (
@@ -215,9 +219,9 @@ class StopRules:
                     else "Add nodes, or lower policy.min_nodes"
                 ),
             )
-        elif staying and self._count_islands_without_node(name) > 1:
+        elif staying and self._count_connected_groups_without_node(name) > 1:
             advice = "Run selfheal.cluster.converge to connect them"
-            yield Obstacle(Reason.SPLIT, f"without {name}, the other nodes would not be connected. {advice}")
+            yield ReasonToRefuse(Reason.SPLIT, f"without {name}, the other nodes would not be connected. {advice}")
 
     def _why_not_linked(self, name: str) -> str:
         views = self._observation.views
@@ -239,24 +243,24 @@ class StopRules:
             yield f"{name} runs {report.system.name}, whose quorum and replicas this topology's driver does not check"
 
 
-def _replicas_needed(group: ReplicaGroup) -> int:
+def _min_replicas_to_stay_available(group: ReplicaGroup) -> int:
     return quorum_size(len(group.replicas)) if group.needs_majority else 1
 
 
 def _is_replica_group_at_risk(group: ReplicaGroup, name: str) -> bool:
-    return name in group.replicas and len(group.current - {name}) < _replicas_needed(group)
+    return name in group.replicas and len(group.current - {name}) < _min_replicas_to_stay_available(group)
 
 
-def _replica_obstacles(at_risk: Sequence[ReplicaGroup], name: str) -> Iterator[Obstacle]:
-    too_small = [group.name for group in at_risk if len(group.replicas) <= _replicas_needed(group)]
+def _replica_reasons_not_to_stop(at_risk: Sequence[ReplicaGroup], name: str) -> Iterator[ReasonToRefuse]:
+    too_small = [group.name for group in at_risk if len(group.replicas) <= _min_replicas_to_stay_available(group)]
     if too_small:
-        yield Obstacle(
+        yield ReasonToRefuse(
             Reason.LAST_COPY, f"without {name}, too few replicas of {abbreviate_names(too_small)} exist. {_NEVER_SAFE}"
         )
-    degraded = [group for group in at_risk if len(group.replicas) > _replicas_needed(group)]
+    degraded = [group for group in at_risk if len(group.replicas) > _min_replicas_to_stay_available(group)]
     if degraded:
         behind = {member for group in degraded for member in group.replicas - group.current} - {name}
-        yield Obstacle(
+        yield ReasonToRefuse(
             Reason.NO_QUORUM,
             f"without {name}, too few replicas of {abbreviate_names(group.name for group in degraded)} would be "
             f"current. Down or behind: the replicas on {abbreviate_names(behind)}",

@@ -13,9 +13,9 @@ from .._model.observation import Observation
 from .._model.options import Topology
 from .._model.policy import AbsenceEvidence
 from .._planner.absence import AbsenceCounter
-from .._planner.evidence import CacheDetector
+from .._planner.evidence import CachedDnsAnswerDetector
 from .._strategies.registry import get_declared_options
-from .claims import update_own_claims
+from .claims import record_nodes_listed_by_this_topology
 from .clock import format_utc, iso_time
 from .maintenance import source_names_in_maintenance
 from .schema import State
@@ -26,7 +26,7 @@ class AbsenceTracker:
     """Stores the topology's poll history in the state file. ``caches`` detects cached answers from their TTLs."""
 
     def __init__(self, store: StateStore, topology: Topology) -> None:
-        self.caches = CacheDetector()
+        self.caches = CachedDnsAnswerDetector()
         self._store = store
         self._policy = topology.policy
         source = get_declared_options(topology.source.strategy)
@@ -42,7 +42,7 @@ class AbsenceTracker:
         self.caches.record_answers(discovery.answers)
         now = self._store.clock()
 
-        def store_poll_and_claims(state: State) -> None:
+        def store_poll_and_listed_nodes(state: State) -> None:
             gap = 0.0 if state.polls.last is None else now.seconds - state.polls.last
             state.began = now.seconds if state.ran is None else state.began
             state.ran = now.seconds
@@ -54,9 +54,11 @@ class AbsenceTracker:
             kept = replace(
                 discovery, still_running=discovery.still_running | source_names_in_maintenance(state, now.wall)
             )
-            update_own_claims(state, kept, self._policy, gap if proves_absence else None, cross_checked)
+            record_nodes_listed_by_this_topology(
+                state, kept, self._policy, gap if proves_absence else None, cross_checked
+            )
 
-        self._store.update(store_poll_and_claims, now)
+        self._store.update(store_poll_and_listed_nodes, now)
         self._last_discovery_counted = self._store.state.polls.last == now.seconds
 
     def _record_discovery_as_poll(self, discovery: Discovery, state: State, now: float) -> bool:

@@ -18,9 +18,9 @@ from .._model.nodes import Discovery
 from .._model.policy import Policy
 from .._planner.absence import seconds_counted_as_absent
 from . import clock as moment
-from .clock import Moment
+from .clock import ClockReading
 from .schema import AbsenceCount, State, decode_state
-from .store import read_state, was_written_within
+from .store import read_state, was_state_file_written_within
 
 _HOUR, _DAY = 3600.0, 86400.0
 _ADDRESS_COMPARISON_WINDOW = 600.0
@@ -36,7 +36,7 @@ _TRANSIENT_ERRORS = (errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.EIO, errno.
 """Errors that can appear in the middle of a run, and do not mean that the state directory is absent."""
 
 
-class NodeClaim(NamedTuple):
+class NodeListedByOtherTopology(NamedTuple):
     """A node that another topology claims, and that this topology therefore must not prune.
 
     ``topology``: the name of the claiming topology, or empty if it is unknown.
@@ -48,17 +48,18 @@ class NodeClaim(NamedTuple):
     problem: str = ""
 
 
-ReadClaims = Callable[[str, AbstractSet[str], AbstractSet[str], Moment], Iterable[NodeClaim]]
+ReadClaims = Callable[[str, AbstractSet[str], AbstractSet[str], ClockReading], Iterable[NodeListedByOtherTopology]]
 
 
-class ForeignClaims:
+class OtherTopologyNodeFinder:
     """Finds out which of the members that this topology would prune are claimed by other topologies.
 
-    ``found``: the topology that claims each node as of the last :meth:`refresh_claims`, or "" if it is unknown.
+    ``found``: the topology that claims each node as of the last :meth:`refresh_nodes_listed_by_other_topologies`,
+    or "" if it is unknown.
     """
 
     def __init__(
-        self, folder: Optional[str], read: ReadClaims, clock: Callable[[], Moment], warn: Callable[[str], None]
+        self, folder: Optional[str], read: ReadClaims, clock: Callable[[], ClockReading], warn: Callable[[str], None]
     ) -> None:
         self.found: dict[str, str] = {}
         self._folder = folder
@@ -66,21 +67,23 @@ class ForeignClaims:
         self._clock = clock
         self._warn = warn
 
-    def refresh_claims(self, names: AbstractSet[str], members: AbstractSet[str], exact: bool) -> None:
+    def refresh_nodes_listed_by_other_topologies(
+        self, names: AbstractSet[str], members: AbstractSet[str], exact: bool
+    ) -> None:
         """Determine which of these nodes other topologies claim.
 
         :param exact: whether to read all state files instead of a cached index. The index can be a few seconds old, so
             this must be True before a prune.
         """
         self.found = {}
-        if self._folder and names and (exact or _may_other_topology_claim_nodes(self._folder, names)):
+        if self._folder and names and (exact or _may_other_topology_list_nodes(self._folder, names)):
             for claim in self._read(self._folder, names, members, self._clock()):
                 self.found[claim.node] = claim.topology
                 if claim.problem:
                     self._warn(claim.problem)
 
 
-def update_own_claims(
+def record_nodes_listed_by_this_topology(
     state: State, discovery: Discovery, policy: Policy, gap: Optional[float], cross_checked: bool
 ) -> None:
     """Update the nodes that this topology claims, which other topologies must not prune.
@@ -109,7 +112,9 @@ def update_own_claims(
     state.unlisted = {name: unlisted[name] for name in claimed}
 
 
-def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str], now: Moment) -> Iterator[NodeClaim]:
+def read_nodes_listed_by_other_topologies(
+    folder: str, names: AbstractSet[str], members: AbstractSet[str], now: ClockReading
+) -> Iterator[NodeListedByOtherTopology]:
     """Yield the claims of other topologies of the same cluster on these nodes.
 
     Unrelated clusters may have nodes of the same name. Another topology therefore counts as the same cluster only if it
@@ -126,7 +131,7 @@ def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str],
     except OSError as error:
         if error.errno in _TRANSIENT_ERRORS:  # the last state update has reported any other error
             problem = f"state directory {state_directory} (option memory) cannot be listed: {error.strerror}"
-            yield from (NodeClaim(name, "", problem) for name in names)
+            yield from (NodeListedByOtherTopology(name, "", problem) for name in names)
         return
     own: Optional[State] = None
     for path in paths:
@@ -140,9 +145,10 @@ def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str],
         except (FileNotFoundError, NotADirectoryError):
             continue  # its first run has not written it yet
         except (OSError, ValueError):
-            if was_written_within(_DAY, path, now):
+            if was_state_file_written_within(_DAY, path, now):
                 yield from (
-                    NodeClaim(name, os.path.basename(path), _UNREADABLE_STATE_MESSAGE.format(path)) for name in names
+                    NodeListedByOtherTopology(name, os.path.basename(path), _UNREADABLE_STATE_MESSAGE.format(path))
+                    for name in names
                 )
             continue
         if not _is_timestamp_recent(_DAY, state.ran, now) or len(members & {*state.members, *state.nodes}) < 2:
@@ -152,21 +158,21 @@ def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str],
             _ADDRESS_COMPARISON_WINDOW, state.polls.last, now
         ) and _have_different_addresses(own.nodes, state.nodes)
         if not (is_other_cluster or _is_old_state_of_same_topology(own, state, now)):
-            yield from (NodeClaim(name, state.topology) for name in names & state.nodes.keys())
+            yield from (NodeListedByOtherTopology(name, state.topology) for name in names & state.nodes.keys())
 
 
-def _is_timestamp_recent(seconds: float, at: Optional[float], now: Moment) -> bool:
+def _is_timestamp_recent(seconds: float, at: Optional[float], now: ClockReading) -> bool:
     return at is not None and now.seconds - at < seconds
 
 
-def _read_own_state(folder: str, now: Moment) -> State:
+def _read_own_state(folder: str, now: ClockReading) -> State:
     try:
         return decode_state(read_state(folder), now)
     except (OSError, ValueError):
         return State()
 
 
-def _is_old_state_of_same_topology(own: State, other: State, now: Moment) -> bool:
+def _is_old_state_of_same_topology(own: State, other: State, now: ClockReading) -> bool:
     """Return True if ``other`` is a leftover of this topology, from before its source, driver or scope was edited.
 
     It must have the same topology name and mostly the same nodes. Its last run must also be more than an hour ago, and
@@ -191,13 +197,13 @@ def _have_different_addresses(ours: Mapping[str, Optional[str]], theirs: Mapping
     return len(known) > 1 and all(one != other for one, other in known)
 
 
-def _may_other_topology_claim_nodes(folder: str, names: AbstractSet[str]) -> bool:
-    index = get_shared_instance(_ClaimIndex)
-    claimants = index.find_claiming_topologies(os.path.dirname(folder)) if index else None
+def _may_other_topology_list_nodes(folder: str, names: AbstractSet[str]) -> bool:
+    index = get_shared_instance(_TopologiesByNodeCache)
+    claimants = index.topologies_by_listed_node(os.path.dirname(folder)) if index else None
     return claimants is None or any(path != folder for name in names for path in claimants.get(name, ()))
 
 
-class _ClaimIndex:
+class _TopologiesByNodeCache:
     """A cache, shared within one process, that maps each node to the state directories of the topologies claiming it.
 
     Without the cache, every topology with a member to prune would read the state files of all other topologies.
@@ -207,10 +213,10 @@ class _ClaimIndex:
         self._lock = threading.Lock()
         self._read: dict[str, tuple[float, Optional[dict[str, set[str]]]]] = {}
 
-    def find_claiming_topologies(self, directory: str) -> Optional[dict[str, set[str]]]:
+    def topologies_by_listed_node(self, directory: str) -> Optional[dict[str, set[str]]]:
         with self._lock:
             if directory not in self._read or time.monotonic() - self._read[directory][0] > _INDEX_LIFETIME:
-                index = _read_claiming_topologies(directory)
+                index = _read_topologies_by_listed_node(directory)
                 self._read[directory] = (time.monotonic(), index)
             return self._read[directory][1]
 
@@ -218,7 +224,7 @@ class _ClaimIndex:
         self._read.clear()
 
 
-def _read_claiming_topologies(directory: str) -> Optional[dict[str, set[str]]]:
+def _read_topologies_by_listed_node(directory: str) -> Optional[dict[str, set[str]]]:
     """Map each node to the topologies that claim it, by reading all state files.
 
     Return None if the file of an active topology is unreadable, because that topology may claim any node.
@@ -236,6 +242,6 @@ def _read_claiming_topologies(directory: str) -> Optional[dict[str, set[str]]]:
         except (FileNotFoundError, NotADirectoryError):
             continue
         except (OSError, ValueError):
-            if was_written_within(_DAY, path, now):
+            if was_state_file_written_within(_DAY, path, now):
                 return None
     return claimants

@@ -13,7 +13,7 @@ from typing import NamedTuple
 _BOOT_ID = "/proc/sys/kernel/random/boot_id"
 
 
-class Moment(NamedTuple):
+class ClockReading(NamedTuple):
     """A point in time on both the monotonic clock and the wall clock.
 
     ``boot``: the boot ID to which the monotonic ``seconds`` belong, or empty if it is unknown.
@@ -24,7 +24,7 @@ class Moment(NamedTuple):
     seconds: float
     wall: float
 
-    def seconds_since(self, earlier: Moment) -> float:
+    def seconds_since(self, earlier: ClockReading) -> float:
         """Return the seconds since ``earlier``, never negative. The wall clock is used only across a reboot."""
         if self.boot and self.boot == earlier.boot:
             return max(0.0, self.seconds - earlier.seconds)
@@ -45,13 +45,13 @@ def iso_time(wall: float) -> str:
     return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(wall))
 
 
-def now() -> Moment:
+def now() -> ClockReading:
     """Return the current moment, using the event loop's clock if a loop is running."""
     try:
         seconds = asyncio.get_running_loop().time()
     except RuntimeError:
         seconds = time.monotonic()
-    return Moment(_read_boot_id(), seconds, time.time())
+    return ClockReading(_read_boot_id(), seconds, time.time())
 
 
 @lru_cache(maxsize=1)

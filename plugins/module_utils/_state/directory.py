@@ -51,10 +51,10 @@ def topology_directory(configured: Optional[str], topology: Topology) -> Optiona
         raise StateError(
             f"state directory {configured!r} (option memory) is not an absolute path. Start it with / or ~"
         )
-    return os.path.join(path, f"{_UNSAFE_CHARACTERS.sub('_', topology.name)[:64]}-{_identity_digest(topology)}")
+    return os.path.join(path, f"{_UNSAFE_CHARACTERS.sub('_', topology.name)[:64]}-{_hash_topology_identity(topology)}")
 
 
-def _identity_digest(topology: Topology) -> str:
+def _hash_topology_identity(topology: Topology) -> str:
     config = topology.source.config
     source = {name: config.get(name) for name in get_declared_options(topology.source.strategy).source}
     scope = topology.policy.written_scope or topology.policy.scope

@@ -13,11 +13,11 @@ from .clock import format_utc
 from .schema import PendingChange, State
 from .store import StateStore
 
-IsSettled = Callable[[str], bool]
+IsRequestOver = Callable[[str], bool]
 """Return True if a member, given by id or name, can no longer make a change that was requested from it."""
 
 
-class TableState:
+class MembershipChangeState:
     def __init__(self, store: StateStore) -> None:
         self._store = store
         self._ids: dict[str, str] = {}
@@ -34,7 +34,7 @@ class TableState:
         return self._store.state.known
 
     @property
-    def has_intent(self) -> bool:
+    def has_pending_change(self) -> bool:
         return self._store.state.intent is not None
 
     def record_member_names(self, table: MemberTable, desired: AbstractSet[str]) -> None:
@@ -55,13 +55,13 @@ class TableState:
             self._store.update(lambda state: setattr(state, "known", known))
 
     def record_added_members(
-        self, table: Optional[MemberTable], is_added: Callable[[MemberEntry], bool], clear_intent: bool
+        self, table: Optional[MemberTable], is_added: Callable[[MemberEntry], bool], clear_pending_change: bool
     ) -> None:
         """Store the IDs of the members that a run added and that have not started yet.
 
         :param is_added: returns True for a member that was just added.
-        :param clear_intent: whether to delete the record of the pending change in the same write. If the run were
-            killed between two separate writes, later runs would not know that a run had added the member.
+        :param clear_pending_change: whether to delete the record of the pending change in the same write. If the run
+            were killed between two separate writes, later runs would not know that a run had added the member.
         """
         ours = frozenset(
             entry.id
@@ -71,25 +71,25 @@ class TableState:
 
         def store_added_members(state: State) -> None:
             state.added_members = ours
-            state.intent = None if clear_intent else state.intent
+            state.intent = None if clear_pending_change else state.intent
 
-        if ours != self.added_members or (clear_intent and self.has_intent):
+        if ours != self.added_members or (clear_pending_change and self.has_pending_change):
             self._store.update(store_added_members)
 
-    def store_intent(self, verb: str, node: str, asked: str) -> None:
+    def store_pending_change(self, verb: str, node: str, asked: str) -> None:
         """Store a membership change before requesting it, because it may take effect after this process has ended."""
         self._is_overridden = False
         address = self._store.state.nodes.get(node) or ""
         intent = PendingChange(verb, node, asked, self._store.clock().seconds, self._ids.get(asked, ""), address)
         self._store.update(lambda state: setattr(state, "intent", intent), synced=True)
 
-    def clear_intent(self) -> None:
+    def clear_pending_change(self) -> None:
         self._store.update(lambda state: setattr(state, "intent", None))
 
-    def pending_change(self, is_settled: IsSettled) -> Optional[str]:
+    def pending_change(self, is_request_over: IsRequestOver) -> Optional[str]:
         """Return a message about a membership change that was requested earlier and may still take effect, or None."""
         intent = self._store.state.intent
-        if not intent or self._is_overridden or is_settled(intent.asked_id or intent.asked):
+        if not intent or self._is_overridden or is_request_over(intent.asked_id or intent.asked):
             return None
         return (
             f"the {intent.verb} of {intent.node}, sent to {intent.asked} at "
@@ -98,21 +98,21 @@ class TableState:
             f"run the module membership once with memory_settle: true"
         )
 
-    def clear_intent_if_change_is_over(self, is_settled: IsSettled, table: Optional[MemberTable]) -> None:
+    def clear_pending_change_if_over(self, is_request_over: IsRequestOver, table: Optional[MemberTable]) -> None:
         """Delete the record of a pending change once the change is over, and record any member that the change added.
 
         The caller must hold the cluster lock. Otherwise the record may belong to a change that another run is about to
         make.
         """
         intent = self._store.state.intent
-        if intent and is_settled(intent.asked_id or intent.asked):
+        if intent and is_request_over(intent.asked_id or intent.asked):
             names = {intent.node, intent.address} - {""} if intent.verb == CONNECT else set()
             self.record_added_members(
-                table, lambda entry: not names.isdisjoint((entry.name, *entry.names)), clear_intent=True
+                table, lambda entry: not names.isdisjoint((entry.name, *entry.names)), clear_pending_change=True
             )
 
-    def override_intent(self, for_later_runs: bool) -> None:
+    def declare_pending_change_over(self, for_later_runs: bool) -> None:
         """Accept the operator's statement that the pending change is over (``memory_settle``)."""
         if for_later_runs:
-            self.clear_intent()
+            self.clear_pending_change()
         self._is_overridden = True

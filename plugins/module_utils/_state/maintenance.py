@@ -55,7 +55,7 @@ class MaintenanceRecords:
         """
         now = self._store.clock().wall
 
-        def apply_record_change(state: State) -> None:
+        def replace_member_maintenance_record(state: State) -> None:
             state.maintenance = {
                 other: kept
                 for other, kept in state.maintenance.items()
@@ -65,9 +65,9 @@ class MaintenanceRecords:
                 state.maintenance[name] = record
             state.polls.missing.pop(state.known.get(member_id, name), None)
 
-        self._store.retry_file_on_next_update()
+        self._store.retry_state_file_on_next_update()
         has_file = self._store.file is not None
-        self._store.update(apply_record_change, synced=True)
+        self._store.update(replace_member_maintenance_record, synced=True)
         if has_file and not self._store.file:
             raise StateError(f"the maintenance of {name} cannot be recorded: {self._store.file_problem}")
 

@@ -37,7 +37,7 @@ class PruneBudget:
         self._store.update(update_state, now, synced=True)
         return _recent_prunes(self._store.state, now.seconds).keys() - counted
 
-    def release_reservation(self, names: AbstractSet[str]) -> None:
+    def release_reserved_prunes(self, names: AbstractSet[str]) -> None:
         """Stop counting these nodes towards ``policy.max_prune``, because their planned prunes did not happen."""
 
         def update_state(state: State) -> None:

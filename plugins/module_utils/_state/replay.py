@@ -13,8 +13,8 @@ from functools import partial
 from typing import AbstractSet, Any, Callable, Iterator, Optional, Sequence, TypeVar, cast
 
 from . import clock
-from .claims import NodeClaim, read_claims
-from .clock import Moment
+from .claims import NodeListedByOtherTopology, read_nodes_listed_by_other_topologies
+from .clock import ClockReading
 from .directory import StateError
 from .lock import ClusterLock
 from .schema import State, decode_state, encode_state
@@ -35,7 +35,7 @@ class Replay:
         self._next = 0
         self._end: Optional[Exception] = None
 
-    def fail_further_access(self, error: Exception) -> None:
+    def make_later_state_access_fail(self, error: Exception) -> None:
         """Make all further state reads and writes raise ``error``. Used when the run stops for an Ansible task."""
         self._end = error
 
@@ -50,21 +50,24 @@ class Replay:
     def build_state_backend(self) -> StateBackend:
         return StateBackend(
             self._read_clock_once,
-            partial(_ReplayedStateFile, self),
-            partial(_ReplayedLock, self),
-            self._read_claims_once,
+            partial(_StateFileWithCachedAccess, self),
+            partial(_ReadOnlyClusterLock, self),
+            self._read_other_topology_nodes_once,
         )
 
-    def _read_clock_once(self) -> Moment:
-        return Moment._make(self.run_once_and_cache(lambda: [*clock.now()]))
+    def _read_clock_once(self) -> ClockReading:
+        return ClockReading._make(self.run_once_and_cache(lambda: [*clock.now()]))
 
-    def _read_claims_once(
-        self, folder: str, names: AbstractSet[str], members: AbstractSet[str], now: Moment
-    ) -> Iterator[NodeClaim]:
-        return map(NodeClaim._make, self.run_once_and_cache(lambda: [*read_claims(folder, names, members, now)]))
+    def _read_other_topology_nodes_once(
+        self, folder: str, names: AbstractSet[str], members: AbstractSet[str], now: ClockReading
+    ) -> Iterator[NodeListedByOtherTopology]:
+        return map(
+            NodeListedByOtherTopology._make,
+            self.run_once_and_cache(lambda: [*read_nodes_listed_by_other_topologies(folder, names, members, now)]),
+        )
 
 
-class _ReplayedLock(ClusterLock):
+class _ReadOnlyClusterLock(ClusterLock):
     """A stand-in for the cluster lock that reports whether another run holds the lock, but never acquires it.
 
     Each step of a replayed run is a separate process, so no lock could be held from one step to the next.
@@ -84,23 +87,23 @@ class _ReplayedLock(ClusterLock):
         return self._replay.run_once_and_cache(super().describe_current_holder)
 
 
-class _ReplayedStateFile(StateFile):
+class _StateFileWithCachedAccess(StateFile):
     def __init__(self, replay: Replay, folder: str, topology: str, warn: Callable[[str], None]) -> None:
         super().__init__(folder, topology, warn)
         self._replay = replay
         self._warnings: list[str] = []
         self._file = StateFile(folder, topology, self._warnings.append)
 
-    def read(self, now: Moment) -> Optional[State]:
+    def read(self, now: ClockReading) -> Optional[State]:
         return self._access_state_once(lambda: self._file.read(now), now)
 
-    def update(self, change: Callable[[State], None], now: Moment, synced: bool) -> State:
+    def update(self, change: Callable[[State], None], now: ClockReading, synced: bool) -> State:
         return cast(State, self._access_state_once(lambda: self._file.update(change, now, synced), now))
 
     def write_history(self, write: Callable[[str], None]) -> None:
         self._replay.run_once_and_cache(lambda: self._file.write_history(write))
 
-    def _access_state_once(self, access: Callable[[], Optional[State]], now: Moment) -> Optional[State]:
+    def _access_state_once(self, access: Callable[[], Optional[State]], now: ClockReading) -> Optional[State]:
         def access_and_serialize_state() -> dict[str, Any]:
             self._warnings.clear()
             try:

@@ -14,8 +14,8 @@ from dataclasses import dataclass, field
 from typing import Any, Callable, Dict, FrozenSet, Iterable, List, Mapping, NamedTuple, Optional, Sequence
 
 from .._model.nodes import SourceAnswer
-from .._planner.absence import ListedNodes, MissingMember, PollHistory, Reappearance
-from .clock import Moment
+from .._planner.absence import ListedNodes, MissingMember, OmissionOfRunningMember, PollHistory
+from .clock import ClockReading
 
 VERSION = 1
 _DEPARTURE_RETENTION = 7 * 86400.0
@@ -148,7 +148,7 @@ class State:
         self.cluster = self.cluster or own.cluster
 
 
-def encode_state(state: State, now: Moment) -> bytes:
+def encode_state(state: State, now: ClockReading) -> bytes:
     """Serialise the state for the state file."""
 
     def seconds_ago(at: float) -> float:
@@ -200,7 +200,7 @@ def encode_state(state: State, now: Moment) -> bytes:
     return json.dumps(content, separators=(",", ":")).encode()
 
 
-def decode_state(content: bytes, now: Moment) -> State:
+def decode_state(content: bytes, now: ClockReading) -> State:
     """Parse the content of a state file.
 
     :raises DamagedStateError: the content is corrupt.
@@ -219,10 +219,10 @@ def decode_state(content: bytes, now: Moment) -> State:
         raise DamagedStateError(str(error)) from error
 
 
-def _decode_state(stored: Mapping[str, Any], now: Moment) -> State:
+def _decode_state(stored: Mapping[str, Any], now: ClockReading) -> State:
     saved = stored["saved"]
     passed = now.seconds_since(
-        Moment(str(saved["boot"]), _decode_number(saved["monotonic"]), _decode_number(saved["time"]))
+        ClockReading(str(saved["boot"]), _decode_number(saved["monotonic"]), _decode_number(saved["time"]))
     )
 
     def age_to_monotonic_time(ago: Any) -> float:
@@ -311,7 +311,7 @@ def _decode_polls(stored: Mapping[str, Any], at: Callable[[Any], float]) -> Poll
             for name, (counted_from, since, ran) in stored["missing"].items()
         },
         [ListedNodes(at(ago), all_names_except(indexes)) for ago, indexes in stored["without"]],
-        [Reappearance(str(name), at(since), at(back)) for name, since, back in stored["returns"]],
+        [OmissionOfRunningMember(str(name), at(since), at(back)) for name, since, back in stored["returns"]],
         None if stored["sampled_until"] is None else at(stored["sampled_until"]),
         str(stored["proof"]),
     )

@@ -9,7 +9,7 @@ import contextlib
 import os
 from typing import Callable, ContextManager, Optional
 
-from .clock import Moment
+from .clock import ClockReading
 from .directory import StateError, create_directory
 from .private_files import hold_file_lock, replace_file
 from .schema import DamagedStateError, NewerVersionError, State, decode_state, encode_state
@@ -29,7 +29,7 @@ def read_state(folder: str) -> bytes:
         return file.read(_MAX_BYTES)
 
 
-def was_written_within(seconds: float, folder: str, now: Moment) -> bool:
+def was_state_file_written_within(seconds: float, folder: str, now: ClockReading) -> bool:
     """Return True if a run wrote the state file, or tried to, within these seconds. The content is not read."""
     try:
         # Use ctime, because a failed write sets mtime to _OUTDATED_MTIME.
@@ -47,7 +47,7 @@ class StateFile:
         self._warn = warn
         self._path = os.path.join(folder, _FILE_NAME)
 
-    def read(self, now: Moment) -> Optional[State]:
+    def read(self, now: ClockReading) -> Optional[State]:
         """Return the stored state, or None if the file is missing or damaged.
 
         :raises StateError: the file is unreadable or was written by a newer version.
@@ -78,7 +78,7 @@ class StateFile:
             state.reset_polls()
         return state
 
-    def update(self, change: Callable[[State], None], now: Moment, synced: bool) -> State:
+    def update(self, change: Callable[[State], None], now: ClockReading, synced: bool) -> State:
         """Read, change and write the state under a lock, and return the new state.
 
         :raises StateError: the file cannot be read or written. The old file is kept, but later runs discard its poll
@@ -126,7 +126,7 @@ class StateStore:
     """
 
     def __init__(
-        self, topology: str, file: Optional[StateFile], clock: Callable[[], Moment], warn: Callable[[str], None]
+        self, topology: str, file: Optional[StateFile], clock: Callable[[], ClockReading], warn: Callable[[str], None]
     ) -> None:
         self.clock = clock
         self.file = file  # None while it is unusable
@@ -138,9 +138,9 @@ class StateStore:
         try:
             self.state = (file.read(clock()) if file else None) or self.state
         except StateError as error:
-            self._continue_without_file(error)
+            self._fall_back_to_in_memory_state(error)
 
-    def retry_file_on_next_update(self) -> None:
+    def retry_state_file_on_next_update(self) -> None:
         """Make the next update try the state file again after an earlier failure."""
         self.file = self._configured_file
 
@@ -151,7 +151,7 @@ class StateStore:
         except StateError:
             return None
 
-    def update(self, change: Callable[[State], None], now: Optional[Moment] = None, synced: bool = False) -> None:
+    def update(self, change: Callable[[State], None], now: Optional[ClockReading] = None, synced: bool = False) -> None:
         """Apply a change to the newest state. With ``synced``, wait until the write has reached the disk."""
         now = now or self.clock()
 
@@ -166,11 +166,11 @@ class StateStore:
                 self._has_unwritten = False
                 return
             except StateError as error:
-                self._continue_without_file(error)
+                self._fall_back_to_in_memory_state(error)
         change(self.state)
         self._has_unwritten = True
 
-    def _continue_without_file(self, error: StateError) -> None:
+    def _fall_back_to_in_memory_state(self, error: StateError) -> None:
         """Warn that the state file is unusable, and keep the state in memory from now on.
 
         The state starts from the file's content if that is still readable, plus the updates that could not be written.

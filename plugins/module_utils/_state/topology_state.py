@@ -12,10 +12,10 @@ from .._model.observation import Observation
 from .._model.options import Topology
 from .._model.results import StateSummary
 from .absence_tracker import AbsenceTracker
-from .claims import ForeignClaims, ReadClaims, read_claims
-from .clock import Moment, format_utc, now
+from .claims import OtherTopologyNodeFinder, ReadClaims, read_nodes_listed_by_other_topologies
+from .clock import ClockReading, format_utc, now
 from .directory import StateError, topology_directory
-from .intents import TableState
+from .intents import MembershipChangeState
 from .known_cluster import ClusterIdentity
 from .lock import ClusterLock
 from .maintenance import MaintenanceRecords
@@ -32,10 +32,10 @@ log = logging.getLogger(__name__)
 class StateBackend(NamedTuple):
     """The functions for all input and output of a topology's state. Tests and replayed runs replace them."""
 
-    clock: Callable[[], Moment] = now
+    clock: Callable[[], ClockReading] = now
     file: Callable[[str, str, Callable[[str], None]], StateFile] = StateFile
     lock: Callable[[Optional[str], str], ClusterLock] = ClusterLock
-    claims: ReadClaims = read_claims
+    claims: ReadClaims = read_nodes_listed_by_other_topologies
 
 
 _DISK = StateBackend()
@@ -57,12 +57,12 @@ class TopologyState:
         self.store = StateStore(topology.name, file, backend.clock, self.warn)
         self.lock = backend.lock(folder, format_utc(backend.clock().wall))
         self.absence = AbsenceTracker(self.store, topology)
-        self.claims = ForeignClaims(folder, backend.claims, backend.clock, self.warn)
+        self.claims = OtherTopologyNodeFinder(folder, backend.claims, backend.clock, self.warn)
         self.pause = PauseSwitch(self.store, topology.paused_until)
         self.maintenance = MaintenanceRecords(self.store)
         self.prune_budget = PruneBudget(self.store)
         self.run_log = RunLog(self.store)
-        self.table = TableState(self.store)
+        self.table = MembershipChangeState(self.store)
         self.cluster = ClusterIdentity(self.store, topology.policy.allow_new_cluster)
         self._retries_file = file is not None
 

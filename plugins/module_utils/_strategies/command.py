@@ -14,7 +14,7 @@ from .._io.process import MAX_OUTPUT_BYTES
 from .._model.errors import DiscoveryError, OptionError
 from .._model.nodes import Discovery
 from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions, duration_option
-from .common.listed_nodes import discovery_from_entries
+from .common.listed_nodes import discovery_from_node_entries
 from .common.programs import resolve_config_path, run_program, sanitize_program_message
 
 _LIST_EXAMPLE = "[./nodes.sh, --json]"
@@ -63,7 +63,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     # A script that ignores the failure of one of its steps exits with 0, and only that step's message shows it.
     doubt = f"{label} wrote to standard error, so its list may be incomplete: {message}. Fix or silence the message"
     labelled = ((f"entry {number} of the output", entry) for number, entry in enumerate(entries, 1))
-    return discovery_from_entries(labelled, config, [doubt] if done.stderr.strip() else [])
+    return discovery_from_node_entries(labelled, config, [doubt] if done.stderr.strip() else [])
 
 
 def _find_program(config: Mapping[str, Any], program: str) -> str:

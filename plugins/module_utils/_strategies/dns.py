@@ -87,4 +87,4 @@ def _drop_translated_ipv4(ips: Sequence[IpAddress], prefixes: Prefixes) -> Seque
 
 
 def _nat64_prefixes(config: Mapping[str, Any], result: QueryResult) -> Sequence[Ipv6Prefix]:
-    return nat64_prefixes(result.send_extra_query("AAAA", _IPV4_ONLY, "AAAA", config["tcp"]))
+    return nat64_prefixes(result.send_follow_up_query("AAAA", _IPV4_ONLY, "AAAA", config["tcp"]))

@@ -76,7 +76,7 @@ def nodes_from_srv_records(
         if target == _ROOT:
             left_out.append("DNS record SRV '.': means that there are no nodes, but other records list some")
             continue
-        host = _choose_target_spelling(records)
+        host = _choose_letter_case_of_srv_target(records)
         try:
             name = build_node_name("SRV", basename, host)
         except OptionError as error:
@@ -94,11 +94,11 @@ def nodes_from_srv_records(
         else:
             nodes.append(_node_from_target(name, host, records, addresses, query))
         if len(records) > 1 or len(addresses) > 1:
-            left_out += _shared_target_problems(host, records, addresses, several_ports)
+            left_out += _report_srv_target_with_several_instances(host, records, addresses, several_ports)
     return nodes, left_out
 
 
-def _choose_target_spelling(records: Sequence[SrvRecord]) -> str:
+def _choose_letter_case_of_srv_target(records: Sequence[SrvRecord]) -> str:
     """Choose one spelling of a target, preferring lower case. Case does not distinguish names (RFC 4343)."""
     if len(records) == 1:
         return records[0].target[:-1]
@@ -120,7 +120,7 @@ def _node_from_target(name: str, host: str, records: Sequence[SrvRecord], addres
     return Node(name, address, attributes=attributes, port=port, port_is_hint=is_hint)
 
 
-def _shared_target_problems(
+def _report_srv_target_with_several_instances(
     host: str, records: Sequence[SrvRecord], addresses: Sequence[str], several_ports: bool
 ) -> list[str]:
     """Report an SRV target with several ports or addresses, since several servers would then count as one node.

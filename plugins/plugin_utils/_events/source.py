@@ -75,7 +75,9 @@ async def emit_events(queue: Queue, args: Mapping[str, Any]) -> None:
 def _create_watchers(queue: Queue, args: Mapping[str, Any]) -> list[TopologyWatcher]:
     options = _validate_arguments(args)
     sources = (
-        read_inventory_sources(options["inventory"]) if options["inventory"] else _inline_sources(options["topologies"])
+        read_inventory_sources(options["inventory"])
+        if options["inventory"]
+        else _parse_sources_from_topologies_argument(options["topologies"])
     )
     return [TopologyWatcher(source, _parse_timing(source, options), queue) for source in sources]
 
@@ -99,7 +101,7 @@ def _validate_arguments(args: Mapping[str, Any]) -> dict[str, Any]:
     return options
 
 
-def _inline_sources(topologies: Mapping[str, Any]) -> list[Source]:
+def _parse_sources_from_topologies_argument(topologies: Mapping[str, Any]) -> list[Source]:
     return [parse_topology_source(name, options) for name, options in topologies.items()]
 
 
@@ -144,7 +146,7 @@ class TopologyWatcher:
             event = self._diff.record_discovery(discovery)
             self._log_discovery_problem(discovery)
             if event is None and self._timing.repeat and now() >= last_event + self._timing.repeat:
-                event = self._diff.build_repeat_event()
+                event = self._diff.build_event_repeating_known_nodes()
             if event is not None:
                 await self._queue.put({**event, "series": self._series})
                 last_event = now()

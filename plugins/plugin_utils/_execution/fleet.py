@@ -106,7 +106,7 @@ class Fleet:
         :param together: if False, no topology runs here, and each is left to an ordinary Ansible task.
         :param node: the node to explain, passed to ``membership_info`` as its option ``node``.
         """
-        hosts = self._select_runner_hosts(together)
+        hosts = self._select_hosts_for_shared_process(together)
         with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as scratch:
             path = Path(scratch, "events")
             events = EventTailer(path, print_to_stderr)
@@ -129,7 +129,7 @@ class Fleet:
             if self._converges and options.has_hook_for_events(result):
                 self.pending[host.name] = "hooks/run"
 
-    def _select_runner_hosts(self, together: bool) -> list[tuple[TopologyHost, RoleOptions]]:
+    def _select_hosts_for_shared_process(self, together: bool) -> list[tuple[TopologyHost, RoleOptions]]:
         """Return the hosts whose topologies can run in one shared process. Mark the others as failed or pending."""
         for_runner: list[tuple[TopologyHost, RoleOptions]] = []
         for_role: list[tuple[TopologyHost, RoleOptions]] = []

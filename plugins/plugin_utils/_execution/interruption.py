@@ -136,11 +136,11 @@ def _track_active_run(poll: Callable[[], None]) -> Iterator[None]:
     """Mark a run as active for the duration of the context, and call the given function every second."""
     finished = threading.Event()
 
-    def keep_polling() -> None:
+    def poll_until_finished() -> None:
         while not finished.wait(_POLL_SECONDS):
             poll()
 
-    thread = SignalMaskedThread(target=keep_polling)
+    thread = SignalMaskedThread(target=poll_until_finished)
     thread.start()
     _adjust_active_run_count(1)
     try:

@@ -30,7 +30,7 @@ _ACCUMULATED_KEYS = ("connected", "pruned", "events")
 """The result keys that accumulate over restarts."""
 
 
-def loop_seconds(duration: Any) -> float:
+def total_loop_duration_seconds(duration: Any) -> float:
     """Return the option ``duration`` in seconds. An invalid value gives 0, and the run itself reports the error."""
     try:
         return parse_duration("duration", duration)
@@ -45,7 +45,7 @@ def supervise_loop(
 
     The cause may be temporary, such as a missing file. A loop with an invalid option is not restarted.
     """
-    end = time.monotonic() + loop_seconds(request.params["duration"])
+    end = time.monotonic() + total_loop_duration_seconds(request.params["duration"])
     retries, params = Backoff(), request.params
     earlier: dict[str, Any] = {}
     while True:

@@ -14,7 +14,7 @@ from ansible.module_utils.datatag import native_type_name
 
 from ...module_utils._config.values import parse_duration
 from ...module_utils._model.errors import OptionError
-from .loop_supervisor import loop_seconds
+from .loop_supervisor import total_loop_duration_seconds
 
 HOOKS = {
     "joined": "on_join",
@@ -40,7 +40,7 @@ class RoleOptions:
         named = ((option, self._option_value(option)) for option in (*HOOKS.values(), *_DRIVER_TASKS))
         self._files = {option: file for option, file in named if file}
         self.has_task_files = any(option in self._files for option in _DRIVER_TASKS)
-        self.loops = loop_seconds(self._option_value("duration")) > 0
+        self.loops = total_loop_duration_seconds(self._option_value("duration")) > 0
 
     def has_hook_for_events(self, result: Mapping[str, Any]) -> bool:
         event_names = {event["event"] for event in result.get("events", ())}

@@ -30,7 +30,7 @@ from ...module_utils._module import Command, CommandRequest, execute_command
 from ...module_utils._reconcile.signals import cancel_threads_on_signal
 from .child_process import ChildProcess, Send
 from .interruption import forward_interrupts_to_runner
-from .loop_supervisor import loop_seconds, report_failure, supervise_loop
+from .loop_supervisor import report_failure, supervise_loop, total_loop_duration_seconds
 
 _MAX_THREADS = 100
 """The maximum number of concurrent single runs. Loops are not limited, because they must all run at once."""
@@ -159,7 +159,7 @@ def _failed_result(request: CommandRequest, problem: str) -> dict[str, Any]:
 
 
 def _is_loop_request(request: CommandRequest) -> bool:
-    return loop_seconds(request.params.get("duration")) > 0 and not request.check_mode
+    return total_loop_duration_seconds(request.params.get("duration")) > 0 and not request.check_mode
 
 
 def _wait_for_threads(threads: Sequence[threading.Thread]) -> None:

@@ -17,7 +17,7 @@ from ...module_utils._drivers.tasks import OPTIONS
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._model.options import Topology
 from ...module_utils._results.findings import drop_warnings_already_in_result
-from ...module_utils._rules.declared import DeclaredFacts, rules_from_facts
+from ...module_utils._rules.declared import UserDeclaredClusterBehaviour, rules_from_facts_option
 from ...module_utils._strategies.registry import get_declared_options
 from .._inventory.cluster_file import FACTS_SPEC
 from .._inventory.source_options import PluginError, strip_ansible_tags, validate_options, validate_source
@@ -49,7 +49,7 @@ def next_step_from_options(
     try:
         source = validate_source(topology, {"strategy": strategy, "config": config or {}})
         validated = validate_options(topology, _OPTIONS_SPEC, options)
-        rules = rules_from_facts(DeclaredFacts(**validated.pop("facts")))
+        rules = rules_from_facts_option(UserDeclaredClusterBehaviour(**validated.pop("facts")))
         check_driver_supports_options("task files", OPTIONS, validated)
         policy = parse_policy(
             validated.pop("policy"), source.config, get_declared_options(source.strategy).may_omit_live_members

@@ -23,9 +23,9 @@ from ...module_utils._model.options import Topology
 from ...module_utils._model.plan import Action
 from ...module_utils._model.results import ModuleResult
 from ...module_utils._reconcile.reconciler import Reconciler
-from ...module_utils._reconcile.runs import check_max_rounds, run_in_new_event_loop, run_with_fail_on
+from ...module_utils._reconcile.runs import check_max_rounds, run_and_apply_fail_on_option, run_in_new_event_loop
 from ...module_utils._results.discovery_data import discovery_from_result
-from ...module_utils._results.record import EarlierRun, RunRecord
+from ...module_utils._results.record import PreviousRunEndState, RunRecord
 from ...module_utils._rules.base import Rules
 from ...module_utils._state.replay import Replay
 from ...module_utils._state.topology_state import open_state
@@ -69,17 +69,19 @@ def next_step(
     check_max_rounds(max_rounds)
     replay = Replay(learned)
     state = open_state(topology, memory, backend=replay.build_state_backend())
-    record = RunRecord(topology.name, full, check_mode, EarlierRun(verdict=None if inspect else state.run_log.verdict))
-    logged = _LoggedTasks(log, record, replay)
+    record = RunRecord(
+        topology.name, full, check_mode, PreviousRunEndState(verdict=None if inspect else state.run_log.verdict)
+    )
+    logged = _TaskOutcomeReplayer(log, record, replay)
     driver = TaskDriver(logged, rules)
 
-    async def discover_from_log(attempt: int, pause: float) -> Discovery:
-        driver.discard_cached_views()
+    async def replay_logged_discovery(attempt: int, pause: float) -> Discovery:
+        driver.discard_cached_member_lists()
         return discovery_from_result(logged.discover(attempt, pause), topology.source.authoritative)
 
-    reconciler = Reconciler(topology, driver, record, discover_from_log, state)
+    reconciler = Reconciler(topology, driver, record, replay_logged_discovery, state)
     try:
-        values, warnings = run_with_fail_on(
+        values, warnings = run_and_apply_fail_on_option(
             fail_on,
             lambda: run_in_new_event_loop(
                 reconciler.inspect if inspect else lambda: reconciler.converge(check_mode, max_rounds),
@@ -106,7 +108,7 @@ class _NextStepRequired(Exception):
         self.step = step
 
 
-class _LoggedTasks(TaskFileRunner):
+class _TaskOutcomeReplayer(TaskFileRunner):
     """A stand-in for the user's task files during a replay. It returns their logged results in order.
 
     It also stores each node's address for later steps.
@@ -162,7 +164,7 @@ class _LoggedTasks(TaskFileRunner):
             raise RoundAborted(f"the run reached the limit of {MAX_STEPS} steps. Lower max_rounds and run again.")
         if self._position == len(self._log):
             needed = _NextStepRequired({"step": step, **details})
-            self._replay.fail_further_access(needed)
+            self._replay.make_later_state_access_fail(needed)
             raise needed
         entry = self._log[self._position]
         if entry.get("step") != step:

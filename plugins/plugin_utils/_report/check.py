@@ -11,7 +11,7 @@ from typing import Any
 
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.reasons import STATE_UNKNOWN, Verdict
-from .findings import reason_findings
+from .findings import discovery_problem_findings
 from .markup import truncate
 from .table import TableLine, node_counts
 from .topology_result import TopologyResult, latest_results_by_name
@@ -43,7 +43,7 @@ def format_check_line(result: TopologyResult) -> str:
     line = make_printable(start + summarize_cluster(result))
     if len(line) > _MAX_LINE_LENGTH:
         return truncate(make_printable(start + summarize_cluster(result, with_causes=False)), _MAX_LINE_LENGTH)
-    why = make_printable("; ".join(finding.text for finding in reason_findings(result)))
+    why = make_printable("; ".join(finding.text for finding in discovery_problem_findings(result)))
     longer = f"{line} Cause: {why}."
     return longer if why and len(longer) <= _MAX_LINE_LENGTH else line
 

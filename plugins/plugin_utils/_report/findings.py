@@ -68,7 +68,7 @@ def explain_action(row: ActionRow, result: TopologyResult) -> str:
     return f"{row.reason}: {row.detail}"
 
 
-def reason_findings(result: TopologyResult) -> Iterator[Finding]:
+def discovery_problem_findings(result: TopologyResult) -> Iterator[Finding]:
     """Yield a message for each discovery problem, unless the run's error message already contains it."""
     for number, reason in enumerate(one for one in result.reasons if one not in result.failure):
         yield Finding(f"{PARTIAL_DISCOVERY}{reason}" if result.status == "partial" and not number else reason, reason)
@@ -82,7 +82,7 @@ def omitted_findings(result: TopologyResult, shown: str) -> Iterator[str]:
         return [one.text for one in findings if " ".join(make_printable(one.fact).split()) not in words]
 
     for text in (
-        "; ".join(findings_missing_from_output(reason_findings(result))),
+        "; ".join(findings_missing_from_output(discovery_problem_findings(result))),
         *findings_missing_from_output(refusal_findings(result)),
         *findings_missing_from_output(unreachable_findings(result)),
     ):

@@ -32,7 +32,7 @@ class Point:
 
 
 @dataclass(frozen=True)
-class IslandShape:
+class NodeGroupShape:
     """The geometry of one island (a group of connected nodes): a ring of nodes in a circle, with a label below."""
 
     centre: Point
@@ -51,7 +51,7 @@ class GraphLayout:
 
     width: float
     height: float
-    islands: tuple[IslandShape, ...]
+    islands: tuple[NodeGroupShape, ...]
     apart: tuple[Point, ...] = ()
     apart_top: float = 0.0
 
@@ -62,16 +62,16 @@ def lay_out_graph(sizes: Sequence[int], apart: int) -> GraphLayout:
     :param sizes: the number of nodes in each island, at least one each.
     :param apart: the number of nodes that are in no island.
     """
-    rows = list(_split_into_rows([_ring_for_island(size) for size in sizes]))
+    rows = list(_split_into_rows([_ring_for_node_group(size) for size in sizes]))
     widths = [_row_width(row) for row in rows]
     columns = max(1, min(apart, int((MAX_WIDTH - 4 * _MARGIN) // (2 * NODE_RADIUS + _NODE_SPACING))))
     apart_width = columns * (2 * NODE_RADIUS + _NODE_SPACING) + 2 * _MARGIN if apart else 0.0
     width = max([*widths, apart_width, 2 * _MIN_HULL_RADIUS]) + 2 * _MARGIN
-    islands: list[IslandShape] = []
+    islands: list[NodeGroupShape] = []
     top = _MARGIN
     for row, row_width in zip(rows, widths):
-        islands += _place_row(row, (width - row_width) / 2, top)
-        top += 2 * max(_island_outline_radius(ring) for ring in row) + _LABEL_HEIGHT + _GAP
+        islands += _position_row_of_node_groups(row, (width - row_width) / 2, top)
+        top += 2 * max(_node_group_outline_radius(ring) for ring in row) + _LABEL_HEIGHT + _GAP
     points = tuple(_grid_points(apart, columns, (width - apart_width) / 2 + _MARGIN, top + _LABEL_HEIGHT + _MARGIN))
     bottom = points[-1].y + NODE_RADIUS + _MARGIN if points else top - _GAP
     return GraphLayout(width, bottom + _MARGIN, tuple(islands), points, top)
@@ -83,7 +83,7 @@ class _NodeRing:
     radius: float
 
 
-def _ring_for_island(size: int) -> _NodeRing:
+def _ring_for_node_group(size: int) -> _NodeRing:
     """Return a ring large enough that its nodes do not touch and the links between them are visible."""
     if size == 1:
         return _NodeRing(1, 0.0)
@@ -91,12 +91,12 @@ def _ring_for_island(size: int) -> _NodeRing:
     return _NodeRing(size, max(neighbours, min(22.0 + 6.0 * size, 80.0)))
 
 
-def _island_outline_radius(ring: _NodeRing) -> float:
+def _node_group_outline_radius(ring: _NodeRing) -> float:
     return max(ring.radius + NODE_RADIUS + _HULL_PADDING, _MIN_HULL_RADIUS)
 
 
 def _row_width(row: Sequence[_NodeRing]) -> float:
-    return sum(2 * _island_outline_radius(ring) for ring in row) + _GAP * (len(row) - 1)
+    return sum(2 * _node_group_outline_radius(ring) for ring in row) + _GAP * (len(row) - 1)
 
 
 def _split_into_rows(rings: Sequence[_NodeRing]) -> Iterator[list[_NodeRing]]:
@@ -110,13 +110,13 @@ def _split_into_rows(rings: Sequence[_NodeRing]) -> Iterator[list[_NodeRing]]:
         yield row
 
 
-def _place_row(row: Sequence[_NodeRing], left: float, top: float) -> Iterator[IslandShape]:
-    middle = top + max(_island_outline_radius(ring) for ring in row)
+def _position_row_of_node_groups(row: Sequence[_NodeRing], left: float, top: float) -> Iterator[NodeGroupShape]:
+    middle = top + max(_node_group_outline_radius(ring) for ring in row)
     for ring in row:
-        hull = _island_outline_radius(ring)
+        hull = _node_group_outline_radius(ring)
         centre = Point(left + hull, middle)
         nodes = tuple(_point_on_ring(centre, ring, place) for place in range(ring.size))
-        yield IslandShape(centre, hull, nodes, Point(centre.x, middle + hull + _LABEL_HEIGHT - 4))
+        yield NodeGroupShape(centre, hull, nodes, Point(centre.x, middle + hull + _LABEL_HEIGHT - 4))
         left += 2 * hull + _GAP
 
 

@@ -36,9 +36,9 @@ def legend_items(result: TopologyResult, small: bool) -> Iterator[LegendItem]:
 
 
 def _graph_legend(result: TopologyResult) -> Iterator[LegendItem]:
-    kinds = graph.link_states_in_islands(result)
+    kinds = graph.link_states_within_connected_groups(result)
     for kind in (BOTH, ONE_END, NONE):
-        if kind in kinds and (kind != NONE or graph.can_draw_missing_links(result)):
+        if kind in kinds and (kind != NONE or graph.has_few_enough_missing_links_to_draw(result)):
             yield LegendItem(_LINK_LABELS[kind], build_element("path", d="M1 7H27", class_=f"link {kind}"), 28)
     if any(line.action == "connect" for line in result.plan or ()):
         yield LegendItem(
@@ -46,9 +46,9 @@ def _graph_legend(result: TopologyResult) -> Iterator[LegendItem]:
         )
     if result.undesired_members:
         yield LegendItem("not desired", build_element("path", d="M7 1l6 6l-6 6l-6 -6z", class_="node i"), 14)
-    if result.unreachable or result.nodes_in_no_island:
+    if result.unreachable or result.unresponsive_nodes_without_links:
         yield LegendItem("unreachable", build_element("circle", cx="7", cy="7", r="5.5", class_="node i dark"), 14)
-    if not graph.can_draw_missing_links(result):
+    if not graph.has_few_enough_missing_links_to_draw(result):
         yield LegendItem("too many links are missing inside islands to draw; see the count above")
 
 

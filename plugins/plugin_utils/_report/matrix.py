@@ -11,7 +11,7 @@ from itertools import groupby
 from markupsafe import Markup
 
 from .markup import build_element
-from .mesh_drawing import graph_alt_text, island_colour_class
+from .mesh_drawing import graph_alt_text, node_group_css_class
 from .topology_result import BOTH, NONE, ONE_END, UNKNOWN, TopologyResult
 
 MAX_NODES = 1000
@@ -42,7 +42,7 @@ def draw_matrix(result: TopologyResult) -> Markup | None:
     return build_element(
         "svg",
         build_element("title", graph_alt_text(result)),
-        *_draw_island_frames(result, side),
+        *_draw_frames_around_node_groups(result, side),
         *_draw_cells(result, runs, side),
         *_draw_axis_numbers(names, side),
         role="img",
@@ -94,8 +94,10 @@ def _row_link_states(result: TopologyResult, one: str, expected_peers: frozenset
 
 
 def _draw_cells(result: TopologyResult, runs: list[_CellRun], side: float) -> Iterator[Markup]:
-    colours = [island_colour_class(number) for number, island in enumerate(result.islands, start=1) for _node in island]
-    colours += [island_colour_class(0)] * len(result.nodes_in_no_island)
+    colours = [
+        node_group_css_class(number) for number, island in enumerate(result.islands, start=1) for _node in island
+    ]
+    colours += [node_group_css_class(0)] * len(result.unresponsive_nodes_without_links)
     paths: dict[str, list[str]] = {}
     for row, column, length, mark in runs:
         share, width = _CELL_HEIGHTS[mark], _svg_number(length * side)
@@ -106,7 +108,7 @@ def _draw_cells(result: TopologyResult, runs: list[_CellRun], side: float) -> It
         yield build_element("path", d="".join(drawn), class_=classes)
 
 
-def _draw_island_frames(result: TopologyResult, side: float) -> Iterator[Markup]:
+def _draw_frames_around_node_groups(result: TopologyResult, side: float) -> Iterator[Markup]:
     start = 0
     for number, island in enumerate(result.islands, start=1):
         at, size = _LEFT_MARGIN + start * side, len(island) * side
@@ -117,7 +119,7 @@ def _draw_island_frames(result: TopologyResult, side: float) -> Iterator[Markup]
             "height": _svg_number(size),
         }
         yield build_element(
-            "rect", build_element("title", f"island {number}"), class_=f"block {island_colour_class(number)}", **place
+            "rect", build_element("title", f"island {number}"), class_=f"block {node_group_css_class(number)}", **place
         )
         start += len(island)
 

@@ -29,14 +29,14 @@ _ZOOM = 1.25
 
 def draw_graph(result: TopologyResult) -> Markup:
     """Return an SVG graph of the numbered nodes, their links and islands, and the planned connects."""
-    plan = lay_out_graph([len(island) for island in result.islands], len(result.nodes_in_no_island))
+    plan = lay_out_graph([len(island) for island in result.islands], len(result.unresponsive_nodes_without_links))
     points = _node_positions(result, plan)
     return build_element(
         "svg",
         build_element("title", graph_alt_text(result)),
-        _draw_island_outlines(plan),
+        _draw_node_group_outlines(plan),
         *_draw_links(result, points),
-        _draw_island_labels(plan),
+        _draw_node_group_labels(plan),
         *(_draw_node(result, number, name, points[name]) for number, name in enumerate(result.ordered_nodes, start=1)),
         role="img",
         class_="graph",
@@ -51,17 +51,17 @@ def graph_alt_text(result: TopologyResult) -> str:
     parts = [
         f"island {number}: {format_count(island, 'node')}" for number, island in enumerate(result.islands, start=1)
     ]
-    if result.nodes_in_no_island:
-        parts.append(f"{format_count(result.nodes_in_no_island, 'node')} in no island")
+    if result.unresponsive_nodes_without_links:
+        parts.append(f"{format_count(result.unresponsive_nodes_without_links, 'node')} in no island")
     return f"The mesh of {format_count(result.ordered_nodes, 'node')}. {'; '.join(parts)}."
 
 
-def link_states_in_islands(result: TopologyResult) -> frozenset[str]:
+def link_states_within_connected_groups(result: TopologyResult) -> frozenset[str]:
     """Return the link states, such as missing or one-way, that occur inside any group of connected nodes."""
     return frozenset(kind for kind, pairs in _links_by_state(result).items() if pairs)
 
 
-def can_draw_missing_links(result: TopologyResult) -> bool:
+def has_few_enough_missing_links_to_draw(result: TopologyResult) -> bool:
     """Whether the missing links are few enough to draw individually without cluttering the graph."""
     return len(_links_by_state(result)[NONE]) <= _MAX_MISSING_LINKS
 
@@ -70,22 +70,22 @@ def _node_positions(result: TopologyResult, plan: GraphLayout) -> dict[str, Poin
     points = {
         name: point for names, island in zip(result.islands, plan.islands) for name, point in zip(names, island.nodes)
     }
-    return {**points, **dict(zip(result.nodes_in_no_island, plan.apart))}
+    return {**points, **dict(zip(result.unresponsive_nodes_without_links, plan.apart))}
 
 
-def _draw_island_outlines(plan: GraphLayout) -> Markup:
+def _draw_node_group_outlines(plan: GraphLayout) -> Markup:
     hulls = []
     for number, island in enumerate(plan.islands, start=1):
         x, y = _svg_number(island.centre.x), _svg_number(island.centre.y)
         hulls.append(
             build_element(
-                "circle", cx=x, cy=y, r=_svg_number(island.radius), class_=f"hull {island_colour_class(number)}"
+                "circle", cx=x, cy=y, r=_svg_number(island.radius), class_=f"hull {node_group_css_class(number)}"
             )
         )
     return build_element("g", *hulls)
 
 
-def _draw_island_labels(plan: GraphLayout) -> Markup:
+def _draw_node_group_labels(plan: GraphLayout) -> Markup:
     """Return the island labels. They are drawn over the links, with an outline that keeps them readable."""
     labels = [(f"island {number}", island.label) for number, island in enumerate(plan.islands, start=1)]
     if plan.apart:
@@ -108,7 +108,7 @@ def _links_by_state(result: TopologyResult) -> dict[str, list[tuple[str, str]]]:
 
 def _draw_links(result: TopologyResult, points: dict[str, Point]) -> Iterator[Markup]:
     pairs = _links_by_state(result)
-    if not can_draw_missing_links(result):
+    if not has_few_enough_missing_links_to_draw(result):
         pairs[NONE] = []
     planned = [(line.observer, line.node) for line in result.plan or () if line.action == "connect"]
     pairs[PLANNED_LINK] = [pair for pair in planned if points.keys() >= set(pair)]
@@ -131,7 +131,7 @@ def _draw_node(result: TopologyResult, number: int, name: str, point: Point) -> 
     """Draw a node as a disc if the source lists it, or else as a diamond. An unreachable node is dashed."""
     x, y = _svg_number(point.x), _svg_number(point.y)
     place = next((at for at, island in enumerate(result.islands, start=1) if name in island), 0)
-    classes = f"node {island_colour_class(place)}{' dark' if name in result.unreachable or not place else ''}"
+    classes = f"node {node_group_css_class(place)}{' dark' if name in result.unreachable or not place else ''}"
     if name not in result.undesired_members:
         shape = build_element("circle", cx=x, cy=y, r=_svg_number(NODE_RADIUS), class_=classes)
     else:
@@ -146,7 +146,7 @@ def _draw_node(result: TopologyResult, number: int, name: str, point: Point) -> 
     )
 
 
-def island_colour_class(island: int) -> str:
+def node_group_css_class(island: int) -> str:
     """Return the CSS class for the colour of an island. Islands count from 1, and 0 means no island."""
     return f"i{(island - 1) % COLOURS}" if island else "i"
 

@@ -40,10 +40,10 @@ def node_explanations(query: str, results: Sequence[TopologyResult], width: int 
         lines.append(TableLine(make_printable(unknown_node_message(query, names)), WARN))
         advice = next(result.story for result in ordered if result.story)[1:]
         lines += [line for row in advice for line in _wrap_line(row, width)]
-    return [*lines, *_unexplained_topologies(query, ordered)]
+    return [*lines, *_lines_for_topologies_without_explanation(query, ordered)]
 
 
-def _unexplained_topologies(query: str, results: Sequence[TopologyResult]) -> Iterator[TableLine]:
+def _lines_for_topologies_without_explanation(query: str, results: Sequence[TopologyResult]) -> Iterator[TableLine]:
     """Yield a line for each topology that has no details on the node: its run failed, or it uses task files."""
     for result in results:
         if result.failure:

@@ -47,7 +47,7 @@ def node_groups(result: TopologyResult) -> Iterator[NodeGroup]:
     remarks = _NodeRemarks(result)
     max_expanded = _MAX_EXPANDED if len(result.ordered_nodes) <= graph.MAX_NODES else 0
     collapsed: list[str] = []
-    for title, names in _island_groups(result):
+    for title, names in _groups_of_connected_nodes(result):
         is_folded = len(names) > max_expanded
         yield NodeGroup(title, [remarks.build_row(name, bare=is_folded) for name in names], is_folded)
         collapsed += names if is_folded else ()
@@ -58,7 +58,7 @@ def node_groups(result: TopologyResult) -> Iterator[NodeGroup]:
         yield NodeGroup(title, shown, omitted=len(with_remarks) - len(shown))
 
 
-def _island_groups(result: TopologyResult) -> Iterator[tuple[str, Sequence[str]]]:
+def _groups_of_connected_nodes(result: TopologyResult) -> Iterator[tuple[str, Sequence[str]]]:
     """Yield ``(title, nodes)`` for each group of connected nodes. Isolated nodes come last, in one group."""
     large = [island for island in result.islands if len(island) > 1]
     alone = [name for island in result.islands[len(large) :] for name in island]
@@ -68,8 +68,11 @@ def _island_groups(result: TopologyResult) -> Iterator[tuple[str, Sequence[str]]
         yield f"Island {len(result.islands)} · 1 node", alone
     elif alone:
         yield f"Islands {len(large) + 1} to {len(result.islands)} · 1 node each", alone
-    if result.nodes_in_no_island:
-        yield f"In no island · {format_count(result.nodes_in_no_island, 'node')}", result.nodes_in_no_island
+    if result.unresponsive_nodes_without_links:
+        yield (
+            f"In no island · {format_count(result.unresponsive_nodes_without_links, 'node')}",
+            result.unresponsive_nodes_without_links,
+        )
 
 
 class _NodeRemarks:
@@ -86,7 +89,7 @@ class _NodeRemarks:
         island = self._island.get(name, 0)
         dark = name in self._result.unreachable or not island
         undesired = name in self._result.undesired_members
-        classes = f"chip {graph.island_colour_class(island)}{' stray' if undesired else ''}{' dark' if dark else ''}"
+        classes = f"chip {graph.node_group_css_class(island)}{' stray' if undesired else ''}{' dark' if dark else ''}"
         return NodeRow(self._number[name], name, classes, [] if bare else self.remarks_for_node(name))
 
     def remarks_for_node(self, name: str) -> list[str]:

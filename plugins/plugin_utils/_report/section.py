@@ -40,7 +40,7 @@ _MAX_REASON_LENGTH = 1000
 _REASON_TITLES = {"failed": "The discovery failed", "partial": "The discovery is partial"}
 
 
-class HeadlineFigure(NamedTuple):
+class SummaryStatistic(NamedTuple):
     name: str
     value: str
     classes: str = ""
@@ -70,7 +70,7 @@ class SlotSegment(NamedTuple):
     title: str
 
 
-class MemberTableView(NamedTuple):
+class MemberTableDisplayData(NamedTuple):
     """The data for the status page's table of cluster members.
 
     ``votes``: one flag per voting member, True if the member is running. Running members come first.
@@ -115,9 +115,9 @@ class TopologySection(NamedTuple):
     topology: str
     status: Status
     sentence: str
-    facts: list[HeadlineFigure]
+    facts: list[SummaryStatistic]
     mesh: MeshDrawing | None
-    members: MemberTableView | None
+    members: MemberTableDisplayData | None
     parts: list[TitledList]
 
 
@@ -131,40 +131,40 @@ def build_section(result: TopologyResult, anchor: str, command: str) -> Topology
         topology=result.topology,
         status=topology_status(result),
         sentence=summarize_cluster(result, with_causes=not result.views),
-        facts=list(_headline_figures(result)),
+        facts=list(_summary_statistics(result)),
         mesh=_build_mesh_drawing(result) if result.ordered_nodes and not result.keeps_table else None,
         members=_build_member_table(result, result.table) if result.table else None,
         parts=[part for part in _titled_lists(result, command) if part.rows or part.empty_text],
     )
 
 
-def _headline_figures(result: TopologyResult) -> Iterator[HeadlineFigure]:
+def _summary_statistics(result: TopologyResult) -> Iterator[SummaryStatistic]:
     """Yield the headline figures. Unknown figures are omitted, because 0 would be misleading."""
     known = result.has_queried_members
     if result.has_desired_nodes:
-        yield _numeric_figure("desired", len(result.desired))
+        yield _numeric_summary_statistic("desired", len(result.desired))
     if result.table:
-        yield _numeric_figure("members", len(result.table.members))
+        yield _numeric_summary_statistic("members", len(result.table.members))
     elif known and not result.keeps_table:
-        yield _numeric_figure("members", len(result.members))
-        yield _numeric_figure("islands", len(result.islands), len(result.islands) > 1)
+        yield _numeric_summary_statistic("members", len(result.members))
+        yield _numeric_summary_statistic("islands", len(result.islands), len(result.islands) > 1)
         if result.missing_links is not None:
-            yield _numeric_figure("missing links", result.missing_links, result.missing_links > 0)
+            yield _numeric_summary_statistic("missing links", result.missing_links, result.missing_links > 0)
     if known:
-        yield _numeric_figure("unreachable", len(result.unreachable), bool(result.unreachable))
-        yield _numeric_figure("refused", len(result.refused), bool(result.refused))
+        yield _numeric_summary_statistic("unreachable", len(result.unreachable), bool(result.unreachable))
+        yield _numeric_summary_statistic("refused", len(result.refused), bool(result.refused))
     if result.ok_to_stop:
-        yield _numeric_figure("may stop", sum(answer.ok for answer in result.ok_to_stop.values()))
+        yield _numeric_summary_statistic("may stop", sum(answer.ok for answer in result.ok_to_stop.values()))
     if result.paused:
-        yield HeadlineFigure("changes", "paused", "text wrong")
+        yield SummaryStatistic("changes", "paused", "text wrong")
     if result.status:
-        yield HeadlineFigure("discovery", result.status, "text" if result.status == "complete" else "text wrong")
+        yield SummaryStatistic("discovery", result.status, "text" if result.status == "complete" else "text wrong")
     if result.time:
-        yield HeadlineFigure("read" if known else "tried", result.time, "text", is_time=True)
+        yield SummaryStatistic("read" if known else "tried", result.time, "text", is_time=True)
 
 
-def _numeric_figure(name: str, number: int, is_wrong: bool = False) -> HeadlineFigure:
-    return HeadlineFigure(name, f"{number:,}", "wrong" if is_wrong else "")
+def _numeric_summary_statistic(name: str, number: int, is_wrong: bool = False) -> SummaryStatistic:
+    return SummaryStatistic(name, f"{number:,}", "wrong" if is_wrong else "")
 
 
 def _build_mesh_drawing(result: TopologyResult) -> MeshDrawing:
@@ -178,12 +178,12 @@ def _build_mesh_drawing(result: TopologyResult) -> MeshDrawing:
     )
 
 
-def _build_member_table(result: TopologyResult, table: MemberList) -> MemberTableView:
+def _build_member_table(result: TopologyResult, table: MemberList) -> MemberTableDisplayData:
     rows = member_rows(result, table)
     votes = [number < table.running_voter_count for number in range(len(table.voters))]
     quorum = describe_quorum(result, table)
     outlook = quorum._replace(label=quorum.label.rpartition(": ")[2])
-    return MemberTableView(
+    return MemberTableDisplayData(
         non_empty_column_headings(rows), rows, votes, table.quorum, outlook, list(_slot_segments(result, table))
     )
 

@@ -147,7 +147,7 @@ def _change_and_problem_lines(result: TopologyResult, would: bool, with_quorum: 
     if result.changing:
         yield f"being changed by {truncate(result.changing, _MAX_TEXT_LENGTH)}"
     yield from (finding.text for finding in findings.refusal_findings(result))
-    reasons = [truncate(finding.text, _MAX_TEXT_LENGTH) for finding in findings.reason_findings(result)]
+    reasons = [truncate(finding.text, _MAX_TEXT_LENGTH) for finding in findings.discovery_problem_findings(result)]
     yield from reasons[:_MAX_REASONS]
     if len(reasons) > _MAX_REASONS:
         yield f"and {len(reasons) - _MAX_REASONS} more reasons"

@@ -203,7 +203,7 @@ class TopologyResult:
         return natural_sorted(self.desired.difference(inside))
 
     @cached_property
-    def nodes_in_no_island(self) -> tuple[str, ...]:
+    def unresponsive_nodes_without_links(self) -> tuple[str, ...]:
         """The nodes that did not respond and that no responding member lists as a peer."""
         placed = frozenset(name for island in self.islands for name in island)
         return natural_sorted((self.desired | self.members) - placed)
@@ -211,7 +211,7 @@ class TopologyResult:
     @cached_property
     def ordered_nodes(self) -> tuple[str, ...]:
         """All nodes, with connected nodes grouped. A node's position, counted from 1, is its number on the page."""
-        return (*(name for island in self.islands for name in island), *self.nodes_in_no_island)
+        return (*(name for island in self.islands for name in island), *self.unresponsive_nodes_without_links)
 
     @cached_property
     def missing_peers(self) -> Mapping[str, frozenset[str]]:
@@ -293,7 +293,7 @@ def parse_result(topology: str, result: Any, failure: str = "") -> TopologyResul
         islands=tuple(
             sorted(
                 (natural_sorted(_as_string_list(island)) for island in _as_list(raw.get("islands")) if island),
-                key=_largest_island_sort_key,
+                key=_largest_group_first_sort_key,
             )
         ),
         unreachable=unreachable,
@@ -336,7 +336,7 @@ def latest_results_by_name(results: Sequence[TopologyResult]) -> list[TopologyRe
     return [latest[name] for name in natural_sorted(latest)]
 
 
-def _largest_island_sort_key(island: Sequence[str]) -> int:
+def _largest_group_first_sort_key(island: Sequence[str]) -> int:
     return -len(island)
 
 

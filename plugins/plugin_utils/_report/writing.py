@@ -41,7 +41,7 @@ def write_files(
     """
     result: dict[str, Any] = {"changed": False, "files": [], "diff": []}
     for file in _report_files(results, options, variables):
-        changed, diff = _write_or_fail(file, check_mode)
+        changed, diff = _write_file_or_fail_task(file, check_mode)
         result["changed"] |= changed
         result["files"].append(str(file.path))
         result["diff"] += [diff] if diff else []
@@ -59,7 +59,9 @@ def _report_files(
     mode = _parse_file_mode(options["mode"])
     refresh = _parse_refresh_seconds(options["refresh"])
     if options["page"]:
-        text = page.render_page(results, options["title"], utc_now(), refresh, _converge_commands(variables))
+        text = page.render_page(
+            results, options["title"], utc_now(), refresh, _converge_command_line_by_topology(variables)
+        )
         yield ReportFile(absolute_path(options["page"]), text, mode, page.without_timestamps)
     if options["metrics"]:
         yield ReportFile(
@@ -67,14 +69,14 @@ def _report_files(
         )
 
 
-def _converge_commands(variables: Mapping[str, Any]) -> dict[str, str]:
+def _converge_command_line_by_topology(variables: Mapping[str, Any]) -> dict[str, str]:
     """Return the command line that converges each topology of the inventory, keyed by topology name."""
     sources = [word for source in variables.get("ansible_inventory_sources") or () for word in ("-i", str(source))]
     start = ["ansible-playbook", *sources, "selfheal.cluster.converge", "--limit"]
     return {name: shlex.join([*start, name]) for name in variables["groups"].get("topologies", ())}
 
 
-def _write_or_fail(file: ReportFile, check_mode: bool) -> tuple[bool, dict[str, Any]]:
+def _write_file_or_fail_task(file: ReportFile, check_mode: bool) -> tuple[bool, dict[str, Any]]:
     try:
         return file.write(check_mode)
     except OSError as error:

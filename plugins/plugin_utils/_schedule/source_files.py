@@ -111,16 +111,16 @@ def _needed_files(directory: Path, strategy: str, config: Mapping[str, Any]) -> 
             if is_path and not _is_template(path):
                 yield option, path
         elif is_path:
-            yield option, _installable_file(option, directory, word, is_program=strategy == "command")
+            yield option, _resolve_file_to_install(option, directory, word, is_program=strategy == "command")
             if variables := [name for name in ("group_vars", "host_vars") if (directory / name).is_dir()]:
                 raise PluginError(
                     f"{option}: {word} would be installed without the {variables[0]} beside it. {_ADVICE}"
                 )
         elif index and os.path.isfile(directory / word):
-            yield option, _installable_file(option, directory, word, is_argument=True)
+            yield option, _resolve_file_to_install(option, directory, word, is_argument=True)
 
 
-def _installable_file(
+def _resolve_file_to_install(
     option: str, directory: Path, word: str, is_program: bool = False, is_argument: bool = False
 ) -> Path:
     """Return the file that a relative path names.

@@ -16,10 +16,10 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import driver
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.layout import ClusterGrouping
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.layout import NodesGroupedByCluster
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import (
     Definition,
-    RabbitView,
+    RabbitNodeStatus,
     ReplicaProblem,
     ReplicaStatus,
 )
@@ -67,7 +67,7 @@ class SimulatedRabbitMQ(SimulatedTable):
         self.history.append(f"{len(self.listed)} members, grow {self.driver_config['grow']}")
         monkeypatch.setattr(driver, "ClusterQueries", lambda *_arguments: self)
         monkeypatch.setattr(driver, "MembershipChanger", lambda *_arguments: self)
-        monkeypatch.setattr(driver.BeamMembers, "read_view_or_disconnect", lambda _members, node: self.read(node))
+        monkeypatch.setattr(driver.BeamMembers, "read_peer_list_or_disconnect", lambda _members, node: self.read(node))
 
     def listed_nodes(self) -> list[Node]:
         return [Node(broker.name) for broker in self.listed]
@@ -183,26 +183,26 @@ class SimulatedRabbitMQ(SimulatedTable):
 
     # What replaces the driver's reads, its ClusterQueries and its Changes.
 
-    async def read(self, node: Node) -> RabbitView:
+    async def read(self, node: Node) -> RabbitNodeStatus:
         broker = self.brokers[node.name]
         if not broker.is_running:
             raise EpmdUnreachable("no route to host") if broker.is_gone else NotRegistered("epmd does not know it")
         peers = frozenset(broker.members - {broker.name})
-        view = RabbitView(broker.name, peers, down=peers - self._reached_by(broker), version="4.2.5")
+        view = RabbitNodeStatus(broker.name, peers, down=peers - self._reached_by(broker), version="4.2.5")
         if peers:
             return replace(view, cluster_id=_CLUSTER_ID)
         data = {*["queue own"] * broker.has_messages, *["queue orders"] * bool(broker.members)}
         cluster_id = _CLUSTER_ID if broker.members else f"that of {broker.name}"
         return replace(view, cluster_id=cluster_id, data=frozenset(data), definitions=frozenset())
 
-    async def probe_reachable_peers(self, member: RabbitView, running: AbstractSet[str]) -> RabbitView:
+    async def probe_reachable_peers(self, member: RabbitNodeStatus, running: AbstractSet[str]) -> RabbitNodeStatus:
         return replace(member, reached=self._reached_by(self.brokers[member.observer]).intersection(running))
 
-    async def read_definitions(self, _member: RabbitView) -> frozenset[Definition]:
+    async def read_definitions(self, _member: RabbitNodeStatus) -> frozenset[Definition]:
         return frozenset({Definition("queue", "orders", 0)})
 
     async def find_queues_at_risk(
-        self, _member: RabbitView, _running: AbstractSet[str], node: str, is_emptied: bool = False
+        self, _member: RabbitNodeStatus, _running: AbstractSet[str], node: str, is_emptied: bool = False
     ) -> tuple[str, ...]:
         remaining = self.replicas - {node} if node in self._active() else self.replicas
         has_classic_queue = self.brokers[node].has_messages and not is_emptied
@@ -210,7 +210,7 @@ class SimulatedRabbitMQ(SimulatedTable):
         return (*[_QUEUE] * needs_node, *[f"queue://own{node.rpartition('.')[2]}"] * has_classic_queue)
 
     async def replica_status(
-        self, _member: RabbitView, _running: AbstractSet[str], nodes: AbstractSet[str]
+        self, _member: RabbitNodeStatus, _running: AbstractSet[str], nodes: AbstractSet[str]
     ) -> ReplicaStatus:
         problems = [ReplicaProblem("not_member", node, _QUEUE) for node in sorted(self.replicas - self.members)]
         if self.replicas and not self._is_majority(self.replicas):
@@ -218,10 +218,10 @@ class SimulatedRabbitMQ(SimulatedTable):
         lacking = frozenset(nodes) - self.replicas if self.replicas and self.driver_config["grow"] else frozenset()
         return ReplicaStatus(lacking, tuple(problems))
 
-    async def is_node_gone(self, _member: RabbitView, node: str) -> bool:
+    async def is_node_gone(self, _member: RabbitNodeStatus, node: str) -> bool:
         return not self.brokers[node].is_running and not self.brokers[node].is_gone
 
-    async def perform_action(self, action: Action, _layout: ClusterGrouping) -> Outcome:
+    async def perform_action(self, action: Action, _layout: NodesGroupedByCluster) -> Outcome:
         broker, had_quorum = self.brokers[action.node], self.has_quorum()
         if self.brokers[str(action.observer)].members is not self.members:
             raise AssertionError(f"a second cluster was created on {action.observer}")

@@ -20,7 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import InfoResult, MembershipResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import ClockReading
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import topology_directory
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import StateBackend, TopologyState
 
@@ -31,9 +31,9 @@ class Clock:
     """A machine's monotonic and wall clocks, which a test can advance, set and reboot."""
 
     def __init__(self) -> None:
-        self.now = Moment("a boot", 1000.0, 1_800_000_000.0)
+        self.now = ClockReading("a boot", 1000.0, 1_800_000_000.0)
 
-    def __call__(self) -> Moment:
+    def __call__(self) -> ClockReading:
         return self.now
 
     def advance(self, seconds: float) -> None:

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import ClockReading
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import decode_state, encode_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import StateBackend, open_state
 
@@ -20,7 +20,7 @@ from .interface import RELEASED, interface_of
 ROOT = Path(__file__).parents[3]
 STATE = Path(__file__).with_name("state-v1")
 """Written by commit 4cf7f7b for the topologies below, with a clock that ended at NOW."""
-NOW = Moment("boot", 1200.0, 1_800_000_200.0)
+NOW = ClockReading("boot", 1200.0, 1_800_000_200.0)
 CHAT = {
     "topology": "chat",
     "strategy": "dns",
@@ -59,7 +59,7 @@ def test_topologies_load_their_state_from_a_version_1_directory(tmp_path, monkey
     assert [(change["event"], change["node"]) for change in chat.run_log.read_recent_changes()] == [
         ("left", "app@10.0.0.4")
     ]
-    assert (kv.table.has_intent, kv.table.added_members, kv.table.source_names_by_member_id) == (
+    assert (kv.table.has_pending_change, kv.table.added_members, kv.table.source_names_by_member_id) == (
         True,
         {"b2"},
         {"a1": "10.0.0.1"},

@@ -110,7 +110,7 @@ from typing import Any
 _HERE = os.path.abspath(__file__)
 
 
-def _make_importable() -> None:
+def _enable_collection_imports() -> None:
     """Set up imports from collections: ansible-rulebook runs this file by its path, without a collection loader."""
     from ansible.plugins.loader import init_plugin_loader
     from ansible.utils.collection_loader import AnsibleCollectionConfig
@@ -122,7 +122,7 @@ def _make_importable() -> None:
 
 async def main(queue: asyncio.Queue[Any], args: dict[str, Any]) -> None:
     """Put events into the queue until cancelled."""
-    _make_importable()
+    _enable_collection_imports()
     from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.source import emit_events
 
     await emit_events(queue, args)

@@ -29,7 +29,9 @@ async def run_uninterrupted(part: Callable[[], Awaitable[T]]) -> T:
         raise
 
 
-async def apply_and_report(action: Action, change: Callable[[], Awaitable[Outcome]], report: OutcomeCallback) -> None:
+async def perform_action_and_report_outcome(
+    action: Action, change: Callable[[], Awaitable[Outcome]], report: OutcomeCallback
+) -> None:
     """Perform one action and report its outcome, finishing both even if the run is interrupted."""
 
     async def apply_change_and_report() -> None:
@@ -52,7 +54,9 @@ async def run_concurrently(parts: Iterable[Callable[[], Awaitable[T]]]) -> list[
                     task.cancel()
 
 
-async def run_with_final_step(begin: Callable[[], Awaitable[None]], finish: Callable[[], Awaitable[None]]) -> None:
+async def run_then_finish_even_if_interrupted(
+    begin: Callable[[], Awaitable[None]], finish: Callable[[], Awaitable[None]]
+) -> None:
     """Run ``begin``, then run ``finish`` even if the run was interrupted.
 
     :param begin: starts the changes. An interruption can stop it between two changes.

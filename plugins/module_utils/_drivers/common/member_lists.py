@@ -76,7 +76,7 @@ class MemberReport:
         return self.cluster == other.cluster and bool(self.cluster or self.member_ids & other.member_ids)
 
 
-class NodePorts(NamedTuple):
+class PortsAndHostsForMatching(NamedTuple):
     """The ports and host names that are used to match a desired node to an entry of the member list.
 
     ``client``: the node's client port according to discovery, or None if unknown or overridden by an option.
@@ -91,7 +91,7 @@ class NodePorts(NamedTuple):
     hosts: frozenset[str] = frozenset()
 
 
-_NO_PORTS = NodePorts(None, None)
+_NO_PORTS = PortsAndHostsForMatching(None, None)
 _endpoint = lru_cache(maxsize=4096)(try_parse_endpoint)
 """A cached URL parser. Each observation compares the same few URLs many times."""
 R = TypeVar("R", bound=MemberReport)
@@ -122,7 +122,7 @@ class ClusterSnapshot(Generic[R]):
     addresses: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
     connected: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
     lost: AbstractSet[str] = frozenset()
-    ports: Mapping[str, NodePorts] = field(default_factory=dict)
+    ports: Mapping[str, PortsAndHostsForMatching] = field(default_factory=dict)
     refusing: Mapping[str, Node] = field(default_factory=dict)
     listed_as: Mapping[str, str] = field(default_factory=dict)
 
@@ -143,7 +143,7 @@ class ClusterSnapshot(Generic[R]):
                     (
                         name
                         for name in self._unresponsive_nodes_on_hosts(member.hosts)
-                        if fits(member, self.node_ports(name))
+                        if fits(member, self.ports_and_hosts_for_matching(name))
                     ),
                     None,
                 )
@@ -168,7 +168,9 @@ class ClusterSnapshot(Generic[R]):
             if member.id not in self.lost or member.id in self.responding_reports:
                 # Members may share the URL for clients, such as that of a proxy.
                 for node in self._unresponsive_nodes_on_hosts(hosts_in_urls(member.peers)):
-                    if node not in self.foreign_nodes and _has_client_port(member, self.node_ports(node)):
+                    if node not in self.foreign_nodes and _has_client_port(
+                        member, self.ports_and_hosts_for_matching(node)
+                    ):
                         member_names[node] = self.member_names_by_id[member.id]
         return {node: name for node, name in member_names.items() if node not in self.member_names_by_id.values()}
 
@@ -188,7 +190,7 @@ class ClusterSnapshot(Generic[R]):
                 member_ids.add(member.id)
         return frozenset(member_ids)
 
-    def node_ports(self, node: str) -> NodePorts:
+    def ports_and_hosts_for_matching(self, node: str) -> PortsAndHostsForMatching:
         return self.ports.get(node, _NO_PORTS)
 
     def build_member_table(self, system: str, desired: AbstractSet[str], needs_leader: bool = True) -> MemberTable:
@@ -207,7 +209,7 @@ class ClusterSnapshot(Generic[R]):
             system,
             entries,
             self.member_names_by_id.get(leader) if leader else None,
-            self._why_list_may_be_stale(entries),
+            self._why_member_list_may_be_stale(entries),
             frozenset(desired).difference(self.member_names_by_id.values(), foreign_nodes, self.member_names_by_alias),
             foreign_nodes,
             needs_leader,
@@ -216,7 +218,7 @@ class ClusterSnapshot(Generic[R]):
             },
         )
 
-    def build_member_views(self, table: MemberTable) -> dict[str, View]:
+    def peer_lists_from_member_table(self, table: MemberTable) -> dict[str, View]:
         """Return each responding member's list of peers, for the run's result. Learners are shown as down."""
         learners = {entry.name for entry in table.entries if not entry.voter and not table.shards}
         down = frozenset(entry.name for entry in table.entries if entry.state in (DEAD, UNSTARTED)) | learners
@@ -276,7 +278,7 @@ class ClusterSnapshot(Generic[R]):
         identified = {
             self.member_names_by_id[one.id]
             for one in self.main.members
-            if self.node_ports(self.member_names_by_id[one.id]).client
+            if self.ports_and_hosts_for_matching(self.member_names_by_id[one.id]).client
             in ports_in_urls(one.clients) - ports_in_urls(member.clients)
         }
         on_its_host = set(self._unresponsive_nodes_on_hosts(member.hosts)) - identified
@@ -335,7 +337,7 @@ class ClusterSnapshot(Generic[R]):
             display_name=name if is_unique else f"{name} ({member.id})", endpoint=next(iter(member.clients), None)
         )
 
-    def _why_list_may_be_stale(self, entries: Sequence[MemberEntry]) -> str:
+    def _why_member_list_may_be_stale(self, entries: Sequence[MemberEntry]) -> str:
         """Return why the member list may be stale (no quorum confirms it, or members disagree), or an empty string."""
         listing = [report for report in self.responding_reports.values() if report.members]
         if not any(report.proven for report in listing):
@@ -404,7 +406,7 @@ def _first_dns_labels(names: Iterable[str]) -> set[str]:
     return {one.host.lower().partition(".")[0] for one in endpoints if one and not canonical_ip(one.host)}
 
 
-def _has_client_port(member: Member, ports: NodePorts) -> bool:
+def _has_client_port(member: Member, ports: PortsAndHostsForMatching) -> bool:
     """Return True if the desired node's client port is unknown or appears in one of the member's URLs.
 
     The member's peer URLs are searched too, because users sometimes give a peer port as the client port.
@@ -412,11 +414,11 @@ def _has_client_port(member: Member, ports: NodePorts) -> bool:
     return not ports.client or ports.client in ports_in_urls((*member.clients, *member.peers))
 
 
-def _has_peer_port(member: Member, ports: NodePorts) -> bool:
+def _has_peer_port(member: Member, ports: PortsAndHostsForMatching) -> bool:
     return ports.peer in ports_in_urls(member.peers)
 
 
-def _is_only_member_on_host(members: Sequence[Member], member: Member, _ports: NodePorts) -> bool:
+def _is_only_member_on_host(members: Sequence[Member], member: Member, _ports: PortsAndHostsForMatching) -> bool:
     """Return True if no other member runs on this member's host.
 
     A desired node on that host is then assumed to be this member, even if port forwarding makes their ports differ.

@@ -21,7 +21,7 @@ from ..._model.nodes import Node
 from ..._model.observation import Observation, View
 from ..._model.plan import Action
 from ..base import OutcomeCallback, Problems, report_action_outcomes
-from ..common.atomic import run_uninterrupted, run_with_final_step
+from ..common.atomic import run_then_finish_even_if_interrupted, run_uninterrupted
 from ..common.beam.forms import (
     EMPTY,
     erlang_atom,
@@ -109,7 +109,9 @@ class NodeJoiner:
         return has_ended
 
     async def _join_node(self, node: Node, member: Node) -> Optional[str]:
-        await self._members.try_read_view(member)  # Joining a member that does not run returns ok and does nothing.
+        await self._members.try_read_peer_list(
+            member
+        )  # Joining a member that does not run returns ok and does nothing.
         answer = await self._members.call_member(
             node.name, eval_call(_JOIN_UNDER_LOCK, {"Member": Atom(member.name)}), _JOIN_TIMEOUT
         )
@@ -125,16 +127,16 @@ class NodeJoiner:
         )
 
     async def _do_both_nodes_respond(self, one: Node, other: Node) -> bool:
-        return bool(await self._views_if_all_respond(one, other))
+        return bool(await self._peer_lists_if_all_nodes_respond(one, other))
 
     async def _do_nodes_list_each_other(self, one: Node, other: Node) -> bool:
-        views = await self._views_if_all_respond(one, other)
+        views = await self._peer_lists_if_all_nodes_respond(one, other)
         return bool(views) and other.name in views[0].connected_peers and one.name in views[1].connected_peers
 
-    async def _views_if_all_respond(self, *nodes: Node) -> Sequence[View]:
+    async def _peer_lists_if_all_nodes_respond(self, *nodes: Node) -> Sequence[View]:
         """Return the peer list of every node, or an empty result if any node fails to respond."""
         try:
-            return [await self._members.try_read_view(node) for node in nodes]
+            return [await self._members.try_read_peer_list(node) for node in nodes]
         except UnreachableError:
             return []
 
@@ -171,7 +173,7 @@ class NodeRemover:
         async def verify_and_report() -> None:
             report_action_outcomes(await self._verify_removals(reasons, staying), report)
 
-        await run_with_final_step(remove_nodes, verify_and_report)
+        await run_then_finish_even_if_interrupted(remove_nodes, verify_and_report)
 
     async def _verify_removals(self, reasons: Mapping[Action, Optional[str]], staying: Sequence[Node]) -> Problems:
         """Check that the remaining members no longer list the removed nodes.
@@ -224,8 +226,8 @@ def parse_join_error(answer: Any) -> Optional[str]:
     if answer == "ok":
         return None
     return (
-        f"ejabberd_cluster:join returned {_leading_atoms_of_reply(answer)}; check that ejabberd is still running on "
-        f"the node"
+        f"ejabberd_cluster:join returned {_summarize_reply_without_user_data(answer)}; "
+        "check that ejabberd is still running on the node"
     )
 
 
@@ -233,7 +235,7 @@ def parse_leave_error(answer: Any) -> str:
     """Return the error message for a node that replied to the leave call but did not leave the cluster."""
     if answer == _ALONE:
         return "nothing was done: the node is no longer connected to the other members"
-    return f"the call to leave returned {_leading_atoms_of_reply(answer)}"
+    return f"the call to leave returned {_summarize_reply_without_user_data(answer)}"
 
 
 def build_forget_node_call(node: str) -> RemoteCall:
@@ -246,10 +248,14 @@ def build_forget_node_call(node: str) -> RemoteCall:
 
 
 def parse_forget_error(answer: Any) -> Optional[str]:
-    return None if answer == ("atomic", "ok") else f"mnesia:del_table_copy returned {_leading_atoms_of_reply(answer)}"
+    return (
+        None
+        if answer == ("atomic", "ok")
+        else f"mnesia:del_table_copy returned {_summarize_reply_without_user_data(answer)}"
+    )
 
 
-def _leading_atoms_of_reply(answer: Any) -> str:
+def _summarize_reply_without_user_data(answer: Any) -> str:
     """Return the first Erlang atoms of a reply, for use in a message. Other terms could contain user data."""
     words = []
     while isinstance(answer, tuple) and answer:

@@ -26,7 +26,7 @@ from ..common.beam.forms import (
     list_comprehension,
     list_filter,
 )
-from ..common.beam.query import ViewQuery, result_or_raise
+from ..common.beam.query import PeerListQuery, result_or_raise
 
 _NOT_RUNNING = "not_running"
 _TABLE = erlang_variable("Table")
@@ -87,7 +87,7 @@ _VIEW_CALL = eval_call(
 """The call that returns the members and the non-empty tables, or ``not_running`` while ejabberd is starting."""
 
 
-class EjabberdQuery(ViewQuery):
+class EjabberdQuery(PeerListQuery):
     """The query that reads an ejabberd member's list of peers. The query is the same whichever nodes are desired."""
 
     calls = (_VIEW_CALL,)

@@ -13,11 +13,11 @@ from ..._erldist.calls import RemoteCall
 from ..._erldist.errors import BadRpc
 from ..._erldist.terms import Atom, ExportFun
 from ..._model.errors import UnreachableError
-from ..._model.graph import missing_links_inside_islands
+from ..._model.graph import missing_links_within_connected_groups
 from ..._model.nodes import Node
 from ..._model.plan import Action
 from ..base import OutcomeCallback, Problems, report_action_outcomes
-from ..common.atomic import run_uninterrupted, run_with_final_step
+from ..common.atomic import run_then_finish_even_if_interrupted, run_uninterrupted
 from ..common.beam.forms import (
     erlang_atom,
     erlang_block,
@@ -28,10 +28,10 @@ from ..common.beam.forms import (
     eval_call,
 )
 from ..common.polling import poll_until
-from .fence import LEAVE, FencedNodeOpener, needs_fallback_leave_call
+from .fence import LEAVE, FencedNodeOpener, is_global_disconnect_unsupported
 from .members import ErlangMembers
 from .mfa import CustomFunction
-from .pruner import ErlangPruner, group_by_observer
+from .pruner import ErlangPruner, group_actions_by_performing_member
 from .view import MARK_REJOIN
 
 _CONNECT_NODE = ExportFun(Atom("net_kernel"), Atom("connect_node"), 1)
@@ -81,7 +81,7 @@ class ErlangConnector:
         problems: dict[Action, Optional[str]] = {}
 
         async def leave_mesh(action: Action) -> None:
-            problems[action] = await self._leave_if_links_missing(action.node, desired)
+            problems[action] = await self._disconnect_for_rejoin_if_links_missing(action.node, desired)
 
         async def prepare_nodes() -> None:
             refused = {a: unfenced.get(a.node) or unfenced.get(str(a.observer)) for a in actions}
@@ -95,7 +95,7 @@ class ErlangConnector:
             tried = await self._connect_with_retry(prepared, unfenced)
             report_action_outcomes({**problems, **tried}, report)
 
-        await run_with_final_step(prepare_nodes, connect_and_report)
+        await run_then_finish_even_if_interrupted(prepare_nodes, connect_and_report)
 
     async def _connect_with_retry(self, actions: Sequence[Action], unfenced: Collection[str]) -> Problems:
         tried = await self._connect_all(actions)
@@ -106,7 +106,10 @@ class ErlangConnector:
 
     async def _connect_all(self, actions: Sequence[Action]) -> Problems:
         outcomes = await asyncio.gather(
-            *(self._connect_from_observer(observer, batch) for observer, batch in group_by_observer(actions))
+            *(
+                self._make_member_connect_to_nodes(observer, batch)
+                for observer, batch in group_actions_by_performing_member(actions)
+            )
         )
         return {action: problem for outcome in outcomes for action, problem in outcome.items()}
 
@@ -128,11 +131,11 @@ class ErlangConnector:
         fencing.fenced.discard(name)
         return None
 
-    async def _leave_if_links_missing(self, name: str, desired: Sequence[Node]) -> Optional[str]:
+    async def _disconnect_for_rejoin_if_links_missing(self, name: str, desired: Sequence[Node]) -> Optional[str]:
         """Disconnect a node so that it can rejoin, unless another node's rejoin has already restored its links."""
         names = frozenset(node.name for node in desired)
         views = await self._members.read_views(desired, names)
-        if name not in missing_links_inside_islands(views, names):
+        if name not in missing_links_within_connected_groups(views, names):
             return None
         self._members.mesh.rejoined.add(name)
         bindings = {"Milliseconds": int(_RECONNECT_DELAY * 1000), "Connect": _CONNECT_NODE}
@@ -140,7 +143,7 @@ class ErlangConnector:
             answer = await self._members.call_member(name, eval_call(_LEAVE_AND_RECONNECT, bindings))
         except (UnreachableError, BadRpc) as error:
             return error.reason
-        problem = await self._pruner.make_node_leave_mesh(name) if needs_fallback_leave_call(answer) else None
+        problem = await self._pruner.make_node_leave_mesh(name) if is_global_disconnect_unsupported(answer) else None
         if problem:
             return problem
         await poll_until(partial(self._is_dropped_by_all_peers, name, desired, names), _LEAVE_TIMEOUT)
@@ -150,18 +153,18 @@ class ErlangConnector:
         views = await self._members.read_views(desired, names)
         return not any(name in view.peers for view in views.values())
 
-    async def _connect_from_observer(self, observer: str, actions: Sequence[Action]) -> Problems:
+    async def _make_member_connect_to_nodes(self, observer: str, actions: Sequence[Action]) -> Problems:
         """Make one member connect to the given nodes.
 
         All reachable nodes are connected in one call. Each unreachable node gets its own call, which may be slow to
         fail.
         """
         if self._connect:
-            return await self._connect_nodes_separately(observer, actions)
+            return await self._connect_with_one_call_per_node(observer, actions)
         reachable = [action for action in actions if self._members.is_responding(action.node)]
         unreachable = [action for action in actions if not self._members.is_responding(action.node)]
         results = await asyncio.gather(
-            self._connect_batch(observer, reachable), self._connect_nodes_separately(observer, unreachable)
+            self._connect_batch(observer, reachable), self._connect_with_one_call_per_node(observer, unreachable)
         )
         return {**results[0], **results[1]}
 
@@ -181,7 +184,7 @@ class ErlangConnector:
             action: self._why_connect_failed(answer, observer, action.node) for action, answer in zip(actions, answers)
         }
 
-    async def _connect_nodes_separately(self, observer: str, actions: Sequence[Action]) -> Problems:
+    async def _connect_with_one_call_per_node(self, observer: str, actions: Sequence[Action]) -> Problems:
         results = await asyncio.gather(*(self._connect_node(observer, action.node) for action in actions))
         return dict(zip(actions, results))
 

@@ -15,9 +15,9 @@ from ..._model.nodes import Node
 from ..._model.options import CALLS, FENCE, DriverOptions, Option, Topology
 from ..._model.plan import PRUNE, Stage
 from ..._rules.base import Rules
-from ..._rules.links.exclusive import ExclusiveRules
-from ..._rules.links.pairwise import PairwiseRules
-from ..._rules.links.transitive import TransitiveRules
+from ..._rules.links.exclusive import DropPartlyLinkedNodeRules
+from ..._rules.links.pairwise import ConnectEveryPairRules
+from ..._rules.links.transitive import AutoConnectMeshRules
 from ..base import OutcomeCallback
 from ..common.beam.driver import BEAM_OPTIONS, BeamDriver, check_transport_fits_strategy, warn_of_overridden_ports
 from .connector import ErlangConnector
@@ -70,8 +70,8 @@ class ErlangDriver(BeamDriver):
     def _rules_class_for_mesh(self) -> type[Rules]:
         # Members that do not connect automatically would lose their existing links in a rejoin, so link them in pairs.
         if not self._mesh.global_mesh or self._mesh.by_hand or "connect" not in self._by_link:
-            return PairwiseRules
-        return ExclusiveRules if self._mesh.exclusive else TransitiveRules
+            return ConnectEveryPairRules
+        return DropPartlyLinkedNodeRules if self._mesh.exclusive else AutoConnectMeshRules
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         if stage[0].kind == PRUNE:

@@ -93,7 +93,7 @@ _FENCE = try_catch(_CHANGE_COOKIES_AND_LEAVE, erlang_block(_RESTORE_COOKIES, erl
 _UNFENCE = erlang_block(_RESTORE_COOKIES, erlang_operator("=/=", erlang_call("erlang", "get_cookie"), _NEW))
 
 
-def needs_fallback_leave_call(answer: Any) -> bool:
+def is_global_disconnect_unsupported(answer: Any) -> bool:
     """Return True if the leave call failed because the member lacks ``global:disconnect/0``, added in OTP 25.1."""
     return bool(answer == _MUST_LEAVE)
 

@@ -19,11 +19,11 @@ from ..._model.observation import View
 from ..._model.options import Topology
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
-from ..common.beam.query import ViewQuery, result_or_raise
+from ..common.beam.query import PeerListQuery, result_or_raise
 from .fence import FencedNodeOpener
 from .mfa import CustomFunction
-from .table_probe import build_table_probe_call, parse_table_report
-from .view import MemberState, StateQuery, view_from_state
+from .table_probe import build_call_to_read_member_table, parse_table_report
+from .view import ConnectionsAndSettingsQuery, MemberState, peer_list_from_reported_connections
 
 _SERVER_TIMEOUT = 2.0
 """Seconds to wait for a member's ``global`` name server or RabbitMQ to respond.
@@ -63,7 +63,7 @@ class ErlangMembers(BeamMembers):
         super().__init__(topology.driver_config, self.fencing or ConnectionOpener(topology), query)
 
 
-class _MeshQuery(ViewQuery):
+class _MeshQuery(PeerListQuery):
     """The query that reads a member's kernel settings and peers.
 
     The peers are the connected nodes, or the result of the user's ``list_nodes`` function if one is configured.
@@ -81,12 +81,12 @@ class _MeshQuery(ViewQuery):
         self._list_nodes = list_nodes
         self._timeout: float = config["timeout"]
         self._server_timeout = min(_SERVER_TIMEOUT, self._timeout / 2)
-        self._query = query = StateQuery(desired, self._server_timeout, config["mesh_only"])
+        self._query = query = ConnectionsAndSettingsQuery(desired, self._server_timeout, config["mesh_only"])
         self.calls = (query.without_global, list_nodes.build_remote_call()) if list_nodes else (query.with_global,)
 
     async def build_view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> View:
         if self._list_nodes:
-            return await self._view_from_custom_list_function(connection, self._list_nodes, *answers)
+            return await self._peer_list_from_custom_function(connection, self._list_nodes, *answers)
         busy = isinstance(answers[0], BadRpc)
         if busy:
             answers = await connection.call_all([self._query.without_global], self._timeout)
@@ -94,9 +94,11 @@ class _MeshQuery(ViewQuery):
         if connection.name in self._mesh.rejoined:
             state = state._replace(rejoined=False)
         table = await self._read_member_table_report(connection, state)
-        return view_from_state(connection.name, state, self.desired, connection.own_name, table, busy)
+        return peer_list_from_reported_connections(
+            connection.name, state, self.desired, connection.own_name, table, busy
+        )
 
-    async def _view_from_custom_list_function(
+    async def _peer_list_from_custom_function(
         self, connection: NodeConnection, list_nodes: CustomFunction, answer: CallResult, listing: CallResult
     ) -> View:
         state = self._record_mesh_settings(answer)
@@ -122,5 +124,5 @@ class _MeshQuery(ViewQuery):
     async def _read_member_table_report(self, connection: NodeConnection, state: MemberState) -> Optional[TableReport]:
         if not state.may_have_table:
             return None
-        (answer,) = await connection.call_all([build_table_probe_call(self._server_timeout)], self._timeout)
+        (answer,) = await connection.call_all([build_call_to_read_member_table(self._server_timeout)], self._timeout)
         return parse_table_report(result_or_raise(answer))

@@ -20,14 +20,14 @@ from ..._erldist.calls import RemoteCall
 from ..._erldist.errors import BadRpc
 from ..._erldist.terms import Atom, ExportFun
 from ..._model.errors import UnreachableError
-from ..._model.graph import missing_links_inside_islands
+from ..._model.graph import missing_links_within_connected_groups
 from ..._model.nodes import Node
 from ..._model.plan import Action
 from ..base import OutcomeCallback, Problems, report_action_outcomes
 from ..common.atomic import run_uninterrupted
 from ..common.beam.members import WATCH_SECONDS, watch_removal
 from ..common.polling import poll_until
-from .fence import FencedNodeOpener, needs_fallback_leave_call
+from .fence import FencedNodeOpener, is_global_disconnect_unsupported
 from .members import ErlangMembers
 from .mfa import CustomFunction
 
@@ -67,7 +67,9 @@ class ErlangPruner:
         pending = actions
         for _attempt in range(_MAX_ATTEMPTS):
             all_nodes = [*staying, *(Node(name) for name in sorted({action.node for action in pending}))]
-            if needs_sync and not await poll_until(partial(self._is_global_synchronised, all_nodes), _SYNC_TIMEOUT):
+            if needs_sync and not await poll_until(
+                partial(self._is_global_name_server_synchronised, all_nodes), _SYNC_TIMEOUT
+            ):
                 not_synchronised = (
                     f"`global` did not synchronise on all members within {_SYNC_TIMEOUT:g} s, so nothing was "
                     "disconnected"
@@ -83,7 +85,9 @@ class ErlangPruner:
     ) -> Sequence[Action]:
         """Make one attempt to prune the nodes, and return the actions to retry."""
         leaving = sorted({action.node for action in actions})
-        reasons = await (self._make_nodes_leave(leaving, staying) if leave else self._disconnect_on_observers(actions))
+        reasons = await (
+            self._make_nodes_leave(leaving, staying) if leave else self._make_all_members_disconnect_nodes(actions)
+        )
         watch_seconds = _FENCE_WATCH_SECONDS if self._members.fencing else WATCH_SECONDS
         removal = await watch_removal(self._members, frozenset(leaving), staying, watch_seconds)
         problems: Problems = {
@@ -100,12 +104,14 @@ class ErlangPruner:
     async def _make_nodes_leave(self, names: Sequence[str], staying: Sequence[Node]) -> Mapping[str, Optional[str]]:
         members = [node.name for node in staying]
         if self._members.fencing:
-            calls = [self._fence_and_leave(self._members.fencing, name, members) for name in names]
+            calls = [self._fence_node_and_make_it_leave(self._members.fencing, name, members) for name in names]
         else:
             calls = [self.make_node_leave_mesh(name) for name in names]
         return dict(zip(names, await asyncio.gather(*calls)))
 
-    async def _fence_and_leave(self, fencing: FencedNodeOpener, name: str, members: Sequence[str]) -> Optional[str]:
+    async def _fence_node_and_make_it_leave(
+        self, fencing: FencedNodeOpener, name: str, members: Sequence[str]
+    ) -> Optional[str]:
         fence = fencing.fence
         try:
             answer = await self._members.call_member(name, fence.build_leave_call(name, members))
@@ -114,7 +120,7 @@ class ErlangPruner:
         problem = fence.describe_leave_failure(answer)
         if not problem:
             fencing.fenced.add(name)
-        return await self.make_node_leave_mesh(name) if needs_fallback_leave_call(answer) else problem
+        return await self.make_node_leave_mesh(name) if is_global_disconnect_unsupported(answer) else problem
 
     async def make_node_leave_mesh(self, name: str) -> Optional[str]:
         """Make a node drop all its links at once. Return an error message, or None on success."""
@@ -145,27 +151,35 @@ class ErlangPruner:
     async def _has_no_peers(self, name: str) -> bool:
         return not await self._members.call_member(name, _NODES)
 
-    async def _disconnect_on_observers(self, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
+    async def _make_all_members_disconnect_nodes(self, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
         """Make the members disconnect the nodes, and return the errors by node.
 
         A call without an error does not prove success; the caller must check the members' peer lists.
         """
         results = await asyncio.gather(
-            *(self._disconnect_on_observer(observer, batch) for observer, batch in group_by_observer(actions))
+            *(
+                self._make_member_disconnect_nodes(observer, batch)
+                for observer, batch in group_actions_by_performing_member(actions)
+            )
         )
         return {name: reason for reasons in results for name, reason in reasons.items() if reason}
 
-    async def _disconnect_on_observer(self, observer: str, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
+    async def _make_member_disconnect_nodes(
+        self, observer: str, actions: Sequence[Action]
+    ) -> Mapping[str, Optional[str]]:
         names = [action.node for action in actions]
         if self._disconnect:
             reasons = await asyncio.gather(
-                *(self._call_and_return_error(observer, self._disconnect.build_remote_call(name)) for name in names)
+                *(
+                    self._call_member_and_return_error(observer, self._disconnect.build_remote_call(name))
+                    for name in names
+                )
             )
             return dict(zip(names, reasons))
         call = RemoteCall("lists", "foreach", [_DISCONNECT_NODE, [Atom(name) for name in names]])
-        return dict.fromkeys(names, await self._call_and_return_error(observer, call))
+        return dict.fromkeys(names, await self._call_member_and_return_error(observer, call))
 
-    async def _call_and_return_error(self, observer: str, call: RemoteCall) -> Optional[str]:
+    async def _call_member_and_return_error(self, observer: str, call: RemoteCall) -> Optional[str]:
         try:
             await self._members.call_member(observer, call)
         except UnreachableError as error:
@@ -174,13 +188,13 @@ class ErlangPruner:
             return self._disconnect.describe_failure(observer, call, error) if self._disconnect else error.reason
         return None
 
-    async def _is_global_synchronised(self, nodes: Sequence[Node]) -> bool:
+    async def _is_global_name_server_synchronised(self, nodes: Sequence[Node]) -> bool:
         """Return True if Erlang's ``global`` name server on every member has synchronised with all listed peers."""
         names = frozenset(node.name for node in nodes)
-        return not missing_links_inside_islands(await self._members.read_views(nodes, names), names)
+        return not missing_links_within_connected_groups(await self._members.read_views(nodes, names), names)
 
 
-def group_by_observer(actions: Sequence[Action]) -> Iterable[tuple[str, list[Action]]]:
+def group_actions_by_performing_member(actions: Sequence[Action]) -> Iterable[tuple[str, list[Action]]]:
     """Group actions by the member that is to perform them."""
     groups: dict[str, list[Action]] = {}
     for action in actions:

@@ -79,7 +79,7 @@ _TABLE = erlang_if(
 )
 
 
-def build_table_probe_call(timeout: float) -> RemoteCall:
+def build_call_to_read_member_table(timeout: float) -> RemoteCall:
     """Build the remote call that reads a node's RabbitMQ or Mnesia member table.
 
     :param timeout: seconds to wait for RabbitMQ to report whether it is partitioned.

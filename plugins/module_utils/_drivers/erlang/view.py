@@ -69,7 +69,7 @@ _SYNCED = erlang_call(
 )
 
 
-class StateQuery:
+class ConnectionsAndSettingsQuery:
     """The Erlang expression that a member evaluates to report its connections and kernel settings.
 
     To keep replies short, the member returns only the differences between its peers and the desired nodes.
@@ -144,7 +144,7 @@ class MemberState(NamedTuple):
     may_have_table: bool
 
 
-def view_from_state(
+def peer_list_from_reported_connections(
     observer: str, state: MemberState, desired: frozenset[str], own_name: str, table: Optional[TableReport], busy: bool
 ) -> View:
     """Build a member's view (its list of peers) from the connections that it reported.

@@ -51,7 +51,7 @@ async def save_snapshot(gateway: Gateway, topology: str, backup: BackupOptions) 
         path = os.path.join(backup.folder, f"{prefix}-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}.db")
         download = _SnapshotDownload(f"{path}.part")
         try:
-            await gateway.read_lines("maintenance/snapshot", backup.seconds, download.write_reply_line)
+            await gateway.read_lines("maintenance/snapshot", backup.seconds, download.write_snapshot_chunk)
             download.verify_and_sync_file()
             os.replace(download.path, path)
         finally:
@@ -68,7 +68,7 @@ class _SnapshotDownload:
         self._digest = hashlib.sha256()
         self._last = b""
 
-    def write_reply_line(self, line: bytes) -> None:
+    def write_snapshot_chunk(self, line: bytes) -> None:
         """Append one line of etcd's reply to the file.
 
         :raises ValueError: the line is not a part of a snapshot.

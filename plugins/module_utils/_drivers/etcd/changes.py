@@ -16,7 +16,7 @@ from ..common.polling import poll_until
 from ..table_driver import MembershipChange, RetryableRefusal
 from .connection import NotConnectedError
 from .gateway import FOR_LEARNER, NOT_FOUND, UNAVAILABLE, EtcdRefusedError, Gateway, NoQuorumError
-from .layout import MemberAddressing, format_start_advice
+from .layout import MemberUrlGuesser, format_start_advice
 from .members import EtcdMembers
 from .replies import Status, id_to_decimal, parse_member_list
 
@@ -30,7 +30,7 @@ _NOTHING_DONE_TEXTS = ("unhealthy cluster", "no leader", FOR_LEARNER, "not enoug
 _LEARNER_BEHIND_TEXT = "in sync with leader"
 
 
-async def add_learner(members: EtcdMembers, step: MembershipChange, layout: MemberAddressing) -> Outcome:
+async def add_learner(members: EtcdMembers, step: MembershipChange, layout: MemberUrlGuesser) -> Outcome:
     """Add a node as a learner, so that the quorum does not depend on whether it ever starts."""
     try:
         urls = layout.peer_urls(step.node)

@@ -21,14 +21,14 @@ from ..._model.readiness import Readiness
 from ..._model.reasons import Operation
 from ..._rules.tables.voting import VotingRules
 from ..base import ConnectionPhase, OutcomeCallback
-from ..common.member_lists import Member, NodePorts
+from ..common.member_lists import Member, PortsAndHostsForMatching
 from ..common.tls_config import TLS
 from ..table_driver import MembershipChange, RetryableRefusal, TableDriver
 from .backup import BackupOptions, save_snapshot
 from .changes import add_learner, classify_error, promote_learner, remove_member, transfer_leadership, update_peer_urls
 from .connection import ANSWER, CONNECTION
 from .gateway import EtcdRefusedError
-from .layout import MemberAddressing, SplitClientPorts
+from .layout import GrpcAndHttpPorts, MemberUrlGuesser
 from .maintenance import hand_over_leadership, readiness_from_table
 from .members import EtcdMembers, MemberEndpoint
 from .ports import check_nodes, check_peer_addresses
@@ -85,9 +85,9 @@ class EtcdDriver(TableDriver[MemberStatus]):
         super().__init__(rules, config["timeout"], {f"{int(member_id, 16):x}" for member_id in config["lost"] or ()})
         self._etcd = EtcdMembers(topology)
         self._topology = topology.name
-        self._layout = MemberAddressing(config)
+        self._layout = MemberUrlGuesser(config)
         self._nodes: Mapping[str, Node] = {}
-        self._http_ports: dict[Member, Optional[SplitClientPorts]] = {}
+        self._http_ports: dict[Member, Optional[GrpcAndHttpPorts]] = {}
         self._awaited_learners: set[str] = set()
         folder = config["backup"]
         self._backup = BackupOptions(folder, config["backup_keep"], config["backup_timeout"]) if folder else None
@@ -124,7 +124,9 @@ class EtcdDriver(TableDriver[MemberStatus]):
     def node_connection_id(self, node: Node) -> MemberEndpoint:
         return self._etcd.node_connection_id(node)
 
-    async def desired_node_ports(self, desired: Sequence[Node], snapshot: Snapshot) -> Mapping[str, NodePorts]:
+    async def desired_ports_and_hosts(
+        self, desired: Sequence[Node], snapshot: Snapshot
+    ) -> Mapping[str, PortsAndHostsForMatching]:
         """Return the ports and hosts that each desired node has, or would have, in the member list.
 
         The values follow the pattern of the existing members' URLs. That pattern is also stored, for later use in
@@ -140,13 +142,13 @@ class EtcdDriver(TableDriver[MemberStatus]):
         staying = [
             one for one in members.values() if one.id not in snapshot.lost or one.id in snapshot.responding_reports
         ]
-        self._layout = MemberAddressing(self._layout.config, staying, examples, snapshot.addresses)
+        self._layout = MemberUrlGuesser(self._layout.config, staying, examples, snapshot.addresses)
         if examples and not (
             self._nodes.keys() == snapshot.reports.keys() and members.keys() == snapshot.responding_reports.keys()
         ):
             node, member = examples[0]
             if member not in self._http_ports:
-                self._http_ports[member] = await self._etcd.split_client_ports(node, member)
+                self._http_ports[member] = await self._etcd.separate_grpc_and_http_ports(node, member)
             self._layout = replace(self._layout, http_port=self._http_ports[member])
         return {
             node.name: self._layout.ports_and_hosts_of_node(node, self._etcd.gateway_for_node(node).port)

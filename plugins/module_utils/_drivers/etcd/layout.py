@@ -11,20 +11,27 @@ from typing import AbstractSet, Any, Callable, Iterable, Mapping, NamedTuple, Op
 from ..._model.addresses import canonical_ip, normalize_host
 from ..._model.endpoints import HTTP, HTTPS, Endpoint, parse_port, try_parse_endpoint
 from ..._model.nodes import Node
-from ..common.member_lists import Member, NodePorts, hosts_and_ports_in_urls, hosts_in_urls, node_host, ports_in_urls
+from ..common.member_lists import (
+    Member,
+    PortsAndHostsForMatching,
+    hosts_and_ports_in_urls,
+    hosts_in_urls,
+    node_host,
+    ports_in_urls,
+)
 from .ports import CLIENT_PORT, PEER_PORT, node_peer_addresses
 
 _SET_PEER_PORT = "give its peer address with a port in driver_config.peer_addresses, or set the node's peer_port"
 
 
-class SplitClientPorts(NamedTuple):
+class GrpcAndHttpPorts(NamedTuple):
     """The ports of a member that serves gRPC and HTTP separately (``--listen-client-http-urls``)."""
 
     http: int
     grpc: int
 
 
-class PeerUrlChange(NamedTuple):
+class GuessedPeerUrls(NamedTuple):
     """The probable new peer URLs of a member that has moved.
 
     ``is_certain``: whether the URLs are certain enough to be registered automatically.
@@ -35,7 +42,7 @@ class PeerUrlChange(NamedTuple):
 
 
 @dataclass(frozen=True)
-class MemberAddressing:
+class MemberUrlGuesser:
     """Derives the URLs and ports of a new or moved member from those of the existing members.
 
     ``members``: the member list, without members whose data is gone.
@@ -47,9 +54,9 @@ class MemberAddressing:
     members: Sequence[Member] = ()
     examples: Sequence[tuple[Node, Member]] = ()
     addresses: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
-    http_port: Optional[SplitClientPorts] = None
+    http_port: Optional[GrpcAndHttpPorts] = None
 
-    def ports_and_hosts_of_node(self, node: Node, queried: int) -> NodePorts:
+    def ports_and_hosts_of_node(self, node: Node, queried: int) -> PortsAndHostsForMatching:
         """Return the ports and hosts that a node has, or would have, in the member list.
 
         :param queried: the port on which the node is queried.
@@ -57,7 +64,7 @@ class MemberAddressing:
         given = node_peer_addresses(node, self.config)
         own_hosts = {normalize_host(host) for host in (node_host(node), node.name.rpartition("@")[2])}
         listed = {port for port in (node.port, node.peer_port) if port and port != queried}
-        return NodePorts(
+        return PortsAndHostsForMatching(
             self._new_member_client_port(node),
             (given[0].port if given else None) or self._new_member_peer_port(node),
             frozenset((host, port) for host in own_hosts for port in listed),
@@ -71,7 +78,7 @@ class MemberAddressing:
             set.
         """
         given = node_peer_addresses(node, self.config)
-        if not given and self._has_peer_network():
+        if not given and self._uses_separate_network_for_peers():
             example, member = next(
                 pair for pair in self.examples if not self._urls_point_to_node(pair[0], pair[1].peers)
             )
@@ -88,29 +95,31 @@ class MemberAddressing:
         if not port and not all(one.port for one in endpoints):
             raise ValueError(f"its peer port cannot be derived from the ports of the members: {_SET_PEER_PORT}")
         urls = _build_sorted_urls(endpoints, HTTPS if is_encrypted else HTTP, port)
-        taken = self._first_url_in_use(urls, self.members)
+        taken = self._first_url_taken_by_a_member(urls, self.members)
         if taken and (given or self._new_member_client_port(node)):
             raise ValueError(f"its peer URL would be {taken}, but a member uses that host and port: {_SET_PEER_PORT}")
         return urls
 
-    def guess_new_peer_urls(self, node: Node, member: Member) -> PeerUrlChange:
+    def guess_new_peer_urls(self, node: Node, member: Member) -> GuessedPeerUrls:
         """Guess the current peer URLs of a member that the other members can no longer reach at its registered URLs."""
         old = next(filter(None, map(try_parse_endpoint, member.peers)), None)
         given, host = node_peer_addresses(node, self.config), self._choose_url_host(node, _member_peer_urls)
-        if not old or not (given or (len(member.peers) == 1 and not self._has_peer_network())):
-            return PeerUrlChange()
+        if not old or not (given or (len(member.peers) == 1 and not self._uses_separate_network_for_peers())):
+            return GuessedPeerUrls()
         port = self.config["peer_port"] or node.peer_port or old.port
         urls = _build_sorted_urls(given or [Endpoint(host)], old.scheme or HTTP, port)
         if set(urls) == set(member.peers) or (
             not given and self._urls_point_to_node(node, member.peers) and port == old.port
         ):
-            return PeerUrlChange()
+            return GuessedPeerUrls()
         # A member publishes its client URLs at each start. A host name is never replaced by an address.
         is_confirmed = self._urls_point_to_node(node, member.clients) and not (
             canonical_ip(host) and not canonical_ip(old.host)
         )
         others = [one for one in self.members if one.id != member.id]
-        return PeerUrlChange(urls, bool(given or is_confirmed) and not self._first_url_in_use(urls, others))
+        return GuessedPeerUrls(
+            urls, bool(given or is_confirmed) and not self._first_url_taken_by_a_member(urls, others)
+        )
 
     def startup_environment(
         self, member: Member, members: Sequence[Member], name: str, node: Optional[Node]
@@ -204,11 +213,11 @@ class MemberAddressing:
         is_derived = not node_peer_addresses(node, self.config)
         return (
             peer_host
-            if has_one_host and (is_derived or self._has_peer_network())
+            if has_one_host and (is_derived or self._uses_separate_network_for_peers())
             else self._choose_url_host(node, _member_client_urls)
         )
 
-    def _has_peer_network(self) -> bool:
+    def _uses_separate_network_for_peers(self) -> bool:
         """Return True if the members seem to use a separate network for peer traffic.
 
         This is assumed if most members have a peer URL that differs from the name and address found by discovery.
@@ -231,7 +240,7 @@ class MemberAddressing:
     def _host_aliases(self, host: str) -> set[str]:
         return {normalize_host(place) for place in (host, *self.addresses.get(host, ()))}
 
-    def _first_url_in_use(self, urls: Iterable[str], members: Sequence[Member]) -> Optional[str]:
+    def _first_url_taken_by_a_member(self, urls: Iterable[str], members: Sequence[Member]) -> Optional[str]:
         """Return the first of the URLs whose host and port are already used by a member."""
         used = hosts_and_ports_in_urls(url for member in members for url in (*member.peers, *member.clients))
         return next((url for url in urls if hosts_and_ports_in_urls([url]) & used), None)

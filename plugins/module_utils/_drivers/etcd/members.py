@@ -19,7 +19,7 @@ from ..common.member_lists import Member, hosts_in_urls, node_host, ports_in_url
 from ..common.tls_config import load_tls
 from .connection import ClosedWithoutReply, ConnectionRefused, NoReplyError
 from .gateway import UNAVAILABLE, AccessSettings, EtcdRefusedError, Gateway
-from .layout import SplitClientPorts, node_host_name
+from .layout import GrpcAndHttpPorts, node_host_name
 from .ports import CLIENT_PORT, node_client_port
 from .replies import Alarm, Status, parse_alarms, parse_connected_peers, parse_member_list
 from .table_builder import MemberStatus
@@ -117,7 +117,7 @@ class EtcdMembers:
             return None
         return parse_connected_peers(metrics) if metrics else None
 
-    async def split_client_ports(self, node: Node, member: Member) -> Optional[SplitClientPorts]:
+    async def separate_grpc_and_http_ports(self, node: Node, member: Member) -> Optional[GrpcAndHttpPorts]:
         """Return a member's gRPC port and HTTP port, if its advertised client port serves only gRPC."""
         gateway, is_https = self.gateway_for_node(node), self.node_connection_id(node).is_https
         advertised = ports_in_urls(url for url in member.clients if url.startswith("https:") == is_https)
@@ -128,7 +128,7 @@ class EtcdMembers:
                 try:
                     await probe.read_metrics(self.seconds)
                 except ClosedWithoutReply:
-                    return SplitClientPorts(gateway.port, probe.port)
+                    return GrpcAndHttpPorts(gateway.port, probe.port)
         return None
 
     def close(self) -> None:

@@ -12,7 +12,7 @@ from ..._model.member_table import DEAD, UNSTARTED, MemberEntry, MemberTable
 from ..._model.nodes import Node
 from ..._model.reasons import Reason
 from ..common.member_lists import ClusterSnapshot, Member, MemberReport, describe_responding_voters
-from .layout import MemberAddressing, PeerUrlChange, format_start_advice
+from .layout import GuessedPeerUrls, MemberUrlGuesser, format_start_advice
 from .ports import node_peer_addresses
 from .replies import Alarm
 
@@ -35,7 +35,7 @@ Snapshot = ClusterSnapshot[MemberStatus]
 
 
 def annotate_table(
-    table: MemberTable, snapshot: Snapshot, layout: MemberAddressing, nodes: Mapping[str, Node]
+    table: MemberTable, snapshot: Snapshot, layout: MemberUrlGuesser, nodes: Mapping[str, Node]
 ) -> MemberTable:
     """Return the member table with etcd's reasons to block changes, its warnings, and advice for the operator.
 
@@ -64,7 +64,7 @@ def annotate_table(
 
 
 def _add_member_advice(
-    entry: MemberEntry, member: Member, snapshot: Snapshot, layout: MemberAddressing, node: Optional[Node]
+    entry: MemberEntry, member: Member, snapshot: Snapshot, layout: MemberUrlGuesser, node: Optional[Node]
 ) -> MemberEntry:
     command = f"run: etcdctl member remove {member.id}"
     if member.id in snapshot.responding_reports:
@@ -82,7 +82,7 @@ def _add_member_advice(
             todo += f". To add it again with its configured peer address, add {member.id} to driver_config.lost"
         return entry._replace(start_instructions=todo, start=tuple(options.items()))
     if entry.peer_problem:
-        move = layout.guess_new_peer_urls(node, member) if node else PeerUrlChange()
+        move = layout.guess_new_peer_urls(node, member) if node else GuessedPeerUrls()
         is_updated = (
             move.is_certain and snapshot.responding_reports[member.id].proven and layout.config["update_peer_urls"]
         )
@@ -96,7 +96,7 @@ def _lost_data_advice(member_id: str) -> str:
     return f"If its data is gone, add {member_id} to driver_config.lost, and the node is added again as a new member"
 
 
-def _describe_peer_problem(member: Member, move: PeerUrlChange) -> str:
+def _describe_peer_problem(member: Member, move: GuessedPeerUrls) -> str:
     """Explain why the other members cannot reach a member that responds, and how to fix it."""
     role = "member" if member.voter else "learner"
     problem = f"{role} {member.id} runs, but is unreachable for its peers at {','.join(member.peers)}"
@@ -113,7 +113,7 @@ def _describe_peer_problem(member: Member, move: PeerUrlChange) -> str:
     return f"{problem}: {check}. If it has moved, run: {command}"
 
 
-def _nodes_without_peer_url(missing: list[Node], layout: MemberAddressing) -> Iterator[tuple[str, tuple[Reason, str]]]:
+def _nodes_without_peer_url(missing: list[Node], layout: MemberUrlGuesser) -> Iterator[tuple[str, tuple[Reason, str]]]:
     """Yield ``(name, reason)`` for each desired node that cannot be added because it has no usable peer URL."""
     for node in missing:
         try:
@@ -157,7 +157,7 @@ def _unsupported_version_message(snapshot: Snapshot) -> str:
     return ""
 
 
-def _unused_option_notes(snapshot: Snapshot, layout: MemberAddressing, nodes: Mapping[str, Node]) -> Iterator[str]:
+def _unused_option_notes(snapshot: Snapshot, layout: MemberUrlGuesser, nodes: Mapping[str, Node]) -> Iterator[str]:
     """Yield a note for each entry of the options ``lost`` and ``peer_addresses`` that is unused or dangerous."""
     unknown = sorted(snapshot.lost - snapshot.main.member_ids)
     if unknown:

@@ -15,7 +15,7 @@ from ..._model.nodes import Node
 from ..._model.observation import View
 from ..._model.plan import PRUNE, Action
 from ..base import OutcomeCallback, report_action_outcomes
-from ..common.atomic import run_with_final_step
+from ..common.atomic import run_then_finish_even_if_interrupted
 from ..common.polling import poll_until, poll_until_stable
 from .commands import CommandTemplate
 from .members import POLL_INTERVAL, ExecMembers
@@ -50,16 +50,16 @@ class ExecConnector:
 
         async def run_commands() -> None:
             for group in (responsive, unresponsive):
-                await self._members.run_for_each_action(self._connect, group, problems)
+                await self._members.run_command_for_each_action(self._connect, group, problems)
 
         async def verify_and_report() -> None:
             worked = [action for action, problem in problems.items() if problem is None]
-            unlinked, views = await _wait_until_views_show_actions(self._members, worked, _CONNECT_TIMEOUT)
+            unlinked, views = await _wait_until_peer_lists_reflect_actions(self._members, worked, _CONNECT_TIMEOUT)
             report_action_outcomes(
                 {**problems, **{action: _why_connect_failed(action, views) for action in unlinked}}, report
             )
 
-        await run_with_final_step(run_commands, verify_and_report)
+        await run_then_finish_even_if_interrupted(run_commands, verify_and_report)
 
 
 def _why_connect_failed(action: Action, views: Mapping[str, View]) -> str:
@@ -125,13 +125,13 @@ class ExecPruner:
         async def run_commands() -> None:
             nonlocal started
             first = list({action.node: action for action in reversed(actions)}.values())
-            await self._members.run_for_each_action(self._disconnect, first, problems)
+            await self._members.run_command_for_each_action(self._disconnect, first, problems)
             others = [action for action in actions if action not in first]
             succeeded = not any(problems.values())
-            remaining, _views = await _wait_until_views_show_actions(
+            remaining, _views = await _wait_until_peer_lists_reflect_actions(
                 self._members, others, _SPREAD_TIMEOUT * (self._spreads and succeeded)
             )
-            await self._members.run_for_each_action(self._disconnect, remaining, problems)
+            await self._members.run_command_for_each_action(self._disconnect, remaining, problems)
             started = actions
 
         async def verify_and_report() -> None:
@@ -145,7 +145,7 @@ class ExecPruner:
             }
             report_action_outcomes(prune_problems, report)
 
-        await run_with_final_step(run_commands, verify_and_report)
+        await run_then_finish_even_if_interrupted(run_commands, verify_and_report)
 
     async def _watch_removal(self, gone: frozenset[str], observers: set[str]) -> Mapping[str, View]:
         """Poll the members until none has listed a removed node for a short time, and return the last peer lists.
@@ -163,7 +163,7 @@ class ExecPruner:
         return views
 
 
-async def _wait_until_views_show_actions(
+async def _wait_until_peer_lists_reflect_actions(
     members: ExecMembers, actions: Sequence[Action], seconds: float
 ) -> tuple[Sequence[Action], Mapping[str, View]]:
     """Poll the members until their peer lists show the effect of the actions, or the timeout expires.
@@ -173,17 +173,17 @@ async def _wait_until_views_show_actions(
     left = actions
     views: Mapping[str, View] = {}
 
-    async def are_all_actions_visible() -> bool:
+    async def do_peer_lists_reflect_all_actions() -> bool:
         nonlocal left, views
         views = await members.read_views({str(action.observer) for action in left})
-        left = [action for action in left if not _view_shows_action(views.get(str(action.observer)), action)]
+        left = [action for action in left if not _peer_list_reflects_action(views.get(str(action.observer)), action)]
         return not left
 
-    await poll_until(are_all_actions_visible, seconds, POLL_INTERVAL)
+    await poll_until(do_peer_lists_reflect_all_actions, seconds, POLL_INTERVAL)
     return left, views
 
 
-def _view_shows_action(view: Optional[View], action: Action) -> bool:
+def _peer_list_reflects_action(view: Optional[View], action: Action) -> bool:
     if view is None:
         return False
     return action.node not in view.peers if action.kind == PRUNE else action.node in view.connected_peers

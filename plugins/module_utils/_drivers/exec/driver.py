@@ -11,10 +11,10 @@ from ..._model.nodes import Node
 from ..._model.observation import Observation
 from ..._model.options import CALLS, DriverOptions, Option, Topology, count_option, duration_option
 from ..._model.plan import PRUNE, Stage
-from ..._rules.links.pairwise import PairwiseRules
-from ..._rules.links.transitive import TransitiveRules
+from ..._rules.links.pairwise import ConnectEveryPairRules
+from ..._rules.links.transitive import AutoConnectMeshRules
 from ..base import ConnectionPhase, Driver, OutcomeCallback
-from ..common.polling import observe_until_settled
+from ..common.polling import observe_until_done_or_unchanging
 from .changes import ExecConnector, ExecPruner
 from .commands import OBSERVER_AND_NODE, parse_template
 from .members import COMMAND, OUTPUT, POLL_INTERVAL, ExecMembers
@@ -52,7 +52,7 @@ class ExecDriver(Driver):
         )
         config = topology.driver_config
         # Commands do not show how members link each other, so the topology declares it.
-        kind = TransitiveRules if config["transitive"] else PairwiseRules
+        kind = AutoConnectMeshRules if config["transitive"] else ConnectEveryPairRules
         self._rules = kind(reversible=config["reversible"])
         self._connector = ExecConnector(self._members, connect)
         may_be_alive = config["reversible"] if topology.policy.prune_live is None else topology.policy.prune_live
@@ -68,7 +68,7 @@ class ExecDriver(Driver):
 
         A command may fail once by chance, and a single failure must not make a member count as unreachable.
         """
-        return await observe_until_settled(
+        return await observe_until_done_or_unchanging(
             lambda: self._members.observe(desired, in_scope, retry_unreachable=False),
             lambda seen: done(seen) and not self._members.has_member_become_unreachable(seen),
             POLL_INTERVAL,

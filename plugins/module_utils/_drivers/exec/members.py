@@ -68,10 +68,12 @@ class ExecMembers:
         names = frozenset(node.name for node in desired)
         limit = max_undesired_members_to_query(len(desired))
         listings = await self._read_member_lists(names)
-        if lists_only_foreign_names(listings, names) and not await self._is_listed_by_any_member(
+        if no_member_lists_any_desired_node(listings, names) and not await self._is_listed_by_any_member(
             names, _listed_names(listings)[:limit]
         ):
-            self._unreachable.update((name, describe_foreign_names(found)) for name, found in listings.items())
+            self._unreachable.update(
+                (name, describe_list_without_discovered_names(found)) for name, found in listings.items()
+            )
             self._answered.difference_update(listings)
             listings = {}
         listings = self._exclude_renamed_members(listings, names)
@@ -118,7 +120,7 @@ class ExecMembers:
             values.update(node=node, node_address=self._node_address(node), node_port=self._ports.get(node))
         return await process.run(template.label, template.fill_placeholders(values), self._timeout)
 
-    async def run_for_each_action(
+    async def run_command_for_each_action(
         self, template: CommandTemplate, actions: Sequence[Action], problems: dict[Action, Optional[str]]
     ) -> None:
         """Run a command for each action. After an interruption, running commands finish and no new command starts.
@@ -127,7 +129,7 @@ class ExecMembers:
             The caller must still verify the effect in the members' peer lists.
         """
 
-        async def run_for_action(action: Action) -> None:
+        async def run_command_for_action(action: Action) -> None:
             try:
                 await self.run_command(template, str(action.observer), action.node)
                 problems[action] = None
@@ -135,7 +137,7 @@ class ExecMembers:
                 problems[action] = error.reason
 
         await self._run_with_concurrency_limit(
-            partial(run_uninterrupted, partial(run_for_action, action)) for action in actions
+            partial(run_uninterrupted, partial(run_command_for_action, action)) for action in actions
         )
 
     async def _run_with_concurrency_limit(self, starts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
@@ -202,7 +204,7 @@ def _is_ip(host: str) -> bool:
     return True
 
 
-def lists_only_foreign_names(listings: Mapping[str, ListedNames], desired: frozenset[str]) -> bool:
+def no_member_lists_any_desired_node(listings: Mapping[str, ListedNames], desired: frozenset[str]) -> bool:
     """Return True if no member lists any desired node, which suggests that discovery names the nodes differently.
 
     One list is not enough evidence, because all peers of that member may really be undesired. Two are required.
@@ -211,7 +213,7 @@ def lists_only_foreign_names(listings: Mapping[str, ListedNames], desired: froze
     return len(listed) > 1 and all(listed) and all(names.isdisjoint(desired) for names in listed)
 
 
-def describe_foreign_names(listing: ListedNames) -> Unreachable:
+def describe_list_without_discovered_names(listing: ListedNames) -> Unreachable:
     """Explain that a member's list is ignored because the cluster and discovery seem to name all nodes differently."""
     first = ", ".join(sorted(listing.names)[:3])
     return Unreachable(

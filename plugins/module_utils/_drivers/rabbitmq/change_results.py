@@ -64,7 +64,7 @@ def parse_change_failure(result: Any, node: str) -> Optional[Problem]:
         return Failed(f"the other replicas of {parse_queue_names(detail)[0]} have not caught up yet. {_RETRY}")
     if isinstance(what, str) and what in _COUNTED:
         return Failed(_COUNTED[what].format(detail))
-    atoms = _leading_atoms_of_result(result)
+    atoms = _summarize_result_without_user_data(result)
     log.debug("the script on %s returned: %s", node, " ".join(atoms))
     if any("timeout" in atom for atom in atoms):
         return Unknown(f"RabbitMQ timed out, and may still make the change. The log of {node} has the details")
@@ -73,14 +73,14 @@ def parse_change_failure(result: Any, node: str) -> Optional[Problem]:
 
 
 def is_already_forgotten(result: Any) -> bool:
-    return "not_a_cluster_node" in _leading_atoms_of_result(result)
+    return "not_a_cluster_node" in _summarize_result_without_user_data(result)
 
 
 def data_loss_failure(queues: Sequence[str]) -> Failed:
     return Failed(f"{abbreviate_names(queues)} would now be lost with it, and policy.accept_loss does not allow that")
 
 
-def _leading_atoms_of_result(result: Any) -> list[str]:
+def _summarize_result_without_user_data(result: Any) -> list[str]:
     """Return the first atoms of a script's result, for use in a message. Other terms could contain user data."""
     found: list[str] = []
     rest: list[Any] = [result]

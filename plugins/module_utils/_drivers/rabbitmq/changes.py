@@ -20,8 +20,8 @@ from ..common.polling import poll_until
 from .change_results import Problem, data_loss_failure, is_already_forgotten, parse_change_failure
 from .cluster_queries import ClusterQueries
 from .generated_scripts import ADD_REPLICAS, CLEAR_PENDING_REPLICAS, FORGET, FORGET_EMPTIED, JOIN, REMOVE_REPLICAS
-from .layout import ClusterGrouping
-from .replies import KHEPRI, RUNNING, RabbitView
+from .layout import NodesGroupedByCluster
+from .replies import KHEPRI, RUNNING, RabbitNodeStatus
 from .script_parts import build_script_call, seconds_to_milliseconds
 
 _CHANGE = 300.0
@@ -47,26 +47,28 @@ class MembershipChanger:
         self._grow = grow
         self._may_lose = may_lose
 
-    async def perform_action(self, action: Action, layout: ClusterGrouping) -> Outcome:
+    async def perform_action(self, action: Action, layout: NodesGroupedByCluster) -> Outcome:
         """Perform one planned action. The caller then verifies the result on all members.
 
         :param layout: the nodes of the last observation, grouped into clusters.
         :raises BadRpc: a script failed on a member.
         :raises UnreachableError: a member did not respond to a call.
         """
-        member = layout.views_reported_by_confirmed_members.get(str(action.observer))
+        member = layout.statuses_of_confirmed_members.get(str(action.observer))
         if not member or not all(
-            map(self._members.is_responding, {member.observer, action.node} & layout.responding_node_views.keys())
+            map(
+                self._members.is_responding, {member.observer, action.node} & layout.statuses_of_responding_nodes.keys()
+            )
         ):
             return Failed(f"{action.observer} or {action.node} no longer responds")
         return await (self._remove_member if action.kind == PRUNE else self._add_node_to_cluster)(
             action.node, member, layout
         )
 
-    async def _add_node_to_cluster(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Outcome:
-        joins = node not in layout.views_reported_by_confirmed_members
+    async def _add_node_to_cluster(self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster) -> Outcome:
+        joins = node not in layout.statuses_of_confirmed_members
         if joins:
-            problem = await self._forget_other_wiped_members(node, member, layout)
+            problem = await self._forget_other_members_that_lost_disks(node, member, layout)
             problem = problem or await self._join_cluster(node, member, layout)
             if problem:
                 return problem
@@ -82,7 +84,9 @@ class MembershipChanger:
             return Done()
         return Pending("some queues or streams have no working replica on it yet", "replicating", is_change=joins)
 
-    async def _join_cluster(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Optional[Problem]:
+    async def _join_cluster(
+        self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster
+    ) -> Optional[Problem]:
         # RabbitMQ resets the node even if the member that it should join does not run.
         if (await self._read_view(member.observer)).state != RUNNING:
             return Failed(f"RabbitMQ no longer runs on {member.observer}")
@@ -97,12 +101,14 @@ class MembershipChanger:
             layout.running_member_names,
             seed=Atom(member.observer),
             is_listed=node in member.peers and member.store != KHEPRI,
-            compared=list(layout.responding_node_views[node].fingerprints),
+            compared=list(layout.statuses_of_responding_nodes[node].fingerprints),
             timeout=_WAIT,
         )
         return parse_change_failure(result, node)
 
-    async def _remove_replicas(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Optional[Problem]:
+    async def _remove_replicas(
+        self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster
+    ) -> Optional[Problem]:
         """Remove a node from the replica lists of the queues whose data the node has lost."""
         store = Atom(member.store)
         result = await self._run_change_script(
@@ -110,8 +116,8 @@ class MembershipChanger:
         )
         return parse_change_failure(result, member.observer)
 
-    async def _forget_other_wiped_members(
-        self, node: str, member: RabbitView, layout: ClusterGrouping
+    async def _forget_other_members_that_lost_disks(
+        self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster
     ) -> Optional[Problem]:
         """Remove all other members that lost their disks, because Mnesia would confuse the joining node with them."""
         for other in sorted(layout.wiped_members - {node}) if member.store != KHEPRI else ():
@@ -122,7 +128,9 @@ class MembershipChanger:
                 )
         return None
 
-    async def _forget_wiped_member(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Optional[Problem]:
+    async def _forget_wiped_member(
+        self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster
+    ) -> Optional[Problem]:
         view = await self._read_view(node)
         if view.state != RUNNING or view.peers:
             return Failed("it has stopped or joined a cluster since it was read")
@@ -137,7 +145,7 @@ class MembershipChanger:
         result = await self._run_change_script(member.observer, FORGET_EMPTIED, node, layout.running_member_names)
         return None if is_already_forgotten(result) else parse_change_failure(result, member.observer)
 
-    async def _remove_member(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Outcome:
+    async def _remove_member(self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster) -> Outcome:
         lost = await self._queries.find_queues_at_risk(member, layout.running_member_names, node)
         problem = self._check_for_data_loss(lost)
         if problem:
@@ -148,7 +156,7 @@ class MembershipChanger:
             node,
             layout.running_member_names,
             store=Atom(member.store),
-            is_running=node in layout.responding_node_views,
+            is_running=node in layout.statuses_of_responding_nodes,
             accepted_loss=[queue.encode() for queue in lost],
             timeout=_WAIT,
         )
@@ -164,8 +172,8 @@ class MembershipChanger:
         unaccepted = [queue for queue in lost if not self._may_lose(queue)]
         return data_loss_failure(unaccepted) if unaccepted else None
 
-    async def _read_view(self, node: str) -> RabbitView:
-        return cast(RabbitView, await self._members.try_read_view(Node(node)))
+    async def _read_view(self, node: str) -> RabbitNodeStatus:
+        return cast(RabbitNodeStatus, await self._members.try_read_peer_list(Node(node)))
 
     async def _run_change_script(self, on: str, script: str, node: str, members: frozenset[str], **inputs: Any) -> Any:
         """Run a script on the broker ``on`` to change ``node``, while holding a lock on all ``members``."""

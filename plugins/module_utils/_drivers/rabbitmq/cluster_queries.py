@@ -15,9 +15,9 @@ from ..common.beam.members import BeamMembers
 from .generated_scripts import AT_RISK, CLUSTER_DEFINITIONS, PROBE_NODE, PROVE_QUORUM, REPLICA_STATUS
 from .replies import (
     Definition,
-    RabbitView,
+    RabbitNodeStatus,
     ReplicaStatus,
-    add_reachable_peers_to_view,
+    add_reachable_peers_to_status,
     parse_definitions,
     parse_queue_names,
     parse_replica_status,
@@ -40,19 +40,19 @@ class ClusterQueries:
         self._members = members
         self._config = config
 
-    async def probe_reachable_peers(self, member: RabbitView, running: AbstractSet[str]) -> RabbitView:
+    async def probe_reachable_peers(self, member: RabbitNodeStatus, running: AbstractSet[str]) -> RabbitNodeStatus:
         """Make a member call its peers, and return the member's status with the peers that it reached."""
         seconds = self._config["timeout"]
         inputs = {"nodes": running, "store": Atom(member.store), "timeout": seconds_to_milliseconds(seconds)}
         call = build_script_call(PROVE_QUORUM, "the quorum check", **inputs)
-        return add_reachable_peers_to_view(member, await self._call_member(member, call, seconds))
+        return add_reachable_peers_to_status(member, await self._call_member(member, call, seconds))
 
-    async def read_definitions(self, member: RabbitView) -> frozenset[Definition]:
+    async def read_definitions(self, member: RabbitNodeStatus) -> frozenset[Definition]:
         call = build_script_call(CLUSTER_DEFINITIONS, "the query for definitions")
         return parse_definitions(await self._call_member(member, call, LISTING_TIME))
 
     async def find_queues_at_risk(
-        self, member: RabbitView, running: AbstractSet[str], node: str, is_emptied: bool = False
+        self, member: RabbitNodeStatus, running: AbstractSet[str], node: str, is_emptied: bool = False
     ) -> tuple[str, ...]:
         """Return the queues and streams that would lose their last replica or their quorum if a node were removed.
 
@@ -64,19 +64,19 @@ class ClusterQueries:
         return parse_queue_names(await self._call_member(member, call, LISTING_TIME))
 
     async def replica_status(
-        self, member: RabbitView, running: AbstractSet[str], nodes: AbstractSet[str]
+        self, member: RabbitNodeStatus, running: AbstractSet[str], nodes: AbstractSet[str]
     ) -> ReplicaStatus:
         """Return which of ``nodes`` need replicas, and which replicas cannot vote."""
         inputs = {"nodes": nodes, "members": running, "store": Atom(member.store), "grow": self._config["grow"]}
         call = build_script_call(REPLICA_STATUS, "the query for replicas", **inputs)
         return parse_replica_status(await self._call_member(member, call, LISTING_TIME))
 
-    async def is_node_gone(self, member: RabbitView, node: str) -> bool:
+    async def is_node_gone(self, member: RabbitNodeStatus, node: str) -> bool:
         """Make a member probe a node's host, and return True if the host confirms that the node is not running."""
         call = build_host_probe_call(node, self._config["port"], self._config["epmd_port"], HOST_TIMEOUT)
         return bool(await self._call_member(member, call, 2 * HOST_TIMEOUT) == "gone")
 
-    async def _call_member(self, member: RabbitView, call: RemoteCall, extra: float = 0.0) -> Any:
+    async def _call_member(self, member: RabbitNodeStatus, call: RemoteCall, extra: float = 0.0) -> Any:
         try:
             return await self._members.call_member(member.observer, call, extra)
         except BadRpc as error:

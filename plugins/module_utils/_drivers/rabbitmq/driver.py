@@ -19,7 +19,7 @@ from ..._model.observation import Observation, Unreachable
 from ..._model.options import DriverOptions, Option, Topology
 from ..._model.outcomes import Failed, Outcome, Unknown
 from ..._model.readiness import Readiness
-from ..._rules.tables.holds_data import DataTableRules
+from ..._rules.tables.holds_data import VotingWithReplicatedDataRules
 from ..base import NOT_QUERIED, max_undesired_members_to_query
 from ..common.beam.driver import BEAM_OPTIONS, check_transport_fits_strategy, warn_of_overridden_ports
 from ..common.beam.members import BeamMembers
@@ -31,7 +31,7 @@ from .changes import MembershipChanger
 from .cluster_queries import ClusterQueries
 from .maintenance import drain_node, read_readiness, revive_node
 from .observe import ClusterObserver
-from .replies import RUNNING, RabbitView
+from .replies import RUNNING, RabbitNodeStatus
 from .script_parts import describe_script_failure
 from .view import RabbitQuery
 
@@ -49,7 +49,7 @@ OPTIONS = DriverOptions(
 class RabbitReport(MemberReport):
     """One RabbitMQ node's report about itself and its cluster. The node name serves as the member id."""
 
-    view: RabbitView = RabbitView("", frozenset())  # noqa: RUF009 - it is immutable
+    view: RabbitNodeStatus = RabbitNodeStatus("", frozenset())  # noqa: RUF009 - it is immutable
 
 
 class RabbitDriver(TableDriver[RabbitReport]):
@@ -58,7 +58,7 @@ class RabbitDriver(TableDriver[RabbitReport]):
 
     def __init__(self, topology: Topology) -> None:
         policy, config = topology.policy, topology.driver_config
-        rules = DataTableRules(
+        rules = VotingWithReplicatedDataRules(
             reversible=False,
             min_tolerance=policy.min_tolerance,
             drain=policy.drain,
@@ -73,7 +73,7 @@ class RabbitDriver(TableDriver[RabbitReport]):
         self._changes = MembershipChanger(self._beam, queries, config["grow"], rules.accepts_data_loss)
 
     async def read_member(self, node: Node) -> RabbitReport:
-        view = cast(RabbitView, await self._beam.read_view_or_disconnect(node))
+        view = cast(RabbitNodeStatus, await self._beam.read_peer_list_or_disconnect(node))
         members = sorted(view.members) if view.state == RUNNING else ()
         return RabbitReport(node.name, tuple(Member(name, name) for name in members), view=view)
 
@@ -93,13 +93,13 @@ class RabbitDriver(TableDriver[RabbitReport]):
         A member's id is its node name. A member counts as dead only if a probe of its host shows that it is not
         running.
         """
-        reports, failures = await self._read_with_peers(desired, in_scope)
+        reports, failures = await self._read_desired_nodes_and_their_peers(desired, in_scope)
         self._beam.close_connections_except(reports.keys())
         views = {name: report.view for name, report in reports.items()}
         observation = await self._observer.add_member_table(views, failures, frozenset(node.name for node in desired))
         nodes = {node.name: node for node in desired}
         entries = observation.member_table.entries if observation.member_table else ()
-        self.store_reports(
+        self.store_member_list_and_reports(
             [Member(entry.id, entry.name) for entry in entries],
             {name: (nodes.get(name, Node(name)), reports[name]) for name in observation.views},
         )
@@ -121,7 +121,7 @@ class RabbitDriver(TableDriver[RabbitReport]):
     async def close(self) -> None:
         await self._beam.close()
 
-    async def _read_with_peers(
+    async def _read_desired_nodes_and_their_peers(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool]
     ) -> tuple[dict[str, RabbitReport], dict[str, Unreachable]]:
         """Read the desired nodes and the in-scope members that they list.
@@ -134,7 +134,9 @@ class RabbitDriver(TableDriver[RabbitReport]):
         undesired: list[str] = []
 
         async def read_nodes(nodes: Sequence[Node]) -> None:
-            await self._beam.prepare_queries([node for node in nodes if not self.has_timed_out(node)], names)
+            await self._beam.build_query_and_look_up_ports(
+                [node for node in nodes if not self.has_timed_out(node)], names
+            )
             await asyncio.gather(*map(read_node_and_peers, nodes))
 
         async def read_node_and_peers(node: Node) -> None:

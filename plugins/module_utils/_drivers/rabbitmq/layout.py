@@ -10,13 +10,13 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Mapping, Optional
 
-from .replies import Definition, RabbitView
+from .replies import Definition, RabbitNodeStatus
 
-Views = Mapping[str, RabbitView]
+Views = Mapping[str, RabbitNodeStatus]
 
 
 @dataclass(frozen=True)
-class ClusterGrouping:
+class NodesGroupedByCluster:
     """The running RabbitMQ nodes, grouped into the managed (main) cluster and the nodes outside it.
 
     ``responding``: the status and member list of each running node; never empty.
@@ -38,66 +38,64 @@ class ClusterGrouping:
         )
 
     @cached_property
-    def responding_node_views(self) -> Views:
+    def statuses_of_responding_nodes(self) -> Views:
         """The status and member list of each responding node, except nodes that the cluster has already removed."""
         return {name: view for name, view in sorted(self.responding.items()) if name not in self.forgotten_nodes}
 
     @cached_property
-    def main_cluster_view(self) -> RabbitView:
+    def status_of_main_cluster_representative(self) -> RabbitNodeStatus:
         """The status and member list of the node that represents the managed (main) cluster.
 
         If all nodes are standalone, the others will join this node and lose their contents. A node with data is
         therefore preferred, and then the node with the most definitions (users, policies and so on).
         """
         return max(
-            self.responding_node_views.values(),
+            self.statuses_of_responding_nodes.values(),
             key=lambda view: (_main_cluster_rank(view), 0 if view.peers else len(view.definitions or ())),
         )
 
     @cached_property
-    def views_reported_by_self_declared_members(self) -> Views:
+    def statuses_of_self_declared_members(self) -> Views:
         """The status and member list of each node that considers itself a member of the managed cluster.
 
         In a healthy cluster all these lists are equal.
         """
-        main = self.main_cluster_view
+        main = self.status_of_main_cluster_representative
         return {
             name: view
-            for name, view in self.responding_node_views.items()
+            for name, view in self.statuses_of_responding_nodes.items()
             if view is main or (view.peers and is_same_cluster(view, main))
         }
 
     @cached_property
-    def views_reported_by_confirmed_members(self) -> Views:
+    def statuses_of_confirmed_members(self) -> Views:
         """The status and member list of each confirmed member.
 
         A member is confirmed if it and the node that represents the managed cluster list each other.
         """
-        main = self.main_cluster_view
+        main = self.status_of_main_cluster_representative
         return {
             name: view
-            for name, view in self.views_reported_by_self_declared_members.items()
+            for name, view in self.statuses_of_self_declared_members.items()
             if name in main.members and main.observer in view.members
         }
 
     @cached_property
     def cluster_id(self) -> str:
         """The cluster ID that most members report."""
-        return Counter(view.cluster_id for view in self.views_reported_by_confirmed_members.values()).most_common(1)[0][
-            0
-        ]
+        return Counter(view.cluster_id for view in self.statuses_of_confirmed_members.values()).most_common(1)[0][0]
 
     @cached_property
     def running_member_names(self) -> frozenset[str]:
-        return frozenset(self.views_reported_by_confirmed_members)
+        return frozenset(self.statuses_of_confirmed_members)
 
     @cached_property
-    def views_reported_by_non_members(self) -> Views:
+    def statuses_of_non_members(self) -> Views:
         """The status and member list of each node that is standalone or belongs to another cluster."""
         return {
             name: view
-            for name, view in self.responding_node_views.items()
-            if name not in self.views_reported_by_self_declared_members
+            for name, view in self.statuses_of_responding_nodes.items()
+            if name not in self.statuses_of_self_declared_members
         }
 
     @cached_property
@@ -105,12 +103,12 @@ class ClusterGrouping:
         """The members that lost their disks: the cluster still lists them, but they now run as standalone nodes."""
         return frozenset(
             name
-            for name, view in self.views_reported_by_non_members.items()
-            if name in self.main_cluster_view.peers and not view.peers
+            for name, view in self.statuses_of_non_members.items()
+            if name in self.status_of_main_cluster_representative.peers and not view.peers
         )
 
     @cached_property
-    def view_from_equally_ranked_cluster(self) -> Optional[RabbitView]:
+    def status_of_node_in_rival_cluster(self) -> Optional[RabbitNodeStatus]:
         """The status of a node whose cluster ties with the managed cluster, or None if there is no tie.
 
         Two clusters tie if they have the same size, and both or neither hold data. A standalone node that could join
@@ -118,19 +116,21 @@ class ClusterGrouping:
         """
         equal = (
             view
-            for view in self.views_reported_by_non_members.values()
-            if _main_cluster_rank(view) == _main_cluster_rank(self.main_cluster_view)
+            for view in self.statuses_of_non_members.values()
+            if _main_cluster_rank(view) == _main_cluster_rank(self.status_of_main_cluster_representative)
         )
         return next(
             (view for view in equal if view.peers or view.data or self.definitions_missing_from_cluster(view)), None
         )
 
-    def definitions_missing_from_cluster(self, lone: RabbitView) -> frozenset[Definition]:
+    def definitions_missing_from_cluster(self, lone: RabbitNodeStatus) -> frozenset[Definition]:
         """Return a standalone node's definitions, such as users, that are missing or different in the cluster."""
-        return (lone.definitions or frozenset()) - (self.main_cluster_view.definitions or frozenset())
+        return (lone.definitions or frozenset()) - (
+            self.status_of_main_cluster_representative.definitions or frozenset()
+        )
 
 
-def is_same_cluster(one: RabbitView, other: RabbitView) -> bool:
+def is_same_cluster(one: RabbitNodeStatus, other: RabbitNodeStatus) -> bool:
     """Return True if two nodes belong to the same cluster.
 
     Nodes that list each other always do, even if their cluster IDs differ, as happens when Khepri takes back a node
@@ -146,28 +146,28 @@ def is_same_cluster(one: RabbitView, other: RabbitView) -> bool:
     return bool(one.peers and other.peers)
 
 
-def peers_that_list_each_other(view: RabbitView, views: Views) -> frozenset[str]:
+def peers_that_list_each_other(view: RabbitNodeStatus, views: Views) -> frozenset[str]:
     """Return those peers of a node that respond, are in the same cluster, and list the node in return."""
     peers = (views[name] for name in view.peers & views.keys())
     return frozenset(peer.observer for peer in peers if view.observer in peer.peers and is_same_cluster(view, peer))
 
 
-def is_majority(view: RabbitView, peers: frozenset[str]) -> bool:
+def is_majority(view: RabbitNodeStatus, peers: frozenset[str]) -> bool:
     """Return True if a node and these peers are more than half of the node's member list."""
     return 2 * (len(peers) + 1) > len(view.members)
 
 
-def has_quorum(view: RabbitView) -> bool:
+def has_quorum(view: RabbitNodeStatus) -> bool:
     """Return True if the node's quorum check reached a majority of the members and, with Khepri, the leader."""
     return view.has_leader and is_majority(view, view.reached or frozenset())
 
 
-def is_cut_off_from_majority(view: RabbitView) -> bool:
+def is_cut_off_from_majority(view: RabbitNodeStatus) -> bool:
     """Return True if the driver reaches a majority of the node's cluster, but the node itself does not."""
     return view.reached is not None and not has_quorum(view)
 
 
-def may_hold_queue_data(view: RabbitView) -> bool:
+def may_hold_queue_data(view: RabbitNodeStatus) -> bool:
     """Return True if the node may hold messages.
 
     A standalone node reports this directly. A cluster member may hold messages unless its cluster is known to have no
@@ -178,6 +178,6 @@ def may_hold_queue_data(view: RabbitView) -> bool:
     return view.definitions is None or any(one.kind in ("queue", "stream") for one in view.definitions)
 
 
-def _main_cluster_rank(view: RabbitView) -> tuple[bool, int]:
+def _main_cluster_rank(view: RabbitNodeStatus) -> tuple[bool, int]:
     """Return the sort key for choosing the managed cluster: clusters with data rank first, then larger clusters."""
     return may_hold_queue_data(view), len(view.members)

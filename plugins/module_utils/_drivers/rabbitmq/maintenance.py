@@ -14,7 +14,7 @@ from ..._model.observation import Observation
 from ..._model.readiness import Readiness, ReplicaGroup
 from ..common.beam.members import BeamMembers
 from .generated_scripts import CURRENT_REPLICAS, DRAIN, REVIVE
-from .replies import RabbitView
+from .replies import RabbitNodeStatus
 from .script_parts import build_script_call, describe_script_failure, seconds_to_milliseconds
 
 _REPLICA_TIMEOUT = 1.0
@@ -30,7 +30,7 @@ async def read_readiness(members: BeamMembers, observation: Observation) -> Read
     running = table.running_member_names.intersection(observation.views) if table else frozenset()
     if not running:
         return Readiness()
-    views = cast(Mapping[str, RabbitView], observation.views)
+    views = cast(Mapping[str, RabbitNodeStatus], observation.views)
     marked = frozenset(name for name in running if views[name].drained)
     member = min(running - marked or running)
     inputs = {

@@ -12,7 +12,7 @@ from itertools import groupby
 from typing import Collection, Iterable, Iterator, Optional
 
 from ..._model.names import abbreviate_names
-from .replies import Definition, RabbitView, ReplicaProblem
+from .replies import Definition, RabbitNodeStatus, ReplicaProblem
 
 GUIDE = "docs/docsite/rst/rabbitmq.rst"
 
@@ -46,7 +46,7 @@ def restore_quorum_advice(absent: frozenset[str], emptied: frozenset[str]) -> st
     )
 
 
-def why_rabbitmq_is_not_running(view: RabbitView) -> str:
+def why_rabbitmq_is_not_running(view: RabbitNodeStatus) -> str:
     """Explain why RabbitMQ does not run on an Erlang node that responds."""
     peers = f" ({abbreviate_names(view.peers)})" if view.peers else ""
     if_gone = f'If they are gone for good, see "Most members are gone" in {GUIDE}'
@@ -87,7 +87,7 @@ def describe_loss_on_join(
     )
 
 
-def describe_other_cluster(view: RabbitView, main: RabbitView, is_empty: bool) -> str:
+def describe_other_cluster(view: RabbitNodeStatus, main: RabbitNodeStatus, is_empty: bool) -> str:
     """Explain why a node that belongs to another cluster is not added."""
     start = f"it is in another cluster, with {abbreviate_names(view.peers)}, and clusters are never merged"
     if is_empty:
@@ -98,14 +98,14 @@ def describe_other_cluster(view: RabbitView, main: RabbitView, is_empty: bool) -
     return f'{start}. See "Two clusters" in {GUIDE}'
 
 
-def describe_tied_clusters(main: RabbitView, rival: RabbitView) -> str:
+def describe_tied_clusters(main: RabbitNodeStatus, rival: RabbitNodeStatus) -> str:
     return (
         f"{main.observer} and {rival.observer} are in separate clusters of the same size, and each would lose "
         f'something by joining the other. See "Two clusters" in {GUIDE}'
     )
 
 
-def describe_disagreement(one: RabbitView, other: RabbitView) -> Optional[str]:
+def describe_disagreement(one: RabbitNodeStatus, other: RabbitNodeStatus) -> Optional[str]:
     """Describe how two running members disagree about the cluster, or return None if they agree."""
     names, advice = f"{one.observer} and {other.observer}", f'If this lasts, see "Partitions" in {GUIDE}'
     if one.members != other.members:

@@ -20,8 +20,8 @@ from ..._model.options import Topology
 from ..base import ConnectionPhase
 from . import messages
 from .cluster_queries import HOST_TIMEOUT, ClusterQueries
-from .layout import ClusterGrouping, Views, has_quorum, is_majority, peers_that_list_each_other
-from .replies import RUNNING, Definition, RabbitView, ReplicaStatus
+from .layout import NodesGroupedByCluster, Views, has_quorum, is_majority, peers_that_list_each_other
+from .replies import RUNNING, Definition, RabbitNodeStatus, ReplicaStatus
 from .table_builder import DepartingMember, build_member_table, find_change_blocker
 
 _WITNESSES = 2
@@ -39,7 +39,7 @@ class ClusterObserver:
     """
 
     def __init__(self, queries: ClusterQueries, topology: Topology, phases: Sequence[ConnectionPhase]) -> None:
-        self.layout: Optional[ClusterGrouping] = None
+        self.layout: Optional[NodesGroupedByCluster] = None
         self._queries = queries
         self._port = topology.driver_config["port"]
         self._epmd_port: int = topology.driver_config["epmd_port"]
@@ -67,16 +67,18 @@ class ClusterObserver:
         proved = await asyncio.gather(
             *(self._check_quorum_by_calling_peers(view, running) for view in running.values())
         )
-        self.layout = layout = await self._add_cluster_definitions(ClusterGrouping(dict(zip(running, proved))))
+        self.layout = layout = await self._add_cluster_definitions(NodesGroupedByCluster(dict(zip(running, proved))))
         forgotten = layout.forgotten_nodes.union(
-            name for name, view in inactive.items() if _has_stale_member_list(view, layout.main_cluster_view)
+            name
+            for name, view in inactive.items()
+            if _has_stale_member_list(view, layout.status_of_main_cluster_representative)
         )
         unreachable.update(dict.fromkeys(forgotten, Unreachable(messages.FORGOTTEN)))
 
         # A member that was not read, such as one outside policy.scope, may still run replicas.
-        unread = layout.main_cluster_view.members - views.keys() - failures.keys()
+        unread = layout.status_of_main_cluster_representative.members - views.keys() - failures.keys()
         hosts = unread | _nodes_reached_by_main_cluster(layout)
-        leaving = sorted((layout.main_cluster_view.members - desired) | layout.wiped_members)
+        leaving = sorted((layout.status_of_main_cluster_representative.members - desired) | layout.wiped_members)
         departing = asyncio.gather(
             *(self._assess_departing_member(name, layout, hosts, unreachable) for name in leaving)
         )
@@ -84,7 +86,7 @@ class ClusterObserver:
         table = build_member_table(layout, desired, dict(zip(leaving, found)), replicas, forgotten)
         return Observation(_mark_non_members_down(layout), unreachable, table)
 
-    async def _check_quorum_by_calling_peers(self, view: RabbitView, views: Views) -> RabbitView:
+    async def _check_quorum_by_calling_peers(self, view: RabbitNodeStatus, views: Views) -> RabbitNodeStatus:
         """Check a member's quorum by making it call its peers, unless too few peers respond to the driver."""
         peers = peers_that_list_each_other(view, views)
         if not peers or not is_majority(view, peers):
@@ -94,49 +96,52 @@ class ClusterObserver:
         except UnreachableError:
             return replace(view, reached=frozenset())
 
-    async def _add_cluster_definitions(self, layout: ClusterGrouping) -> ClusterGrouping:
+    async def _add_cluster_definitions(self, layout: NodesGroupedByCluster) -> NodesGroupedByCluster:
         """Read each cluster's definitions (users, policies and so on) if a decision depends on them.
 
         They are needed to choose between two clusters, and to check that a standalone node loses nothing by joining.
         """
-        views = layout.responding_node_views.values()
+        views = layout.statuses_of_responding_nodes.values()
         clusters = {(view.cluster_id, view.members): view for view in views if view.peers}
         if len(clusters) < 2 and not any(view.data or view.definitions for view in views):
             return layout
         known = dict(zip(clusters, await asyncio.gather(*map(self._read_definitions, clusters.values()))))
-        return ClusterGrouping(
+        return NodesGroupedByCluster(
             {
                 name: replace(view, definitions=known.get((view.cluster_id, view.members), view.definitions))
                 for name, view in layout.responding.items()
             }
         )
 
-    async def _read_definitions(self, member: RabbitView) -> Optional[frozenset[Definition]]:
+    async def _read_definitions(self, member: RabbitNodeStatus) -> Optional[frozenset[Definition]]:
         try:
             return await self._queries.read_definitions(member)
         except UnreachableError:
             return None
 
     async def _read_replica_status(
-        self, layout: ClusterGrouping, hosts: frozenset[str], desired: frozenset[str]
+        self, layout: NodesGroupedByCluster, hosts: frozenset[str], desired: frozenset[str]
     ) -> ReplicaStatus:
         """Query the state of the replicas of quorum queues and streams.
 
         The query is skipped for a standalone node whose queues are all idle, because no other node has replicas.
         """
-        if not layout.main_cluster_view.peers and not layout.main_cluster_view.data:
+        if (
+            not layout.status_of_main_cluster_representative.peers
+            and not layout.status_of_main_cluster_representative.data
+        ):
             return ReplicaStatus()
         try:
             return await self._queries.replica_status(
-                layout.main_cluster_view, hosts, desired & layout.running_member_names
+                layout.status_of_main_cluster_representative, hosts, desired & layout.running_member_names
             )
         except UnreachableError as error:
             return ReplicaStatus(error=error.reason)
 
     async def _assess_departing_member(
-        self, name: str, layout: ClusterGrouping, hosts: frozenset[str], unreachable: Mapping[str, Unreachable]
+        self, name: str, layout: NodesGroupedByCluster, hosts: frozenset[str], unreachable: Mapping[str, Unreachable]
     ) -> DepartingMember:
-        witnesses = [view for view in layout.views_reported_by_confirmed_members.values() if name in view.peers]
+        witnesses = [view for view in layout.statuses_of_confirmed_members.values() if name in view.peers]
         if not witnesses:
             return DepartingMember("no other member responds")
         try:
@@ -154,7 +159,7 @@ class ClusterObserver:
         return DepartingMember(await self._why_member_may_be_alive(name, unreachable.get(name), witnesses), only)
 
     async def _why_member_may_be_alive(
-        self, name: str, why: Optional[Unreachable], witnesses: Sequence[RabbitView]
+        self, name: str, why: Optional[Unreachable], witnesses: Sequence[RabbitNodeStatus]
     ) -> str:
         """Return why an unresponsive member may still be alive, or an empty string if it is known to be down."""
         for witness in witnesses:
@@ -189,14 +194,14 @@ class ClusterObserver:
             return False
         return not self._port or await _is_host_up(name.partition("@")[2], self._epmd_port)
 
-    async def _does_member_confirm_node_is_gone(self, witness: RabbitView, name: str) -> bool:
+    async def _does_member_confirm_node_is_gone(self, witness: RabbitNodeStatus, name: str) -> bool:
         try:
             return await self._queries.is_node_gone(witness, name)
         except UnreachableError:
             return False
 
 
-def _has_stale_member_list(inactive: RabbitView, main: RabbitView) -> bool:
+def _has_stale_member_list(inactive: RabbitNodeStatus, main: RabbitNodeStatus) -> bool:
     """Return True if a stopped or booting node was removed from the cluster, but still lists members of it.
 
     The removal is trusted only if the cluster has a quorum.
@@ -205,21 +210,21 @@ def _has_stale_member_list(inactive: RabbitView, main: RabbitView) -> bool:
     return bool(was_forgotten and inactive.state in ("stopped", "booting") and inactive.peers & main.members)
 
 
-def _nodes_reached_by_main_cluster(layout: ClusterGrouping) -> frozenset[str]:
-    main = layout.main_cluster_view
+def _nodes_reached_by_main_cluster(layout: NodesGroupedByCluster) -> frozenset[str]:
+    main = layout.status_of_main_cluster_representative
     return layout.running_member_names if main.reached is None else main.reached | {main.observer}
 
 
-def _mark_non_members_down(layout: ClusterGrouping) -> Views:
+def _mark_non_members_down(layout: NodesGroupedByCluster) -> Views:
     """Return the member lists, marking as down each listed member that now runs outside the cluster.
 
     An example is a member that lost its disk and now runs alone under its old name.
     """
     return {
-        name: replace(view, down=view.down | view.peers.intersection(layout.views_reported_by_non_members))
-        if name in layout.views_reported_by_self_declared_members
+        name: replace(view, down=view.down | view.peers.intersection(layout.statuses_of_non_members))
+        if name in layout.statuses_of_self_declared_members
         else view
-        for name, view in layout.responding_node_views.items()
+        for name, view in layout.statuses_of_responding_nodes.items()
     }
 
 

@@ -68,7 +68,7 @@ class ReplicaStatus:
 
 
 @dataclass(frozen=True)
-class RabbitView(View):
+class RabbitNodeStatus(View):
     """The status and member list that one RabbitMQ node reported.
 
     ``state``: whether RabbitMQ is running, or else why not. A node that is not running reports at most its peers.
@@ -105,10 +105,10 @@ class RabbitView(View):
         return ".".join(self.version.split(".")[:2])
 
 
-def parse_node_status(observer: str, answer: Any) -> RabbitView:
+def parse_node_status(observer: str, answer: Any) -> RabbitNodeStatus:
     """Parse the reply of ``node_status.erl``."""
     if _is_tuple(answer, 2) and answer[0] in INACTIVE_STATES:
-        view = RabbitView(observer, parse_node_names(answer[1], "its list of members") - {observer})
+        view = RabbitNodeStatus(observer, parse_node_names(answer[1], "its list of members") - {observer})
         return replace(view, state=str(answer[0]))
     if not _is_tuple(answer, 8):
         raise UnreachableError("its reply to the status query is malformed")
@@ -116,7 +116,7 @@ def parse_node_status(observer: str, answer: Any) -> RabbitView:
     peers = parse_node_names(members, "its list of members") - {observer}
     # Mnesia also reports a partition from a node that it has forgotten.
     partitions = None if partitioned == "unknown" else parse_node_names(partitioned, "its list of partitions") & peers
-    return RabbitView(
+    return RabbitNodeStatus(
         observer=observer,
         peers=peers,
         down=peers - parse_node_names(running, "its list of running members"),
@@ -129,7 +129,7 @@ def parse_node_status(observer: str, answer: Any) -> RabbitView:
     )
 
 
-def add_standalone_node_contents_to_view(view: RabbitView, answer: Any) -> RabbitView:
+def add_standalone_node_data_to_status(view: RabbitNodeStatus, answer: Any) -> RabbitNodeStatus:
     """Add a standalone node's data and definitions, as returned by ``lone_node_contents.erl``, to its status."""
     if answer == "joined":
         raise UnreachableError("it joined a cluster while it was being read")
@@ -141,7 +141,7 @@ def add_standalone_node_contents_to_view(view: RabbitView, answer: Any) -> Rabbi
     return replace(view, data=data, definitions=parse_definitions(answer[1]), fingerprints=tuple(answer[2]))
 
 
-def add_reachable_peers_to_view(view: RabbitView, answer: Any) -> RabbitView:
+def add_reachable_peers_to_status(view: RabbitNodeStatus, answer: Any) -> RabbitNodeStatus:
     """Add the result of the quorum check ``prove_quorum.erl`` to a member's status."""
     if not _is_tuple(answer, 2):
         raise UnreachableError("its proof of a quorum is malformed")

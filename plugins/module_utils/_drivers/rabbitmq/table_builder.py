@@ -16,8 +16,8 @@ from ..._model.names import abbreviate_names
 from ..._model.reasons import Reason
 from ..common.beam.table_systems import RABBITMQ
 from . import messages
-from .layout import ClusterGrouping, has_quorum, is_cut_off_from_majority, may_hold_queue_data
-from .replies import MNESIA, RabbitView, ReplicaStatus
+from .layout import NodesGroupedByCluster, has_quorum, is_cut_off_from_majority, may_hold_queue_data
+from .replies import MNESIA, RabbitNodeStatus, ReplicaStatus
 
 _IF_SLOW = "If the query keeps timing out, raise driver_config.timeout"
 
@@ -41,7 +41,7 @@ class ChangeBlocker(NamedTuple):
 
 
 def build_member_table(
-    layout: ClusterGrouping,
+    layout: NodesGroupedByCluster,
     desired: frozenset[str],
     departing: Mapping[str, DepartingMember],
     replicas: ReplicaStatus = ReplicaStatus(),  # noqa: B008 - it is immutable
@@ -51,13 +51,13 @@ def build_member_table(
 
     :param forgotten: the nodes, running or stopped, that the cluster has removed but that still list its members.
     """
-    main, inside = layout.main_cluster_view, layout.views_reported_by_confirmed_members
+    main, inside = layout.status_of_main_cluster_representative, layout.statuses_of_confirmed_members
     blocker = find_change_blocker(layout)
     unjoinable = {
         **dict.fromkeys(forgotten, (Reason.OTHER_CLUSTER, messages.REJOIN_FORGOTTEN)),
         **_unjoinable_nodes(layout, departing),
     }
-    joinable = frozenset(layout.views_reported_by_non_members.keys() - unjoinable.keys())
+    joinable = frozenset(layout.statuses_of_non_members.keys() - unjoinable.keys())
     return MemberTable(
         RABBITMQ.name,
         tuple(_build_table_entry(name, layout, departing.get(name)) for name in sorted(main.members)),
@@ -71,16 +71,16 @@ def build_member_table(
         faults=tuple(_describe_queue_faults(replicas, main, joinable & desired)),
         note="; ".join(_describe_minor_faults(inside.values())),
         cluster_id=layout.cluster_id,
-        established=bool(main.peers or main.data) and not layout.view_from_equally_ranked_cluster,
+        established=bool(main.peers or main.data) and not layout.status_of_node_in_rival_cluster,
         details={
             name: MemberDetails(version=view.version, holds=replicas.held.get(name)) for name, view in inside.items()
         },
     )
 
 
-def find_change_blocker(layout: ClusterGrouping) -> ChangeBlocker:
+def find_change_blocker(layout: NodesGroupedByCluster) -> ChangeBlocker:
     """Return the first reason why the member list may be wrong or must not be changed."""
-    main, inside = layout.main_cluster_view, layout.views_reported_by_confirmed_members.values()
+    main, inside = layout.status_of_main_cluster_representative, layout.statuses_of_confirmed_members.values()
     for view in inside:
         if view.table and view.table.partitions:
             return ChangeBlocker(
@@ -95,7 +95,7 @@ def find_change_blocker(layout: ClusterGrouping) -> ChangeBlocker:
         return ChangeBlocker(
             f"no member can prove a quorum: {next(_describe_network_faults(layout), 'the member lists differ')}"
         )
-    for view in layout.views_reported_by_self_declared_members.values():
+    for view in layout.statuses_of_self_declared_members.values():
         if view.members != main.members:
             return ChangeBlocker(str(messages.describe_disagreement(view, main)))
         if view.store != main.store:
@@ -108,9 +108,9 @@ def find_change_blocker(layout: ClusterGrouping) -> ChangeBlocker:
     return ChangeBlocker(partition, bool(partition))
 
 
-def _describe_network_faults(layout: ClusterGrouping) -> Iterator[str]:
+def _describe_network_faults(layout: NodesGroupedByCluster) -> Iterator[str]:
     """Describe the members that respond to the driver but cannot reach each other, most isolated member first."""
-    probed = [view for view in layout.views_reported_by_confirmed_members.values() if view.reached is not None]
+    probed = [view for view in layout.statuses_of_confirmed_members.values() if view.reached is not None]
     for view in sorted(probed, key=lambda view: len(view.reached or ())):
         unreachable_peers = (view.peers & layout.running_member_names).difference(view.reached or ())
         if unreachable_peers:
@@ -121,10 +121,10 @@ def _describe_network_faults(layout: ClusterGrouping) -> Iterator[str]:
             yield f"{view.observer} cannot reach a leader of the metadata store. If no election follows, see its log"
 
 
-def _disagreeing_nodes(layout: ClusterGrouping) -> dict[str, str]:
+def _disagreeing_nodes(layout: NodesGroupedByCluster) -> dict[str, str]:
     """Return the members that disagree with another member about which nodes are members or which are running."""
     found: dict[str, str] = {}
-    for one, other in combinations(layout.views_reported_by_self_declared_members.values(), 2):
+    for one, other in combinations(layout.statuses_of_self_declared_members.values(), 2):
         text = messages.describe_disagreement(one, other)
         if text:
             found.setdefault(one.observer, text)
@@ -133,34 +133,36 @@ def _disagreeing_nodes(layout: ClusterGrouping) -> dict[str, str]:
 
 
 def _unjoinable_nodes(
-    layout: ClusterGrouping, departing: Mapping[str, DepartingMember]
+    layout: NodesGroupedByCluster, departing: Mapping[str, DepartingMember]
 ) -> dict[str, tuple[Reason, str]]:
     """Return the responding nodes that cannot be added to the cluster, each with the reason."""
     disagreements = _disagreeing_nodes(layout)
     if disagreements:
         waiting = dict.fromkeys(
-            layout.views_reported_by_non_members, f"no node joins while {next(iter(disagreements.values()))}"
+            layout.statuses_of_non_members, f"no node joins while {next(iter(disagreements.values()))}"
         )
         return {name: (Reason.PARTITIONED, text) for name, text in {**waiting, **disagreements}.items()}
-    if layout.view_from_equally_ranked_cluster:
+    if layout.status_of_node_in_rival_cluster:
         return dict.fromkeys(
-            layout.responding_node_views,
+            layout.statuses_of_responding_nodes,
             (
                 Reason.SPLIT,
-                messages.describe_tied_clusters(layout.main_cluster_view, layout.view_from_equally_ranked_cluster),
+                messages.describe_tied_clusters(
+                    layout.status_of_main_cluster_representative, layout.status_of_node_in_rival_cluster
+                ),
             ),
         )
     refusals = {
         name: _why_node_cannot_join(view, layout, departing.get(name))
-        for name, view in layout.views_reported_by_non_members.items()
+        for name, view in layout.statuses_of_non_members.items()
     }
     return {name: refusal for name, refusal in refusals.items() if refusal}
 
 
 def _why_node_cannot_join(
-    view: RabbitView, layout: ClusterGrouping, departing: Optional[DepartingMember]
+    view: RabbitNodeStatus, layout: NodesGroupedByCluster, departing: Optional[DepartingMember]
 ) -> Optional[tuple[Reason, str]]:
-    main = layout.main_cluster_view
+    main = layout.status_of_main_cluster_representative
     if view.peers:
         return Reason.SPLIT, messages.describe_other_cluster(
             view, main, is_empty=may_hold_queue_data(main) and not may_hold_queue_data(view)
@@ -179,14 +181,14 @@ def _why_node_cannot_join(
     return None
 
 
-def _build_table_entry(name: str, layout: ClusterGrouping, departing: Optional[DepartingMember]) -> MemberEntry:
+def _build_table_entry(name: str, layout: NodesGroupedByCluster, departing: Optional[DepartingMember]) -> MemberEntry:
     entry = MemberEntry(
         name, name, SILENT, (name, name.partition("@")[2]), sole_replicas=(departing and departing.sole_replicas) or ()
     )
     command = f"rabbitmqctl forget_cluster_node {name}"
     entry = entry._replace(to_remove=f"To remove it by hand, move its queues, stop it, and run on a member: {command}")
-    if name in layout.views_reported_by_confirmed_members:
-        if is_cut_off_from_majority(layout.views_reported_by_confirmed_members[name]):
+    if name in layout.statuses_of_confirmed_members:
+        if is_cut_off_from_majority(layout.statuses_of_confirmed_members[name]):
             return entry._replace(why="it runs, and is cut off from the other members")
         return entry._replace(state=RUNS)
     if not departing:
@@ -194,7 +196,7 @@ def _build_table_entry(name: str, layout: ClusterGrouping, departing: Optional[D
     return entry._replace(state=SILENT if departing.alive else DEAD, why=departing.alive)
 
 
-def _describe_queue_faults(replicas: ReplicaStatus, main: RabbitView, joining: frozenset[str]) -> Iterator[str]:
+def _describe_queue_faults(replicas: ReplicaStatus, main: RabbitNodeStatus, joining: frozenset[str]) -> Iterator[str]:
     """Yield messages about faulty replicas of quorum queues and streams, except faults that the plan will fix."""
     if replicas.error:
         yield f"the state of the quorum queues and streams is unknown: {replicas.error}. {_IF_SLOW}"
@@ -211,7 +213,7 @@ def _describe_queue_faults(replicas: ReplicaStatus, main: RabbitView, joining: f
     yield from messages.describe_replica_faults(problems, main.version)
 
 
-def _describe_minor_faults(views: Collection[RabbitView]) -> Iterator[str]:
+def _describe_minor_faults(views: Collection[RabbitNodeStatus]) -> Iterator[str]:
     """Yield a message for resource alarms, for mixed RabbitMQ versions, and for members in maintenance mode."""
     alarms = sorted(frozenset().union(*(view.alarms for view in views)))
     if alarms:

@@ -10,16 +10,16 @@ from typing import Sequence
 from ..._erldist.calls import CallResult
 from ..._erldist.connection import NodeConnection
 from ..._erldist.terms import Atom
-from ..common.beam.query import ViewQuery
+from ..common.beam.query import PeerListQuery
 from .generated_scripts import LONE_NODE_CONTENTS, NODE_STATUS
-from .replies import RUNNING, RabbitView, add_standalone_node_contents_to_view, parse_node_status
+from .replies import RUNNING, RabbitNodeStatus, add_standalone_node_data_to_status, parse_node_status
 from .script_parts import LISTING_TIME, build_script_call, unwrap_query_result
 
 _PARTITIONS = 2000
 """Milliseconds for RabbitMQ's node monitor to report partitions."""
 
 
-class RabbitQuery(ViewQuery):
+class RabbitQuery(PeerListQuery):
     """The query that reads a RabbitMQ node's status and, for a standalone node, its data and definitions.
 
     :param timeout: the driver's timeout in seconds.
@@ -31,10 +31,10 @@ class RabbitQuery(ViewQuery):
         self.desired = desired
         self._timeout = timeout
 
-    async def build_view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> RabbitView:
+    async def build_view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> RabbitNodeStatus:
         view = parse_node_status(connection.name, unwrap_query_result(answers[0]))
         if view.peers or view.state != RUNNING:
             return view
         call = build_script_call(LONE_NODE_CONTENTS, "the query for its contents", store=Atom(view.store))
         (contents,) = await connection.call_all([call], self._timeout + LISTING_TIME)
-        return add_standalone_node_contents_to_view(view, unwrap_query_result(contents))
+        return add_standalone_node_data_to_status(view, unwrap_query_result(contents))

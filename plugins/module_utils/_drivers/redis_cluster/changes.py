@@ -18,7 +18,7 @@ from ..._model.member_table import MemberTable
 from ..._model.nodes import Node
 from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from ..._model.shards import Migration, describe_slots, format_slot_ranges, slot_count, slot_list, slot_ranges
-from ..._rules.base import is_loss_accepted
+from ..._rules.base import is_data_loss_accepted
 from ..._rules.tables.placement import (
     SlotMove,
     assign_replicas_to_primaries,
@@ -27,7 +27,7 @@ from ..._rules.tables.placement import (
     next_draining_move,
     next_rebalancing_move,
 )
-from ..._rules.tables.sharded import ShardedRules, empty_primaries, get_shard_map, remaining_primaries
+from ..._rules.tables.sharded import ShardedRules, empty_primaries, get_shard_map, primaries_that_may_take_over_slots
 from ..common.polling import poll_until
 from .connection import BUS_OFFSET, Command, CommandRefusedError, NodeConnection
 from .migration import AtomicMigration, KeyMigration, MigrationEndpoint
@@ -155,7 +155,9 @@ class ClusterChanger:
                     f"of some keys. Start it, or list slots:{' and slots:'.join(format_slot_ranges(slots))} in "
                     f"policy.accept_loss"
                 )
-            target = min(holders or primaries, key=lambda name: name not in remaining_primaries(self._table))
+            target = min(
+                holders or primaries, key=lambda name: name not in primaries_that_may_take_over_slots(self._table)
+            )
         await KeyMigration(
             self._migration_endpoint(source), self._migration_endpoint(target), self._nodes.access
         ).move_batch(slots, is_resumed=True)
@@ -170,10 +172,12 @@ class ClusterChanger:
         if name in self._shards.slot_counts_by_primary:
             if name not in self._running:
                 return await self._reassign_dead_primary_slots(name)
-            return await self._migrate_slots(next_draining_move(self._shards, name, remaining_primaries(self._table)))
+            return await self._migrate_slots(
+                next_draining_move(self._shards, name, primaries_that_may_take_over_slots(self._table))
+            )
         orphans = [one for one in self._shards.replicas_of_primary(name) if one in self._running]
         owners = (
-            remaining_primaries(self._table)
+            primaries_that_may_take_over_slots(self._table)
             or self._shards.slot_counts_by_primary.keys() & self._table.running_member_names
         )
         replicas = {owner: self._shards.replicas_of_primary(owner) for owner in owners}
@@ -220,7 +224,7 @@ class ClusterChanger:
         was_drain = migration.source not in self._shards.desired and not self._rules.rebalance
         names = [f"slots:{name}" for name in format_slot_ranges(migration.slots)]
         is_back = migration.target in self._running
-        return was_drain or is_back or all(is_loss_accepted(name, self._rules.accept_loss) for name in names)
+        return was_drain or is_back or all(is_data_loss_accepted(name, self._rules.accept_loss) for name in names)
 
     async def _migrate_slots(self, move: SlotMove) -> Outcome:
         source, target = self._migration_endpoint(move.source), self._migration_endpoint(move.target)
@@ -241,7 +245,7 @@ class ClusterChanger:
         Each receiving primary raises its configuration epoch, which makes the other members accept it as the new owner.
         """
         slots, number = self._shards.members[name].slots, self._table.by_name[name].id
-        receivers = empty_primaries(self._table)[:1] or sorted(remaining_primaries(self._table))
+        receivers = empty_primaries(self._table)[:1] or sorted(primaries_that_may_take_over_slots(self._table))
         if not receivers:
             return Failed("no listed primary runs that could take its slots. List an empty node")
         for receiver, share in divide_slots(slots, receivers).items():

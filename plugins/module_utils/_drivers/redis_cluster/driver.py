@@ -18,10 +18,10 @@ from ..._model.plan import PRUNE, Action, Stage
 from ..._model.readiness import Readiness, ReplicaGroup
 from ..._model.reasons import Operation, Reason
 from ..._model.shards import describe_slots
-from ..._rules.base import Obstacle
+from ..._rules.base import ReasonToRefuse
 from ..._rules.tables.sharded import ShardedRules, get_shard_map
 from ..base import ConnectionPhase, OutcomeCallback
-from ..common.member_lists import ClusterSnapshot, NodePorts
+from ..common.member_lists import ClusterSnapshot, PortsAndHostsForMatching
 from ..common.polling import poll_until
 from ..common.tls_config import TLS
 from ..table_driver import MembershipChange, RetryableRefusal, TableDriver
@@ -126,10 +126,10 @@ class RedisClusterDriver(TableDriver[NodeReport]):
     def is_from_other_cluster(self, report: NodeReport, main: NodeReport) -> bool:
         return is_foreign_node(report, main)
 
-    async def desired_node_ports(
+    async def desired_ports_and_hosts(
         self, desired: Sequence[Node], snapshot: ClusterSnapshot[NodeReport]
-    ) -> Mapping[str, NodePorts]:
-        return {node.name: NodePorts(node_client_port(node, self._config), None) for node in desired}
+    ) -> Mapping[str, PortsAndHostsForMatching]:
+        return {node.name: PortsAndHostsForMatching(node_client_port(node, self._config), None) for node in desired}
 
     def annotate_member_table(self, table: MemberTable, snapshot: ClusterSnapshot[NodeReport]) -> MemberTable:
         return TableBuilder(snapshot, {node.name for node in self._desired}, self._rules).build_table(table)
@@ -202,7 +202,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
     async def close(self) -> None:
         self._nodes.close_connections_except(())
 
-    async def _lock_cluster(self) -> Optional[Obstacle]:
+    async def _lock_cluster(self) -> Optional[ReasonToRefuse]:
         members = self.table.running_member_names if self.table else ()
         holder = await self._nodes.lock_cluster(
             node
@@ -210,10 +210,12 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             if name in members and not report.own_cluster_nodes_line.primary
         )
         return (
-            Obstacle(Reason.CHANGING, f"another controller, at {holder}, is changing this cluster") if holder else None
+            ReasonToRefuse(Reason.CHANGING, f"another controller, at {holder}, is changing this cluster")
+            if holder
+            else None
         )
 
-    async def _wait_until_action_is_allowed(self, action: Action) -> Optional[Obstacle]:
+    async def _wait_until_action_is_allowed(self, action: Action) -> Optional[ReasonToRefuse]:
         """Observe the cluster until the rules allow the action, or refuse it for a reason that waiting cannot fix."""
         now = asyncio.get_running_loop().time
         deadline = now() + GOSSIP
@@ -222,7 +224,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             if action.kind == PRUNE and _look_up_member_id_and_dead_flag(
                 self.table, action.node
             ) != _look_up_member_id_and_dead_flag(self._planned_on, action.node):
-                return Obstacle(Reason.CHANGING, f"{action.node} has changed since the step was planned")
+                return ReasonToRefuse(Reason.CHANGING, f"{action.node} has changed since the step was planned")
             if not obstacle or obstacle.reason not in _CLEAR_BY_GOSSIP or now() > deadline:
                 return obstacle
             await asyncio.sleep(_POLL)
@@ -239,7 +241,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
                 changes.reconnect_members() if action.reason == Reason.REPAIR else changes.join_empty_node(name)
             )
         if action.operation == Operation.FAILOVER:
-            return await changes.fail_over(name, "FORCE" if table.can_commit else "TAKEOVER")
+            return await changes.fail_over(name, "FORCE" if table.can_commit_changes else "TAKEOVER")
         if action.operation == Operation.REPLICATE:
             return await changes.make_replica(name, str(action.observer))
         if action.operation == Operation.ADD_SLOTS:

@@ -13,7 +13,7 @@ from typing import Iterator, Mapping, NamedTuple, Optional, Sequence
 
 from ..._model.shards import describe_slots, slot_count, slot_list, slot_ranges, take_highest_numbered_slots
 from .connection import Command, CommandRefusedError, ConnectionSettings, NodeConnection, NoReplyError
-from .replies import MigrationJob, find_own_line, parse_keys, parse_migration_jobs, parse_nodes
+from .replies import MigrationJob, find_line_flagged_myself, parse_keys, parse_migration_jobs, parse_nodes
 from .table_builder import BATCH
 
 _KEYS_PER_CALL = 100
@@ -62,7 +62,11 @@ class KeyMigration:
             source.call("CLUSTER", "NODES"), target.call("CLUSTER", "NODES")
         )
         lines = {line.id: line for line in parse_nodes(source_view)}
-        giver, taker, address = find_own_line(source_view), find_own_line(target_view), lines.get(self._target.id)
+        giver, taker, address = (
+            find_line_flagged_myself(source_view),
+            find_line_flagged_myself(target_view),
+            lines.get(self._target.id),
+        )
         is_open = any((giver.migrating, giver.importing, taker.migrating, taker.importing))
         owned = giver.slots | (taker.slots if is_resumed else 0)
         is_same = (giver.id, taker.id) == (self._source.id, self._target.id) and not (giver.primary or taker.primary)
@@ -85,7 +89,7 @@ class KeyMigration:
             await source.run_status_commands(closing, self._setslot_timeout)
         except CommandRefusedError:
             # A primary turns into a replica when it hears that it has lost its last slot.
-            if not find_own_line(await source.call("CLUSTER", "NODES")).primary:
+            if not find_line_flagged_myself(await source.call("CLUSTER", "NODES")).primary:
                 raise
 
     @property
@@ -160,7 +164,7 @@ class AtomicMigration:
             if now() > deadline:
                 return False
             await asyncio.sleep(_JOB_POLL)
-        if not find_own_line(await self._source.call("CLUSTER", "NODES")).slots & self._slots:
+        if not find_line_flagged_myself(await self._source.call("CLUSTER", "NODES")).slots & self._slots:
             return True
         if not jobs:
             raise NoReplyError(f"{self._source} does not list the migration of {describe_slots(self._slots)}")

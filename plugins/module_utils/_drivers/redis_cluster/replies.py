@@ -132,7 +132,7 @@ def parse_nodes(reply: Any) -> list[ClusterNodesLine]:
     return lines
 
 
-def find_own_line(reply: Any) -> ClusterNodesLine:
+def find_line_flagged_myself(reply: Any) -> ClusterNodesLine:
     """Return a node's line about itself in CLUSTER NODES."""
     return next(line for line in parse_nodes(reply) if "myself" in line.flags)
 

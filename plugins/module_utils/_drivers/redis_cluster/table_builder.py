@@ -176,7 +176,7 @@ class TableBuilder:
             or (f"replica {syncing[0]} has not finished copying the data of its primary" if syncing else ""),
             cluster_id="",
             established=bool(shards.slot_counts_by_primary),
-            note=self._describe_spare_nodes(shards),
+            note=self._describe_unused_empty_nodes(shards),
             shards=shards,
         )
 
@@ -264,7 +264,7 @@ class TableBuilder:
             and self._running_members >= {name, member.primary}
         )
 
-    def _describe_spare_nodes(self, shards: ShardMap) -> str:
+    def _describe_unused_empty_nodes(self, shards: ShardMap) -> str:
         """Return a note naming the empty nodes that the current options use neither as a primary nor as a replica."""
         spares = [
             name for name in sorted(self._running_members & self._desired) if shards.members[name].is_empty_primary

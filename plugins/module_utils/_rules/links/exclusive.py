@@ -16,28 +16,28 @@ from ..._model.observation import Observation, View
 from ..._model.plan import CONNECT, Action
 from ..._model.policy import REJOIN_WINDOW, format_minutes
 from ..._model.reasons import Reason
-from ..base import Obstacle, refuse_connect, unresponsive_member_message
-from .transitive import MeshIsland, TransitiveRules, merge_islands
+from ..base import ReasonToRefuse, refuse_connect, unresponsive_member_message
+from .transitive import AutoConnectMeshRules, ConnectedNodeGroup, connect_separate_groups
 
 
-class ExclusiveRules(TransitiveRules):
-    def member_removal_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
+class DropPartlyLinkedNodeRules(AutoConnectMeshRules):
+    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
         """Return None: a half-established link to a node never blocks the node's removal in this kind of mesh.
 
         These rules treat such a link as missing, and repair it by making the member leave and rejoin.
         """
         return None
 
-    def _build_island(self, part: tuple[str, ...], views: Mapping[str, View]) -> MeshIsland:
+    def _build_connected_group(self, part: tuple[str, ...], views: Mapping[str, View]) -> ConnectedNodeGroup:
         missing = missing_links(views, part)
         rejoining = vertex_cover(missing)
         sound = tuple(name for name in part if name not in rejoining)
-        return MeshIsland(part, sound, sorted(missing), rejoining)
+        return ConnectedNodeGroup(part, sound, sorted(missing), rejoining)
 
-    def _connect_within_and_across_islands(
-        self, mesh_islands: Sequence[MeshIsland], hub: Optional[str], views: Mapping[str, View]
+    def _connect_within_and_across_groups(
+        self, mesh_islands: Sequence[ConnectedNodeGroup], hub: Optional[str], views: Mapping[str, View]
     ) -> Iterator[Action]:
-        yield from merge_islands(mesh_islands, hub)
+        yield from connect_separate_groups(mesh_islands, hub)
         for island in mesh_islands:
             obstacle = _why_rejoin_is_unsafe(island, views)
             for node in island.rejoining:
@@ -61,7 +61,7 @@ class ExclusiveRules(TransitiveRules):
             )
 
 
-def _why_rejoin_is_unsafe(island: MeshIsland, views: Mapping[str, View]) -> Optional[str]:
+def _why_rejoin_is_unsafe(island: ConnectedNodeGroup, views: Mapping[str, View]) -> Optional[str]:
     """Return why it is unsafe to make members of this connected group leave and rejoin now, or None if it is safe."""
     busy_members = [name for name in island.names if views[name].busy]
     if busy_members:

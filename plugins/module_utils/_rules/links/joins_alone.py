@@ -12,12 +12,12 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Iterator, Optional, Sequence
 
-from ..._model.graph import find_islands, missing_links, vertex_cover
+from ..._model.graph import find_connected_groups, missing_links, vertex_cover
 from ..._model.nodes import TERMINATING, Discovery
 from ..._model.observation import DISAGREEMENT_TEXT, Observation
 from ..._model.plan import CONNECT, PRUNE, REFUSE, Action
 from ..._model.reasons import Reason
-from ..base import Obstacle, Rules, last_replica_obstacle, refuse_connect
+from ..base import ReasonToRefuse, Rules, refuse_connect, why_removal_would_lose_data
 
 IslandNodes = Sequence[str]
 
@@ -39,36 +39,38 @@ class SingleNodeJoinRules(Rules):
     ) -> Iterator[Action]:
         yield from _JoinPlanner(discovery, observation, wanted, staying).plan_joins()
 
-    def removal_blocker(self, observation: Observation) -> Optional[Obstacle]:
+    def why_all_removals_are_blocked(self, observation: Observation) -> Optional[ReasonToRefuse]:
         if not observation.disagreement:
             return None
-        return Obstacle(
+        return ReasonToRefuse(
             Reason.PARTITIONED, f"no member is removed while {observation.disagreement}. Resolve the partition first"
         )
 
-    def member_removal_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
+    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
         """Return an obstacle if the member holds the last replica of some data.
 
         The base class's check for half-added members is not needed, because the shared member list changes atomically.
         """
-        return self._data_loss_obstacle(name, frozenset(), observation)
+        return self._why_removing_members_would_lose_data(name, frozenset(), observation)
 
     def plan_removals(
         self, name: str, leaving: frozenset[str], observation: Observation, detail: str
     ) -> Iterator[Action]:
         """Yield the calls that remove a member, or a refusal if the plan would remove all replicas of some data."""
-        obstacle = self._data_loss_obstacle(name, leaving, observation)
+        obstacle = self._why_removing_members_would_lose_data(name, leaving, observation)
         if obstacle:
             yield Action(REFUSE, name, obstacle.reason, refused=PRUNE, detail=obstacle.detail)
         else:
             yield from super().plan_removals(name, leaving, observation, detail)
 
-    def _data_loss_obstacle(self, name: str, leaving: frozenset[str], observation: Observation) -> Optional[Obstacle]:
+    def _why_removing_members_would_lose_data(
+        self, name: str, leaving: frozenset[str], observation: Observation
+    ) -> Optional[ReasonToRefuse]:
         """Return an obstacle if removing this member together with ``leaving`` would lose data."""
         rare = frozenset().union(*(view.partly_replicated for view in observation.views.values()))
         staying = observation.responding_or_linked_nodes - leaving - {name}
         kept = {data for owner, data in rare if owner in staying}
-        return last_replica_obstacle(
+        return why_removal_would_lose_data(
             sorted(data for owner, data in rare if owner == name and data not in kept), self.accept_loss
         )
 
@@ -82,7 +84,7 @@ class _JoinPlanner:
         self._parted, self._disagreement = observation.disagreeing_members, observation.disagreement
         self._wanted = wanted
         self._staying = staying
-        parts = self._parts = find_islands(self._views, staying)
+        parts = self._parts = find_connected_groups(self._views, staying)
         self._empty_nodes = [part[0] for part in parts if self._is_empty_node(part)]
         self._clusters = [part for part in parts if not self._is_empty_node(part)]
 
@@ -91,7 +93,7 @@ class _JoinPlanner:
             yield from self._refuse_partitioned_nodes()
             yield from self._refuse_unreachable_nodes(sorted(self._views))
             return
-        main = self._main_island()
+        main = self._choose_cluster_to_join()
         if main:
             yield from self._refuse_missing_links(main)
             yield from self._join_empty_nodes(main)
@@ -129,7 +131,7 @@ class _JoinPlanner:
     def _may_join(self, node: str) -> bool:
         return node in self._wanted and node in self._views
 
-    def _main_island(self) -> Optional[IslandNodes]:
+    def _choose_cluster_to_join(self) -> Optional[IslandNodes]:
         """Return the cluster that other nodes should join, which is the largest. Return None if there is a tie.
 
         If no cluster exists yet, the first empty node that may join is used to start one.

@@ -20,7 +20,7 @@ NO_MEMBER_REACHABLE = "no reachable member is available to connect the node. Thi
 _NODE_FIELD_INDEX = Action._fields.index("node")
 
 
-class PairwiseRules(Rules):
+class ConnectEveryPairRules(Rules):
     def plan_additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:
@@ -33,7 +33,9 @@ class PairwiseRules(Rules):
             observers = [name for name in answering if node not in observation.views[name].connected_peers]
             yield from plan_connects_for_unreachable_node(node, observers, observation)
 
-    def _views_after_auto_connect(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
+    def _predict_peer_lists_after_auto_connect(
+        self, views: Mapping[str, View], gone: frozenset[str]
+    ) -> Mapping[str, View]:
         """Return the members' links unchanged, because in a pairwise mesh members never add links by themselves."""
         return views
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Iterator, Mapping, NamedTuple, Optional, Sequence
 
-from ..._model.graph import find_islands
+from ..._model.graph import find_connected_groups
 from ..._model.nodes import Discovery
 from ..._model.observation import Observation, View
 from ..._model.plan import CONNECT, Action
@@ -16,7 +16,7 @@ from ..base import Rules, refuse_connect
 from .pairwise import NO_MEMBER_REACHABLE, connect_pairs, plan_connects_for_unreachable_node
 
 
-class TransitiveRules(Rules):
+class AutoConnectMeshRules(Rules):
     def plan_additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:
@@ -27,34 +27,36 @@ class TransitiveRules(Rules):
         mesh_islands = self._islands(mesh, views, staying - hidden)
         hub = mesh_islands[0].sound[0] if mesh_islands else None
         yield from self._refuse_connects_of_joining_or_leaving_nodes(wanted, observation)
-        yield from self._connect_within_and_across_islands(mesh_islands, hub, views)
+        yield from self._connect_within_and_across_groups(mesh_islands, hub, views)
         if hidden:
             single_links = connect_pairs(answering, views)
             yield from (action for action in single_links if action.node in hidden or action.observer in hidden)
         for node in sorted(wanted - frozenset(views)):
-            yield from self._connect_unreachable(node, hub, answering, observation)
+            yield from self._plan_connects_to_unreachable_node(node, hub, answering, observation)
 
-    def _islands(self, mesh: Sequence[str], views: Mapping[str, View], staying: frozenset[str]) -> list[MeshIsland]:
+    def _islands(
+        self, mesh: Sequence[str], views: Mapping[str, View], staying: frozenset[str]
+    ) -> list[ConnectedNodeGroup]:
         """Group the responding desired nodes into islands (connected groups), largest first.
 
         Nodes that must leave and rejoin do not count towards an island's size.
         """
         wanted = frozenset(mesh)
-        parts = (tuple(name for name in part if name in wanted) for part in find_islands(views, staying))
-        mesh_islands = [self._build_island(part, views) for part in parts if part]
+        parts = (tuple(name for name in part if name in wanted) for part in find_connected_groups(views, staying))
+        mesh_islands = [self._build_connected_group(part, views) for part in parts if part]
         return sorted(mesh_islands, key=lambda island: (-len(island.sound), island.sound))
 
-    def _build_island(self, part: tuple[str, ...], views: Mapping[str, View]) -> MeshIsland:
-        return MeshIsland(part, sound=part)
+    def _build_connected_group(self, part: tuple[str, ...], views: Mapping[str, View]) -> ConnectedNodeGroup:
+        return ConnectedNodeGroup(part, sound=part)
 
-    def _connect_within_and_across_islands(
-        self, mesh_islands: Sequence[MeshIsland], hub: Optional[str], views: Mapping[str, View]
+    def _connect_within_and_across_groups(
+        self, mesh_islands: Sequence[ConnectedNodeGroup], hub: Optional[str], views: Mapping[str, View]
     ) -> Iterator[Action]:
         for island in mesh_islands:
             yield from connect_pairs(island.names, views)
-        yield from merge_islands(mesh_islands, hub)
+        yield from connect_separate_groups(mesh_islands, hub)
 
-    def _connect_unreachable(
+    def _plan_connects_to_unreachable_node(
         self, node: str, hub: Optional[str], answering: Sequence[str], observation: Observation
     ) -> Iterator[Action]:
         lacking = [name for name in answering if node not in observation.views[name].connected_peers]
@@ -71,7 +73,7 @@ class TransitiveRules(Rules):
         yield from plan_connects_for_unreachable_node(node, lacking, observation)
 
 
-class MeshIsland(NamedTuple):
+class ConnectedNodeGroup(NamedTuple):
     """A group of connected nodes in a mesh.
 
     ``names``: all nodes of the group, sorted.
@@ -86,6 +88,6 @@ class MeshIsland(NamedTuple):
     rejoining: Sequence[str] = ()
 
 
-def merge_islands(mesh_islands: Sequence[MeshIsland], hub: Optional[str]) -> Iterator[Action]:
+def connect_separate_groups(mesh_islands: Sequence[ConnectedNodeGroup], hub: Optional[str]) -> Iterator[Action]:
     for island in mesh_islands[1:]:
         yield Action(CONNECT, island.sound[0], Reason.ISLAND, hub, detail=f"{hub} is in another island")

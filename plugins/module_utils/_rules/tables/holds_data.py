@@ -17,12 +17,12 @@ from ..._model.nodes import COMPLETE, Discovery
 from ..._model.observation import Observation
 from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Operation, Reason
-from ..base import Obstacle, is_loss_accepted, last_replica_obstacle, refuse_connect
+from ..base import ReasonToRefuse, is_data_loss_accepted, refuse_connect, why_removal_would_lose_data
 from .voting import VotingRules, choose_member_to_send_change_to
 
 
 @dataclass(frozen=True)
-class DataTableRules(VotingRules):
+class VotingWithReplicatedDataRules(VotingRules):
     """Rules for a voting cluster whose members hold data.
 
     ``accept_loss``: the data that the user agrees to lose (``policy.accept_loss``).
@@ -51,7 +51,7 @@ class DataTableRules(VotingRules):
             elif node not in table.by_name:
                 yield refuse_connect(node, Reason.NO_ANSWER, "it is not a member, and cannot join until it responds")
         for node in sorted((table.needs_replicas & wanted).difference(table.unjoinable)):
-            obstacle = self.removal_blocker(observation)
+            obstacle = self.why_all_removals_are_blocked(observation)
             detail = f"some {self.replicated} have no replica on it"
             add_replicas = Action(
                 CONNECT, node, Reason.MISSING, choose_member_to_send_change_to(table, node), detail=detail
@@ -63,41 +63,51 @@ class DataTableRules(VotingRules):
             return Operation.FORGET
         return Operation.ADD_REPLICA if table and node in table.needs_replicas else Operation.JOIN
 
-    def member_removal_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
-        return self._last_replica_obstacle(name, observation) or super().member_removal_obstacle(name, observation)
+    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
+        return self._why_removing_member_would_lose_data(name, observation) or super().why_member_may_not_be_removed(
+            name, observation
+        )
 
     def accepts_data_loss(self, name: str) -> bool:
         """Return True if the policy accepts the loss of this data, such as ``queue:shop/orders``."""
-        return is_loss_accepted(name, self.accept_loss)
+        return is_data_loss_accepted(name, self.accept_loss)
 
     def _why_node_may_not_join(
         self, node: str, seed: Optional[str], discovery: Discovery, observation: Observation
-    ) -> Optional[Obstacle]:
+    ) -> Optional[ReasonToRefuse]:
         """Return why an empty node may not join the cluster through the member ``seed`` now, or None if it may."""
-        obstacle = self.removal_blocker(observation) or self._last_replica_obstacle(node, observation)
+        obstacle = self.why_all_removals_are_blocked(observation) or self._why_removing_member_would_lose_data(
+            node, observation
+        )
         if not obstacle and not seed:
-            return Obstacle(
+            return ReasonToRefuse(
                 Reason.NO_ANSWER, "the source lists no ready member that responds, so there is none to join"
             )
         return obstacle or _why_join_may_create_second_cluster(discovery, observation)
 
-    def _last_replica_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
+    def _why_removing_member_would_lose_data(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
         """Return an obstacle if removing this member would lose data."""
         entry = observation.member_table.by_name.get(name) if observation.member_table else None
-        return last_replica_obstacle(entry.sole_replicas, self.accept_loss) if entry else None
+        return why_removal_would_lose_data(entry.sole_replicas, self.accept_loss) if entry else None
 
-    def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Optional[Obstacle]:
+    def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Optional[ReasonToRefuse]:
         table = observation.member_table
         if not table or action.observer not in table.running_member_names:
-            return Obstacle(Reason.CHANGING, f"{action.observer}, which was to make the change, no longer responds")
+            return ReasonToRefuse(
+                Reason.CHANGING, f"{action.observer}, which was to make the change, no longer responds"
+            )
         if action.kind != CONNECT:
             return super()._why_action_must_be_cancelled(action, observation)
         if action.node not in table.joinable | table.needs_replicas:
-            return Obstacle(Reason.CHANGING, "it has stopped responding, received data or joined a cluster meanwhile")
-        return self.removal_blocker(observation) or self._last_replica_obstacle(action.node, observation)
+            return ReasonToRefuse(
+                Reason.CHANGING, "it has stopped responding, received data or joined a cluster meanwhile"
+            )
+        return self.why_all_removals_are_blocked(observation) or self._why_removing_member_would_lose_data(
+            action.node, observation
+        )
 
 
-def _why_join_may_create_second_cluster(discovery: Discovery, observation: Observation) -> Optional[Obstacle]:
+def _why_join_may_create_second_cluster(discovery: Discovery, observation: Observation) -> Optional[ReasonToRefuse]:
     """Return an obstacle if a join would create a new cluster although one may already exist.
 
     An unresponsive node may belong to an existing cluster. So may a node that an incomplete discovery left out.
@@ -106,13 +116,13 @@ def _why_join_may_create_second_cluster(discovery: Discovery, observation: Obser
         return None
     unseen = discovery.names.difference(observation.views)
     if unseen:
-        return Obstacle(
+        return ReasonToRefuse(
             Reason.UNSEEN,
             f"{min(unseen)} does not respond, and may belong to the cluster. No cluster is created until it responds "
             "or the source drops it",
         )
     if discovery.status != COMPLETE:
-        return Obstacle(
+        return ReasonToRefuse(
             Reason.PARTIAL,
             "the source did not list all nodes. No cluster is created until it does, since one may exist",
         )

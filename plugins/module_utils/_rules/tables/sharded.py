@@ -20,13 +20,13 @@ from ..._model.observation import Observation
 from ..._model.plan import CONNECT, PRUNE, REFUSE, Action
 from ..._model.reasons import Operation, Reason
 from ..._model.shards import ShardMap, ShardMember, describe_slots
-from ..base import Obstacle, last_replica_obstacle, refuse_connect
+from ..base import ReasonToRefuse, refuse_connect, why_removal_would_lose_data
 from .placement import assign_replicas_to_primaries, choose_initial_primaries, has_too_few_slots
 from .voting import VotingRules
 
 _FEWEST_PRIMARIES = 3
 """With fewer primaries, the others have no majority to elect a replica when one fails."""
-_NO_LIST = Obstacle(Reason.NO_QUORUM, "no member returned a member list")
+_NO_LIST = ReasonToRefuse(Reason.NO_QUORUM, "no member returned a member list")
 
 
 @dataclass(frozen=True)
@@ -45,7 +45,7 @@ class ShardedRules(VotingRules):
     create: bool = False
     repair_command: str = "the system's repair tool"
 
-    def is_settled(self, called_member: str, observation: Observation) -> bool:
+    def is_unanswered_request_over(self, called_member: str, observation: Observation) -> bool:
         """Return True if a command that ``called_member`` never answered can no longer take effect.
 
         Nodes run commands as soon as they read them. Only a frozen node could still have the command waiting.
@@ -64,7 +64,7 @@ class ShardedRules(VotingRules):
     def is_action_outdated(self, action: Action, table: Optional[MemberTable]) -> bool:
         return False  # a node has several steps in one plan, and why_step_is_unsafe checks each
 
-    def why_step_is_unsafe(self, action: Action, observation: Observation) -> Optional[Obstacle]:
+    def why_step_is_unsafe(self, action: Action, observation: Observation) -> Optional[ReasonToRefuse]:
         """Return why a planned or partly completed action is unsafe in the cluster's current state."""
         table, name, operation = observation.member_table, action.node, action.operation
         if not table:
@@ -73,27 +73,27 @@ class ShardedRules(VotingRules):
             return _why_changes_are_blocked(table) or self._why_removal_is_unsafe(name, table)
         if action.reason == Reason.REPAIR:
             is_planned = any((one.node, one.operation) == (name, operation) for one in _plan_most_urgent_repair(table))
-            return None if is_planned else _shard_changed_obstacle(name)
+            return None if is_planned else _refusal_because_shard_changed(name)
         if operation == Operation.MEET:
-            return _why_changes_are_blocked(table) if name in table.joinable else _shard_changed_obstacle(name)
+            return _why_changes_are_blocked(table) if name in table.joinable else _refusal_because_shard_changed(name)
         shards = get_shard_map(table)
         if operation == Operation.ADD_SLOTS:
             return (
                 _why_changes_are_blocked(table)
-                if shards.is_being_created and table.running_member_names == shards.desired
-                else _shard_changed_obstacle(name)
+                if shards.is_cluster_being_created and table.running_member_names == shards.desired
+                else _refusal_because_shard_changed(name)
             )
-        obstacle = _why_changes_are_blocked(table) or _unassigned_slots_obstacle(table)
+        obstacle = _why_changes_are_blocked(table) or _refusal_if_slots_are_unserved(table)
         if obstacle:
             return obstacle
         primary = str(action.observer) if operation == Operation.REPLICATE else name
         if not table.running_member_names >= {name, primary} or shards.members[primary].primary:
-            return _shard_changed_obstacle(name)
+            return _refusal_because_shard_changed(name)
         has_role = name in shards.slot_counts_by_primary or shards.replicas_of_primary(name)
         if operation == Operation.REPLICATE and (
             has_role or not (primary in shards.slot_counts_by_primary or self.rebalance)
         ):
-            return _shard_changed_obstacle(name)
+            return _refusal_because_shard_changed(name)
         return None
 
     # Additions.
@@ -111,9 +111,9 @@ class ShardedRules(VotingRules):
         for node in sorted(wanted & table.missing - table.joinable):
             yield refuse_connect(node, Reason.NO_ANSWER, "it is not a member, and can join only when it responds")
         shards, joining = get_shard_map(table), sorted(wanted & table.joinable)
-        is_new = not shards.slot_counts_by_primary or (self.create and shards.is_being_created)
+        is_new = not shards.slot_counts_by_primary or (self.create and shards.is_cluster_being_created)
         obstacle = (
-            self._cluster_creation_obstacle(discovery, table, wanted) if is_new else None
+            self._why_cluster_may_not_be_created(discovery, table, wanted) if is_new else None
         ) or _why_changes_are_blocked(table)
         if obstacle:
             waiting = sorted(wanted & table.running_member_names) if is_new else []
@@ -139,28 +139,30 @@ class ShardedRules(VotingRules):
         elif not shards.uncovered:
             yield from self._plan_replicas_and_slots(table, members, available, discovery.status == COMPLETE)
 
-    def _cluster_creation_obstacle(
+    def _why_cluster_may_not_be_created(
         self, discovery: Discovery, table: MemberTable, wanted: frozenset[str]
-    ) -> Optional[Obstacle]:
+    ) -> Optional[ReasonToRefuse]:
         """Return why the empty nodes may not form a new cluster now."""
         absent = sorted(discovery.names - wanted.intersection(table.running_member_names | table.joinable))
         if absent:
-            return Obstacle(
+            return ReasonToRefuse(
                 Reason.UNSEEN, f"no cluster is formed until {absent[0]} is ready and responds as an empty node"
             )
         if not self.create:
             detail = "no listed node is in a cluster that has slots. To form one, set driver_config.create: true"
-            return Obstacle(Reason.NO_CLUSTER, detail)
+            return ReasonToRefuse(Reason.NO_CLUSTER, detail)
         if discovery.status != COMPLETE:
-            return Obstacle(Reason.PARTIAL, "the source did not list all nodes, and another one may be in the cluster")
-        if not get_shard_map(table).is_being_created or not wanted.issuperset(table.by_name):
+            return ReasonToRefuse(
+                Reason.PARTIAL, "the source did not list all nodes, and another one may be in the cluster"
+            )
+        if not get_shard_map(table).is_cluster_being_created or not wanted.issuperset(table.by_name):
             detail = (
                 "the members have keys but no slots, or know unlisted nodes. Run CLUSTER RESET HARD on each of them"
             )
-            return Obstacle(Reason.DATA, f"{detail}, which fails on a node that has keys")
+            return ReasonToRefuse(Reason.DATA, f"{detail}, which fails on a node that has keys")
         needed = _FEWEST_PRIMARIES * ((self.replicas or 0) + 1)
         if len(wanted) < needed:
-            return Obstacle(
+            return ReasonToRefuse(
                 Reason.MIN_NODES,
                 f"a new cluster needs {_FEWEST_PRIMARIES} primaries, which takes {needed} nodes with "
                 f"driver_config.replicas: {self.replicas or 0}, and the source lists {len(wanted)}. Add nodes",
@@ -218,19 +220,19 @@ class ShardedRules(VotingRules):
 
     # Removals.
 
-    def removal_blocker(self, observation: Observation) -> Optional[Obstacle]:
+    def why_all_removals_are_blocked(self, observation: Observation) -> Optional[ReasonToRefuse]:
         table = observation.member_table
         return _why_only_repairs_are_allowed(table) if table else _NO_LIST
 
-    def member_removal_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
+    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
         table = observation.member_table
         if not table or name not in table.by_name:
             return None
-        return super().member_removal_obstacle(name, observation) or self._dead_primary_obstacle(
+        return super().why_member_may_not_be_removed(name, observation) or self._why_dead_primary_must_stay(
             table.by_name[name], table
         )
 
-    def _dead_primary_obstacle(self, entry: MemberEntry, table: MemberTable) -> Optional[Obstacle]:
+    def _why_dead_primary_must_stay(self, entry: MemberEntry, table: MemberTable) -> Optional[ReasonToRefuse]:
         """Return why a dead primary that still owns slots may not be removed, or None if it may.
 
         A replica must take over first, because failover is impossible once the primary is removed.
@@ -239,12 +241,12 @@ class ShardedRules(VotingRules):
         if entry.state != DEAD or not member.slots:
             return None
         if member.heir:
-            return Obstacle(
+            return ReasonToRefuse(
                 Reason.OWNS_SLOTS,
                 f"it still owns {describe_slots(member.slots)}, and stays until its replica {member.heir} has taken "
                 f"over. If that does not happen within a minute, run CLUSTER FAILOVER FORCE on the replica",
             )
-        obstacle = last_replica_obstacle(entry.sole_replicas, self.accept_loss)
+        obstacle = why_removal_would_lose_data(entry.sole_replicas, self.accept_loss)
         shards = get_shard_map(table)
         for name in shards.replicas_of_primary(entry.name):
             if obstacle and (name not in table.running_member_names or shards.members[name].has_keys):
@@ -268,7 +270,7 @@ class ShardedRules(VotingRules):
 
     def _why_removal_is_unsafe(
         self, name: str, table: MemberTable, leaving: Optional[AbstractSet[str]] = None
-    ) -> Optional[Obstacle]:
+    ) -> Optional[ReasonToRefuse]:
         """Return why removing a member is unsafe.
 
         :param leaving: the members that the plan removes. With None, every member that the source does not list is
@@ -276,56 +278,58 @@ class ShardedRules(VotingRules):
         """
         shards, entry = get_shard_map(table), table.by_name.get(name)
         if not entry or entry.may_be or name in shards.desired:
-            return _shard_changed_obstacle(name)
+            return _refusal_because_shard_changed(name)
         for other in table.entries:
             is_leaving = other.name not in shards.desired if leaving is None else other.name in leaving
             if other.state == SILENT or (other.state == DEAD and not other.lost and not is_leaving):
-                return Obstacle(
+                return ReasonToRefuse(
                     Reason.NO_ANSWER,
                     f"{other.name} is unreachable, and would bring the member back when it returns, because every "
                     f"member must forget it. Start {other.name}, or remove it too",
                 )
         primary = shards.members[name].primary
         if primary in shards.slot_counts_by_primary and primary not in table.running_member_names:
-            return Obstacle(
+            return ReasonToRefuse(
                 Reason.LAST_COPY, f"its primary {primary} is down, so it may have the only copy of the shard"
             )
         if entry.state == DEAD:
-            return self._dead_primary_obstacle(entry, table)
+            return self._why_dead_primary_must_stay(entry, table)
         if name in shards.slot_counts_by_primary and not self.drain:
             detail = f"it owns {describe_slots(shards.members[name].slots)}. To move them, set policy.drain: true"
-            return Obstacle(Reason.DRAIN, detail)
-        if name in shards.slot_counts_by_primary and not remaining_primaries(table):
+            return ReasonToRefuse(Reason.DRAIN, detail)
+        if name in shards.slot_counts_by_primary and not primaries_that_may_take_over_slots(table):
             detail = (
                 "no listed primary has slots. Add a node with driver_config.rebalance: true, or list a primary again"
             )
-            return Obstacle(Reason.LAST_COPY, detail)
+            return ReasonToRefuse(Reason.LAST_COPY, detail)
         if (
             name not in shards.slot_counts_by_primary
             and not shards.members[name].primary
             and shards.members[name].has_keys
         ):
             detail = f"it has keys but no slots. Run {self.repair_command} to keep the keys, or delete them"
-            return Obstacle(Reason.DATA, detail)
-        return _unassigned_slots_obstacle(table)
+            return ReasonToRefuse(Reason.DATA, detail)
+        return _refusal_if_slots_are_unserved(table)
 
-    def _why_removal_must_wait(self, name: str, leaving: frozenset[str], table: MemberTable) -> Optional[Obstacle]:
+    def _why_removal_must_wait(
+        self, name: str, leaving: frozenset[str], table: MemberTable
+    ) -> Optional[ReasonToRefuse]:
         """Return why a member cannot be removed yet: other changes must come first, or the cluster still needs it."""
         shards = get_shard_map(table)
         if table.by_name[name].state == DEAD:
             if name in shards.slot_counts_by_primary and table.joinable:
-                return Obstacle(
+                return ReasonToRefuse(
                     Reason.CHANGING, f"it is removed after {min(table.joinable)} has joined to take its slots"
                 )
             return None
         if table.missing:
-            return Obstacle(Reason.CHANGING, f"it is removed after {min(table.missing)} has joined")
+            return ReasonToRefuse(Reason.CHANGING, f"it is removed after {min(table.missing)} has joined")
         # Primaries go before replicas, so that a shard keeps its replicas for as long as it has data.
         first = min(
             leaving, key=lambda one: (one in table.running_member_names, one not in shards.slot_counts_by_primary, one)
         )
         if first != name:
-            return Obstacle(Reason.CHANGING, f"members are removed one at a time, and {first} is removed first")
+            return ReasonToRefuse(Reason.CHANGING, f"members are removed one at a time, and {first} is removed first")
         primary = shards.members[name].primary
         if primary in shards.slot_counts_by_primary:
             return self._why_replica_must_stay(name, str(primary), shards)
@@ -335,19 +339,19 @@ class ShardedRules(VotingRules):
                 f"without it the cluster would tolerate {tolerance} failures, "
                 f"but policy.min_tolerance requires {self.min_tolerance}"
             )
-            return Obstacle(Reason.MIN_TOLERANCE, f"{detail}: add a primary first, or lower the option")
+            return ReasonToRefuse(Reason.MIN_TOLERANCE, f"{detail}: add a primary first, or lower the option")
         return None
 
-    def _why_replica_must_stay(self, name: str, primary: str, shards: ShardMap) -> Optional[Obstacle]:
+    def _why_replica_must_stay(self, name: str, primary: str, shards: ShardMap) -> Optional[ReasonToRefuse]:
         others = [one for one in shards.replicas_of_primary(primary) if one != name]
         for one in others:
             if one in shards.desired and not shards.members[one].is_synced:
-                return Obstacle(Reason.CHANGING, f"it is removed after {one} has copied the data of {primary}")
+                return ReasonToRefuse(Reason.CHANGING, f"it is removed after {one} has copied the data of {primary}")
         needed = max(self.replicas or 0, self.min_tolerance)
         if shards.members[name].is_synced and sum(shards.members[one].is_synced for one in others) < needed:
             option = "driver_config.replicas" if needed == self.replicas else "policy.min_tolerance"
             detail = f"without it {primary} would have too few replicas, because {option} is {needed}"
-            return Obstacle(Reason.MIN_TOLERANCE, f"{detail}: add a node first, or lower the option")
+            return ReasonToRefuse(Reason.MIN_TOLERANCE, f"{detail}: add a node first, or lower the option")
         return None
 
 
@@ -355,7 +359,7 @@ def get_shard_map(table: MemberTable) -> ShardMap:
     return table.shards or ShardMap({})
 
 
-def remaining_primaries(table: MemberTable) -> frozenset[str]:
+def primaries_that_may_take_over_slots(table: MemberTable) -> frozenset[str]:
     """Return the primaries that may receive the slots and the replicas of a member that leaves."""
     shards = get_shard_map(table)
     return shards.desired.intersection(shards.slot_counts_by_primary, table.running_member_names)
@@ -398,7 +402,7 @@ def _plan_most_urgent_repair(table: MemberTable) -> list[Action]:
         for heir, one in heirs.items()
         if heir
     ]
-    if failovers or not shards.interrupted or shards.uncovered or _unresponsive_member_obstacle(table):
+    if failovers or not shards.interrupted or shards.uncovered or _refusal_if_member_is_unresponsive(table):
         return failovers
     source, _target, slots = shards.interrupted
     detail = f"an interrupted run left {describe_slots(slots)} open"
@@ -409,39 +413,39 @@ def _plan_most_urgent_repair(table: MemberTable) -> list[Action]:
     ]
 
 
-def _why_only_repairs_are_allowed(table: MemberTable) -> Optional[Obstacle]:
+def _why_only_repairs_are_allowed(table: MemberTable) -> Optional[ReasonToRefuse]:
     """Return the reason, if any, why only repairs are allowed now."""
     shards = get_shard_map(table)
     if table.blocker:
-        return Obstacle(Reason.PARTITIONED if table.is_partitioned else Reason.NO_QUORUM, table.blocker)
+        return ReasonToRefuse(Reason.PARTITIONED if table.is_partitioned else Reason.NO_QUORUM, table.blocker)
     if shards.resharding:
-        return Obstacle(Reason.CHANGING, shards.resharding)
+        return ReasonToRefuse(Reason.CHANGING, shards.resharding)
     if shards.interrupted:
-        return Obstacle(
+        return ReasonToRefuse(
             Reason.CHANGING, f"the migration of {describe_slots(shards.interrupted.slots)} is finished first"
         )
-    return Obstacle(Reason.UNSTEADY, shards.unsettled) if shards.unsettled else None
+    return ReasonToRefuse(Reason.UNSTEADY, shards.unsettled) if shards.unsettled else None
 
 
-def _unresponsive_member_obstacle(table: MemberTable) -> Optional[Obstacle]:
+def _refusal_if_member_is_unresponsive(table: MemberTable) -> Optional[ReasonToRefuse]:
     for entry in table.entries:
         if entry.state == SILENT:
-            return Obstacle(Reason.NO_ANSWER, f"member {entry.name} does not respond, but {entry.why}")
+            return ReasonToRefuse(Reason.NO_ANSWER, f"member {entry.name} does not respond, but {entry.why}")
     return None
 
 
-def _why_changes_are_blocked(table: MemberTable) -> Optional[Obstacle]:
-    return _why_only_repairs_are_allowed(table) or _unresponsive_member_obstacle(table)
+def _why_changes_are_blocked(table: MemberTable) -> Optional[ReasonToRefuse]:
+    return _why_only_repairs_are_allowed(table) or _refusal_if_member_is_unresponsive(table)
 
 
-def _unassigned_slots_obstacle(table: MemberTable) -> Optional[Obstacle]:
+def _refusal_if_slots_are_unserved(table: MemberTable) -> Optional[ReasonToRefuse]:
     uncovered = get_shard_map(table).uncovered
     detail = f"no running primary serves {describe_slots(uncovered)}, and that has to be fixed first"
-    return Obstacle(Reason.CHANGING, detail) if uncovered else None
+    return ReasonToRefuse(Reason.CHANGING, detail) if uncovered else None
 
 
-def _shard_changed_obstacle(name: str) -> Obstacle:
-    return Obstacle(Reason.CHANGING, f"{name} or its shard has changed since the step was planned")
+def _refusal_because_shard_changed(name: str) -> ReasonToRefuse:
+    return ReasonToRefuse(Reason.CHANGING, f"{name} or its shard has changed since the step was planned")
 
 
 def _choose_member_to_call(table: MemberTable, node: str) -> str:

@@ -18,7 +18,7 @@ from ..._model.nodes import Discovery
 from ..._model.observation import Observation
 from ..._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Stage
 from ..._model.reasons import Operation, Reason
-from ..base import Obstacle, Rules, refuse_connect
+from ..base import ReasonToRefuse, Rules, refuse_connect
 
 _NO_REQUEST_IN_FLIGHT = frozenset({RUNS, DEAD})
 """The states in which a member cannot still forward an earlier request to the leader."""
@@ -35,7 +35,7 @@ class VotingRules(Rules):
     min_tolerance: int = 0
     drain: bool = False
 
-    def is_settled(self, called_member: str, observation: Observation) -> bool:
+    def is_unanswered_request_over(self, called_member: str, observation: Observation) -> bool:
         """Return True if a change request that ``called_member`` never answered can no longer take effect.
 
         The cluster must have committed a later request. ``called_member`` must also be running, dead or removed,
@@ -81,7 +81,7 @@ class VotingRules(Rules):
     ) -> Iterator[Action]:
         """Yield an update of the peer URL, or a refusal, for each member that its peers cannot reach."""
         table = observation.member_table
-        obstacle = self.removal_blocker(observation)
+        obstacle = self.why_all_removals_are_blocked(observation)
         for entry in table.entries if table else ():
             if not entry.peer_problem or entry.name not in staying:
                 continue
@@ -99,49 +99,51 @@ class VotingRules(Rules):
                     detail=detail,
                 )
 
-    def removal_blocker(self, observation: Observation) -> Optional[Obstacle]:
+    def why_all_removals_are_blocked(self, observation: Observation) -> Optional[ReasonToRefuse]:
         table = observation.member_table
         if not table:
-            return Obstacle(Reason.NO_QUORUM, "no member returned a member list")
+            return ReasonToRefuse(Reason.NO_QUORUM, "no member returned a member list")
         if table.blocker:
-            return Obstacle(Reason.PARTITIONED if table.is_partitioned else Reason.NO_QUORUM, table.blocker)
+            return ReasonToRefuse(Reason.PARTITIONED if table.is_partitioned else Reason.NO_QUORUM, table.blocker)
         for entry in table.voters:
             if entry.state == UNSTARTED:
                 problem = f"voting member {entry.name} has never started, which blocks all other changes"
-                return Obstacle(
+                return ReasonToRefuse(
                     Reason.UNSTARTED, _append_removal_advice(f"{problem}: {entry.start_instructions}", entry)
                 )
         return None
 
-    def _why_additions_are_blocked(self, observation: Observation, staying: AbstractSet[str]) -> Optional[Obstacle]:
+    def _why_additions_are_blocked(
+        self, observation: Observation, staying: AbstractSet[str]
+    ) -> Optional[ReasonToRefuse]:
         """Return why no node may be added or promoted now, or None.
 
         :param staying: the members that the plan does not remove before its additions.
         """
-        obstacle, table = self.removal_blocker(observation), observation.member_table
+        obstacle, table = self.why_all_removals_are_blocked(observation), observation.member_table
         for entry in table.voters if table and not obstacle else ():
             if entry.name in staying and (entry.state != RUNS or entry.peer_problem):
-                return Obstacle(Reason.CHANGING, _describe_blocking_voter(entry))
+                return ReasonToRefuse(Reason.CHANGING, _describe_blocking_voter(entry))
         return obstacle
 
-    def member_removal_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
+    def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
         """Return an obstacle if the member might still be running, or might be a node that the source lists."""
         entry = _table_entry(name, observation)
         if not entry:
             return None
         if entry.state == UNSTARTED and not (entry.added_by_run and not entry.voter):
             detail = f"another tool or an operator added it (id {entry.id}) and may be about to start it"
-            return Obstacle(Reason.UNSTARTED, _append_removal_advice(detail, entry))
+            return ReasonToRefuse(Reason.UNSTARTED, _append_removal_advice(detail, entry))
         if entry.may_be:
             detail = (
                 f"it may be the listed node {entry.may_be}, which is unreachable, so it stays until that node responds "
                 "or is no longer listed"
             )
-            return Obstacle(
+            return ReasonToRefuse(
                 Reason.UNIDENTIFIED, detail if entry.state == RUNS else _append_removal_advice(detail, entry)
             )
         if entry.state == SILENT:
-            return Obstacle(Reason.NO_ANSWER, f"it does not respond, but {entry.why}")
+            return ReasonToRefuse(Reason.NO_ANSWER, f"it does not respond, but {entry.why}")
         return None
 
     def plan_removals(
@@ -158,37 +160,41 @@ class VotingRules(Rules):
 
     def _why_running_member_must_stay(
         self, entry: MemberEntry, leaving: frozenset[str], table: MemberTable
-    ) -> Optional[Obstacle]:
+    ) -> Optional[ReasonToRefuse]:
         """Return why a running member is not removed now."""
         if not self.drain:
-            return Obstacle(Reason.DRAIN, "it is running: stop it, or set policy.drain: true to drain and remove it")
+            return ReasonToRefuse(
+                Reason.DRAIN, "it is running: stop it, or set policy.drain: true to drain and remove it"
+            )
         leaving_entries = [one for one in table.entries if one.name in leaving]
         first = min(leaving_entries, key=lambda one: _removal_sort_key(one, table), default=entry)
         if first != entry:
-            return Obstacle(Reason.CHANGING, f"members are removed one at a time, and {first.name} is removed first")
+            return ReasonToRefuse(
+                Reason.CHANGING, f"members are removed one at a time, and {first.name} is removed first"
+            )
         if not entry.voter:
             return None  # a learner does not count towards the quorum, and it keeps other nodes from being added
         if table.missing:
-            return Obstacle(Reason.CHANGING, f"it is removed after {min(table.missing)} has been added")
+            return ReasonToRefuse(Reason.CHANGING, f"it is removed after {min(table.missing)} has been added")
         for other in table.entries:
             if not other.voter:
-                return Obstacle(Reason.CHANGING, _describe_pending_learner(other.name))
+                return ReasonToRefuse(Reason.CHANGING, _describe_pending_learner(other.name))
             if other.peer_problem and other.state == RUNS and not entry.peer_problem:
-                return Obstacle(Reason.CHANGING, f"it is removed once the other members can reach {other.name}")
+                return ReasonToRefuse(Reason.CHANGING, f"it is removed once the other members can reach {other.name}")
         voters, running = len(table.voters) - 1, len(table.running_voters) - 1
         tolerance = running - quorum_size(voters)
         if tolerance < 0:
             detail = f"without it only {running} of {voters} voters would run, which is not a quorum"
-            return Obstacle(Reason.NO_QUORUM, f"{detail}: start or remove the unreachable voters first")
+            return ReasonToRefuse(Reason.NO_QUORUM, f"{detail}: start or remove the unreachable voters first")
         if tolerance < min(self.min_tolerance, table.failure_tolerance):
             detail = (
                 f"without it the cluster would tolerate {tolerance} failures, "
                 f"but policy.min_tolerance requires {self.min_tolerance}"
             )
-            return Obstacle(Reason.MIN_TOLERANCE, f"{detail}: add a member first, or lower the option")
+            return ReasonToRefuse(Reason.MIN_TOLERANCE, f"{detail}: add a member first, or lower the option")
         return None
 
-    def assign_operations(self, actions: Iterable[Action], observation: Observation) -> Iterator[Action]:
+    def label_actions_with_operations(self, actions: Iterable[Action], observation: Observation) -> Iterator[Action]:
         for action in actions:
             if action.kind == KEEP or action.operation:
                 yield action
@@ -216,21 +222,23 @@ class VotingRules(Rules):
         prunes = [(action,) for action in actions if action.kind == PRUNE]
         return (*prunes, *((action,) for action in actions if action.kind == CONNECT))
 
-    def find_actions_to_cancel(self, stage: Stage, observation: Observation) -> Mapping[Action, Obstacle]:
+    def find_actions_to_cancel(self, stage: Stage, observation: Observation) -> Mapping[Action, ReasonToRefuse]:
         """Return the planned actions that are no longer allowed, given the newest observation of the cluster."""
         found = {action: self._why_action_must_be_cancelled(action, observation) for action in stage}
         return {action: obstacle for action, obstacle in found.items() if obstacle}
 
-    def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Optional[Obstacle]:
+    def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Optional[ReasonToRefuse]:
         if action.operation == Operation.UPDATE_PEER_URL:
-            return self.removal_blocker(observation)
+            return self.why_all_removals_are_blocked(observation)
         if action.kind == CONNECT:
             return self._why_additions_are_blocked(observation, observation.members)
         entry = _table_entry(action.node, observation)
         # A running member is only ever removed in the first stage, so this one was dead when the plan was made.
         if entry and entry.state == RUNS:
-            return Obstacle(Reason.PRUNE_LIVE, "it is responding again")
-        return self.removal_blocker(observation) or self.member_removal_obstacle(action.node, observation)
+            return ReasonToRefuse(Reason.PRUNE_LIVE, "it is responding again")
+        return self.why_all_removals_are_blocked(observation) or self.why_member_may_not_be_removed(
+            action.node, observation
+        )
 
 
 def _table_entry(name: str, observation: Observation) -> Optional[MemberEntry]:

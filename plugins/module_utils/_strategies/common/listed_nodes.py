@@ -21,7 +21,7 @@ from .programs import sanitize_program_message
 _MAX_REASONS = 10
 
 
-def discovery_from_entries(
+def discovery_from_node_entries(
     entries: Iterable[tuple[str, Any]], config: Mapping[str, Any], doubts: Sequence[str]
 ) -> Discovery:
     """Parse a program's node entries into a discovery.

@@ -101,7 +101,7 @@ class NameserverFailure(NamedTuple):
     error: NameserverError
 
 
-class ReceivedAnswer(NamedTuple):
+class DnsAnswerWithServerAndTime(NamedTuple):
     """A DNS answer with its server and arrival time (``time.monotonic``).
 
     ``from_source``: whether the server is authoritative for the zone, and not a cache.
@@ -120,7 +120,7 @@ class QueryResult:
     answers: Mapping[str, RecordsAnswer]
     reasons: tuple[str, ...]
     name: str = ""
-    received: Mapping[str, ReceivedAnswer] = field(default_factory=dict)
+    received: Mapping[str, DnsAnswerWithServerAndTime] = field(default_factory=dict)
     deadline: float = 0.0
 
     def build_discovery(self, nodes: Sequence[Node], left_out: Sequence[str] = ()) -> Discovery:
@@ -140,7 +140,7 @@ class QueryResult:
             discovery, ttl=min(ttls, default=None), answers=self._cacheable_answers(), notes=self._answer_warnings()
         )
 
-    def send_extra_query(self, answered: str, query: str, rdtype: str, tcp: bool) -> tuple[Any, ...]:
+    def send_follow_up_query(self, answered: str, query: str, rdtype: str, tcp: bool) -> tuple[Any, ...]:
         """Send a follow-up query to a nameserver that has already answered in this discovery.
 
         :param answered: a record type that was queried earlier. The query goes to the nameserver that answered it.
@@ -209,7 +209,9 @@ def query_records(
         start_daemon_thread(partial(_query_servers, servers, name, rdtype, deadline, config["tcp"])) for rdtype in types
     ]
     results = [future.result() for future in futures]
-    received = {rdtype: result for rdtype, result in zip(types, results) if isinstance(result, ReceivedAnswer)}
+    received = {
+        rdtype: result for rdtype, result in zip(types, results) if isinstance(result, DnsAnswerWithServerAndTime)
+    }
     text = name.to_text(omit_final_dot=True)
     return QueryResult(
         {rdtype: reply.answer for rdtype, reply in received.items()},
@@ -217,7 +219,7 @@ def query_records(
             f"DNS query {text} {rdtype}: "
             f"{'; '.join(_describe_failure(rdtype, failure, received) for failure in result)}"
             for rdtype, result in zip(types, results)
-            if not isinstance(result, ReceivedAnswer)
+            if not isinstance(result, DnsAnswerWithServerAndTime)
         ),
         text,
         received,
@@ -225,7 +227,9 @@ def query_records(
     )
 
 
-def _describe_failure(rdtype: str, failure: NameserverFailure, received: Mapping[str, ReceivedAnswer]) -> str:
+def _describe_failure(
+    rdtype: str, failure: NameserverFailure, received: Mapping[str, DnsAnswerWithServerAndTime]
+) -> str:
     """Describe a nameserver's failure.
 
     Advice is added if the server returned NXDOMAIN for only one record type of a name, which violates RFC 8020.
@@ -242,7 +246,7 @@ def _describe_failure(rdtype: str, failure: NameserverFailure, received: Mapping
 
 def _query_servers(
     servers: Sequence[Nameserver], name: Name, rdtype: str, deadline: float, tcp: bool
-) -> Union[ReceivedAnswer, Sequence[NameserverFailure]]:
+) -> Union[DnsAnswerWithServerAndTime, Sequence[NameserverFailure]]:
     """Try the nameservers in order, each with an equal share of the time; return the first answer or all failures."""
     failures = []
     for index, server in enumerate(servers):
@@ -255,7 +259,9 @@ def _query_servers(
     return failures
 
 
-def _follow_aliases(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: bool) -> ReceivedAnswer:
+def _follow_aliases(
+    server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: bool
+) -> DnsAnswerWithServerAndTime:
     import dns.name
 
     ttls = []
@@ -264,7 +270,7 @@ def _follow_aliases(server: Nameserver, name: Name, rdtype: str, deadline: float
         outcome = interpret_response(response)
         ttls.append(outcome.ttl or 0)
         if isinstance(outcome, RecordsAnswer):
-            return ReceivedAnswer(
+            return DnsAnswerWithServerAndTime(
                 replace(outcome, ttl=min(ttls)), server, time.monotonic(), _is_authoritative(response)
             )
         name = dns.name.from_text(outcome.target)

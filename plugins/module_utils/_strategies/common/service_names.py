@@ -35,7 +35,7 @@ def service_cluster_ip(result: QueryResult, service: str, tcp: bool) -> Optional
     if any(len(addresses) > 1 for addresses in records.values()):
         return None
     for rdtype, (address,) in records.items():
-        names = result.send_extra_query(rdtype, f"{ipaddress.ip_address(address).reverse_pointer}.", "PTR", tcp)
+        names = result.send_follow_up_query(rdtype, f"{ipaddress.ip_address(address).reverse_pointer}.", "PTR", tcp)
         if any(normalize_host(name) == service for name in names):
             return str(address)
     return None

@@ -89,7 +89,7 @@ def open_socket(channel: GossipChannel) -> socket.socket:
     try:
         sock.setblocking(False)
         _enable_port_reuse(sock)
-        _receive_joined_groups_only(sock)
+        _ignore_other_multicast_groups(sock)
         _bind_socket(sock, channel)
         if channel.is_group:
             _join_multicast_group(sock, channel)
@@ -149,7 +149,7 @@ def _enable_port_reuse(sock: socket.socket) -> None:
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
 
 
-def _receive_joined_groups_only(sock: socket.socket) -> None:
+def _ignore_other_multicast_groups(sock: socket.socket) -> None:
     """Restrict the socket to the multicast groups that it joins itself.
 
     By default, Linux delivers a group's packets from every interface on which any program has joined the group, as soon

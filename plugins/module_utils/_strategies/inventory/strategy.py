@@ -13,7 +13,7 @@ from ..._model.endpoints import parse_endpoint, parse_port
 from ..._model.errors import OptionError
 from ..._model.nodes import NODE_STATES, NOT_READY, Discovery
 from ..._model.options import BASENAME_OPTIONS, Option, StrategyOptions, duration_option
-from ..common.listed_nodes import discovery_from_entries
+from ..common.listed_nodes import discovery_from_node_entries
 from .listing import list_hosts
 
 _DEFAULT_ADDRESS = "ansible_host"
@@ -78,7 +78,7 @@ def discovery_from_hosts(
             reasons.append(f"{label} counts as {NOT_READY}: {error}")
             entry["state"] = NOT_READY
         entries.append((label, entry))
-    return discovery_from_entries(entries, config, reasons)
+    return discovery_from_node_entries(entries, config, reasons)
 
 
 class _Host:

@@ -183,13 +183,13 @@ def _count_distinct_instances(endpoints: Sequence[Endpoint]) -> int:
 
 def _preferred_endpoint(endpoints: Sequence[Endpoint]) -> Endpoint:
     """Return the best endpoint for a node: ready ones first, then IPv4. The input order does not matter."""
-    orders = [_preference_key(endpoint) for endpoint in endpoints]
+    orders = [_endpoint_preference_sort_key(endpoint) for endpoint in endpoints]
     least = min(orders)
     best = [endpoint for endpoint, order in zip(endpoints, orders) if order == least]
     return best[0] if len(best) == 1 else min(best, key=lambda endpoint: repr(sorted(endpoint.node.attributes.items())))
 
 
-def _preference_key(endpoint: Endpoint) -> tuple[int, bool, str, str, str]:
+def _endpoint_preference_sort_key(endpoint: Endpoint) -> tuple[int, bool, str, str, str]:
     node = endpoint.node
     return (
         _STATE_RANK[node.state],

@@ -78,7 +78,7 @@ class NodeNamingRules:
         return numbers.pop() if len(numbers) == 1 else None
 
     @property
-    def needs_ip(self) -> bool:
+    def node_names_use_pod_ip(self) -> bool:
         """Whether node names are built from the pod's IP address.
 
         False in the mode ``hostname``. In that mode, a pod without an IP address may be an existing member that is
@@ -89,7 +89,7 @@ class NodeNamingRules:
     def name(self, ip: str, namespace: str, hostname: Optional[str], service: Optional[str]) -> str:
         """Build the node name for a pod or endpoint.
 
-        :param ip: the address in canonical form; may be empty if :attr:`needs_ip` is false.
+        :param ip: the address in canonical form; may be empty if :attr:`node_names_use_pod_ip` is false.
         :raises NamingError: the mode needs a value that is missing, or the result is not a valid node name.
         """
         if self.label_problem:
@@ -146,7 +146,7 @@ def describe_object(item: Any) -> str:
 def _read_pod(pod: Any, naming: NodeNamingRules, page_content: PageContent) -> None:
     metadata, spec, status = pod["metadata"], pod.get("spec") or {}, pod.get("status") or {}
     ip = status.get("podIP")
-    if status.get("phase") in GONE_PHASES or (naming.needs_ip and not ip):
+    if status.get("phase") in GONE_PHASES or (naming.node_names_use_pod_ip and not ip):
         return
     labels = metadata.get("labels") or {}
     terminating = bool(metadata.get("deletionTimestamp"))

@@ -117,7 +117,7 @@ def _live_pod_node_names(naming: NodeNamingRules, service: Service, pods: Iterab
         try:
             metadata, spec, status = pod["metadata"], pod.get("spec") or {}, pod.get("status") or {}
             addresses = _pod_addresses(status)
-            waits = not naming.needs_ip and not addresses and status.get("phase") not in GONE_PHASES
+            waits = not naming.node_names_use_pod_ip and not addresses and status.get("phase") not in GONE_PHASES
             runs = status.get("phase") == "Running" and is_ready(status)
             if metadata.get("deletionTimestamp") or not (runs or waits):
                 continue

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import FailedWithResult
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ErrorWithModuleResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import Backoff
@@ -54,7 +54,7 @@ def _failing(results: Iterator[dict[str, Any]], seen: list[Any]) -> Command:
         seen.append(request.params)
         result = dict(next(results))
         if "msg" in result:
-            raise FailedWithResult(result.pop("msg"), result, [])
+            raise ErrorWithModuleResult(result.pop("msg"), result, [])
         return ModuleResult(result)
 
     return Command(COMMAND.spec, run)

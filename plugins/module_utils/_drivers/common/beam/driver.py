@@ -20,7 +20,7 @@ from ...._model.options import (
     port_option,
 )
 from ...base import Driver
-from ..polling import observe_until_settled
+from ..polling import observe_until_done_or_unchanging
 from ..tls_config import TLS
 from .members import BeamMembers
 from .node_transports import PORT_FORWARD
@@ -74,7 +74,7 @@ class BeamDriver(Driver):
     async def settle(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
     ) -> Observation:
-        return await observe_until_settled(
+        return await observe_until_done_or_unchanging(
             lambda: self._observe(desired, in_scope, retry_unreachable=False), done, self._poll
         )
 

@@ -17,7 +17,7 @@ from ...._model.observation import Observation, Unreachable, View
 from ...base import NOT_QUERIED, max_undesired_members_to_query
 from ..polling import poll_until_stable
 from .opener import ConnectionOpener, connection_phases
-from .query import ViewQuery
+from .query import PeerListQuery
 
 _SLOT_TIMEOUT = 0.25
 """Seconds after which a connection attempt stops counting towards ``parallel``, so dead hosts do not block others."""
@@ -38,7 +38,7 @@ class BeamMembers:
         self,
         config: Mapping[str, Any],
         opener: ConnectionOpener,
-        query_for: Callable[[frozenset[str]], ViewQuery],
+        query_for: Callable[[frozenset[str]], PeerListQuery],
     ) -> None:
         self.phases = connection_phases(config)
         self._timeout: float = config["timeout"]
@@ -77,8 +77,8 @@ class BeamMembers:
     async def read_views(self, nodes: Sequence[Node], desired: frozenset[str]) -> dict[str, View]:
         """Query the nodes, and return the peer list of each node that responds."""
         to_query = [node for node in nodes if node.name not in self._unreachable]
-        await self.prepare_queries(to_query, desired)
-        results = await asyncio.gather(*map(self._view_or_mark_unreachable, to_query))
+        await self.build_query_and_look_up_ports(to_query, desired)
+        results = await asyncio.gather(*map(self._read_peer_list_or_mark_unreachable, to_query))
         return {view.observer: view for view in results if view}
 
     def set_desired_nodes(self, desired: Sequence[Node]) -> frozenset[str]:
@@ -97,14 +97,14 @@ class BeamMembers:
         for name in self._connections.keys() - names:
             self._connections.pop(name).close()
 
-    async def prepare_queries(self, nodes: Sequence[Node], desired: frozenset[str]) -> None:
+    async def build_query_and_look_up_ports(self, nodes: Sequence[Node], desired: frozenset[str]) -> None:
         """Build the query and look up the ports of the given nodes, so that they can then be read concurrently."""
         if self._query.desired != desired:
             self._query = self._query_for(desired)
         await self._opener.look_up_ports([node for node in nodes if not self.is_responding(node.name)])
         self._slots = asyncio.Semaphore(self._parallel)
 
-    async def read_view_or_disconnect(self, node: Node) -> View:
+    async def read_peer_list_or_disconnect(self, node: Node) -> View:
         """Return one node's peer list. If the query fails, close the connection to the node.
 
         :raises UnreachableError: the node returned no peer list.
@@ -117,7 +117,7 @@ class BeamMembers:
                 lost.close()
             raise
 
-    async def try_read_view(self, node: Node) -> View:
+    async def try_read_peer_list(self, node: Node) -> View:
         """Return one node's peer list, without recording the node as unreachable if the query fails.
 
         :raises UnreachableError: the node returned no peer list.
@@ -154,9 +154,9 @@ class BeamMembers:
         self._connections.clear()
         await self._opener.transport.close()
 
-    async def _view_or_mark_unreachable(self, node: Node) -> Optional[View]:
+    async def _read_peer_list_or_mark_unreachable(self, node: Node) -> Optional[View]:
         try:
-            return await self.read_view_or_disconnect(node)
+            return await self.read_peer_list_or_disconnect(node)
         except UnreachableError as error:
             self._unreachable[node.name] = Unreachable(
                 error.reason, error.silent, error.answers_as, error.is_down, error.phase
@@ -170,10 +170,10 @@ class BeamMembers:
             answers = await connection.call_all(query.calls, self._timeout)
         else:
             connection = self._connections[node.name] = await self._open_connection(node, query.calls, slots)
-            answers = await connection.initial_call_results(self._timeout)
+            answers = await connection.results_of_calls_sent_with_handshake(self._timeout)
         return await query.build_view(connection, answers)
 
-    def _add_address_and_port(self, node: Node) -> Node:
+    def _fill_in_node_address_and_port(self, node: Node) -> Node:
         """Fill in the address and port of a node that has only a name.
 
         A desired node gets the values from discovery. Any other node gets the desired nodes' common port, as a guess.
@@ -194,7 +194,7 @@ class BeamMembers:
 
         timer = asyncio.get_running_loop().call_later(_SLOT_TIMEOUT, release_concurrency_slot)
         try:
-            return await self._opener.open(self._add_address_and_port(node), calls)
+            return await self._opener.open(self._fill_in_node_address_and_port(node), calls)
         except UnreachableError as error:
             error.phase = error.phase or HANDSHAKE
             raise

@@ -14,7 +14,7 @@ from ...._model.errors import UnreachableError
 from ...._model.observation import View
 
 
-class ViewQuery:
+class PeerListQuery:
     """The base class of the queries that read an Erlang node's view (its list of peers).
 
     ``desired``: the names of the desired nodes.

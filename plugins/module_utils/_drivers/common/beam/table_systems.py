@@ -10,11 +10,11 @@ nor heals a partition, although it is harmless for Mnesia.
 
 from __future__ import annotations
 
-from ...._model.member_table import TableSystem
+from ...._model.member_table import SystemWithOwnMemberTable
 
 _RESTART = "run rabbitmqctl stop_app and start_app on the side whose changes since the partition may be lost"
 
-RABBITMQ = TableSystem(
+RABBITMQ = SystemWithOwnMemberTable(
     "RabbitMQ",
     allows_connects=False,
     to_leave="use driver rabbitmq to remove it safely",
@@ -22,7 +22,7 @@ RABBITMQ = TableSystem(
     to_configure="set driver: rabbitmq; until then, this topology is only observed",
     to_heal=_RESTART,
 )
-MNESIA = TableSystem(
+MNESIA = SystemWithOwnMemberTable(
     "Mnesia",
     allows_connects=True,
     to_leave="to remove it, stop Mnesia on it, then run mnesia:del_table_copy(schema, Node) on another member",

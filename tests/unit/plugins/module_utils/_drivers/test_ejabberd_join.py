@@ -43,7 +43,7 @@ class FakeMembers:
             raise self._answer
         return self._answer
 
-    async def try_read_view(self, node: Node) -> View:
+    async def try_read_peer_list(self, node: Node) -> View:
         if node.name not in self._read():
             raise UnreachableError("it is starting")
         return self._now[node.name]

@@ -12,7 +12,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
     RABBITMQ,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.table_probe import parse_table_report
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.view import StateQuery
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.view import ConnectionsAndSettingsQuery
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import create_driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
@@ -48,7 +48,7 @@ def test_malformed_probe_reply_is_an_error(answer) -> None:
 
 def test_mesh_only_skips_the_member_table_probe() -> None:
     for mesh_only in (False, True):
-        query = StateQuery(["app@10.0.0.1"], 1.0, mesh_only).with_global.encoded
+        query = ConnectionsAndSettingsQuery(["app@10.0.0.1"], 1.0, mesh_only).with_global.encoded
         assert (b"rabbit" in query) != mesh_only
         assert (b"mnesia" in query) != mesh_only
 

@@ -12,8 +12,8 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.member_lists import Member
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.driver import OPTIONS
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.layout import (
-    MemberAddressing,
-    PeerUrlChange,
+    GuessedPeerUrls,
+    MemberUrlGuesser,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 
@@ -25,7 +25,7 @@ def layout(
     clients: str = "http://10.0.0.{}:2379",
     addresses: Mapping[str, Set[str]] | None = None,
     **config: Any,
-) -> MemberAddressing:
+) -> MemberUrlGuesser:
     """Return the layout of two listed members. Each pattern is filled in with the member's number."""
     examples = [
         (
@@ -34,7 +34,7 @@ def layout(
         )
         for n in (1, 2)
     ]
-    return MemberAddressing(
+    return MemberUrlGuesser(
         {**dict.fromkeys(OPTIONS.names), **config}, [one for _node, one in examples], examples, addresses or {}
     )
 
@@ -65,7 +65,7 @@ def test_peer_url_of_a_new_member_follows_the_pattern_of_existing_members(name: 
 def test_unstarted_member_does_not_decide_the_scheme() -> None:
     plain = layout()
     unstarted = Member("3", peers=("https://10.0.0.3:2380",), started=False)
-    found = MemberAddressing(plain.config, [*plain.members, unstarted], plain.examples)
+    found = MemberUrlGuesser(plain.config, [*plain.members, unstarted], plain.examples)
     assert found.peer_urls(Node("kv4", "fd00::4")) == ("http://[fd00::4]:2380",)
 
 
@@ -103,7 +103,7 @@ def test_peer_address_of_another_member_is_refused() -> None:
         layout().peer_urls(Node("kv4", "10.0.0.4", peer_address="10.0.0.2"))
 
 
-def start_options(found: MemberAddressing, node: Node, *others: Member) -> dict[str, str]:
+def start_options(found: MemberUrlGuesser, node: Node, *others: Member) -> dict[str, str]:
     added = Member("4", peers=found.peer_urls(node), voter=False, started=False)
     return found.startup_environment(added, [*found.members, *others, added], node.name, node)
 
@@ -125,24 +125,24 @@ def test_member_with_a_host_name_listens_on_all_interfaces() -> None:
 @pytest.mark.parametrize(
     ("cluster", "peers", "clients", "expected"),
     [
-        ({}, "https://10.0.0.3:7001", "10.0.0.9", PeerUrlChange(("https://10.0.0.9:7001",), is_certain=True)),
-        ({}, "http://10.0.0.3:2380", "10.0.0.3", PeerUrlChange(("http://10.0.0.9:2380",))),
-        ({}, "http://old.test:2380", "10.0.0.9", PeerUrlChange(("http://10.0.0.9:2380",))),
-        ({}, "http://10.0.0.9:2380", "10.0.0.9", PeerUrlChange()),
-        ({}, "http://10.0.0.3:2380,http://10.0.1.3:2380", "10.0.0.9", PeerUrlChange()),
-        ({"peers": "http://10.0.1.{}:2380"}, "http://10.0.1.3:2380", "10.0.0.9", PeerUrlChange()),
-        ({"peers": "http://kv{}.test:2380"}, "http://kv3.test:2380", "10.0.0.9", PeerUrlChange()),
+        ({}, "https://10.0.0.3:7001", "10.0.0.9", GuessedPeerUrls(("https://10.0.0.9:7001",), is_certain=True)),
+        ({}, "http://10.0.0.3:2380", "10.0.0.3", GuessedPeerUrls(("http://10.0.0.9:2380",))),
+        ({}, "http://old.test:2380", "10.0.0.9", GuessedPeerUrls(("http://10.0.0.9:2380",))),
+        ({}, "http://10.0.0.9:2380", "10.0.0.9", GuessedPeerUrls()),
+        ({}, "http://10.0.0.3:2380,http://10.0.1.3:2380", "10.0.0.9", GuessedPeerUrls()),
+        ({"peers": "http://10.0.1.{}:2380"}, "http://10.0.1.3:2380", "10.0.0.9", GuessedPeerUrls()),
+        ({"peers": "http://kv{}.test:2380"}, "http://kv3.test:2380", "10.0.0.9", GuessedPeerUrls()),
         (
             {"peer_addresses": {"kv3": "10.0.0.2"}},
             "http://10.0.0.3:2380",
             "10.0.0.9",
-            PeerUrlChange(("http://10.0.0.2:2380",)),
+            GuessedPeerUrls(("http://10.0.0.2:2380",)),
         ),
     ],
     ids=["moved", "not advertised", "name", "same URL", "two URLs", "peer network", "stale DNS record", "in use"],
 )
 def test_peer_url_is_updated_only_if_the_new_url_is_unambiguous(
-    cluster: dict[str, Any], peers: str, clients: str, expected: PeerUrlChange
+    cluster: dict[str, Any], peers: str, clients: str, expected: GuessedPeerUrls
 ) -> None:
     member = Member("3", "m3", tuple(peers.split(",")), (f"http://{clients}:2379",))
     assert layout(**cluster).guess_new_peer_urls(Node("kv3", "10.0.0.9"), member) == expected

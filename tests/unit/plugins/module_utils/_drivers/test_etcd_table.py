@@ -17,7 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.m
     is_foreign_node,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.driver import OPTIONS
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.layout import MemberAddressing
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.layout import MemberUrlGuesser
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.replies import parse_connected_peers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.table_builder import (
     MemberStatus,
@@ -62,7 +62,7 @@ def table(snapshot: Snapshot) -> MemberTable:
     assert all(is_foreign_node(one, snapshot.main) for one in snapshot.foreign_nodes.values())
     assert not any(is_foreign_node(one, snapshot.main) for one in snapshot.reports.values())
     desired = snapshot.reports.keys() | snapshot.silent.keys() | snapshot.foreign_nodes.keys()
-    layout = MemberAddressing(dict.fromkeys(OPTIONS.names), snapshot.main.members)
+    layout = MemberUrlGuesser(dict.fromkeys(OPTIONS.names), snapshot.main.members)
     return annotate_table(
         snapshot.build_member_table("etcd", desired), snapshot, layout, {name: Node(name) for name in desired}
     )

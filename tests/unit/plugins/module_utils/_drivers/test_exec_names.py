@@ -7,7 +7,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.members import (
     describe_renamed_member,
     find_renamed_members,
-    lists_only_foreign_names,
+    no_member_lists_any_desired_node,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.output import ListedNames
 
@@ -30,7 +30,7 @@ def listings(**names: str) -> dict[str, ListedNames]:
 def test_name_mismatch_is_detected_when_no_member_lists_a_discovered_node(
     found: dict[str, ListedNames], expected: bool
 ) -> None:
-    assert lists_only_foreign_names(found, AB) is expected
+    assert no_member_lists_any_desired_node(found, AB) is expected
 
 
 @pytest.mark.parametrize(

@@ -25,17 +25,20 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import MembershipChanger
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import ClusterQueries
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.layout import ClusterGrouping, Views
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.layout import (
+    NodesGroupedByCluster,
+    Views,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.observe import ClusterObserver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import (
     KHEPRI,
     REPLICA_PROBLEMS,
     Definition,
-    RabbitView,
+    RabbitNodeStatus,
     ReplicaProblem,
     ReplicaStatus,
-    add_reachable_peers_to_view,
-    add_standalone_node_contents_to_view,
+    add_reachable_peers_to_status,
+    add_standalone_node_data_to_status,
     parse_node_status,
     parse_queue_names,
     parse_replica_status,
@@ -52,7 +55,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import find_verdicts
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.holds_data import DataTableRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.holds_data import (
+    VotingWithReplicatedDataRules,
+)
 
 A, B, C, D, E = (f"rabbit@{letter}" for letter in "abcde")
 STATUS: tuple[Any, ...] = ([*b"3.10.8"], "mnesia", b"id", [Atom(A), Atom(B)], [Atom(A)], [Atom(C)], [], Atom("false"))
@@ -61,12 +66,12 @@ ORDERS = Definition("queue", "orders in /", 1)
 MESSAGES = frozenset({"queue orders in /"})
 
 
-def clustered(*names: str, **fields: Any) -> dict[str, RabbitView]:
+def clustered(*names: str, **fields: Any) -> dict[str, RabbitNodeStatus]:
     """Return the views of one cluster, or of one lone node. Each call creates another cluster ID by default."""
     fields = {"cluster_id": "".join(names), "version": "4.0.5", "table": TableReport(RABBITMQ), **fields}
     if len(names) == 1:
         fields.setdefault("definitions", frozenset())
-    return {name: RabbitView(name, frozenset(names) - {name}, **fields) for name in names}
+    return {name: RabbitNodeStatus(name, frozenset(names) - {name}, **fields) for name in names}
 
 
 @dataclass
@@ -88,11 +93,11 @@ class Queries:
             raise UnreachableError("timed out")
         return reply
 
-    async def probe_reachable_peers(self, member: RabbitView, running: frozenset[str]) -> RabbitView:
+    async def probe_reachable_peers(self, member: RabbitNodeStatus, running: frozenset[str]) -> RabbitNodeStatus:
         reached = frozenset() if member.observer in self.cut_off else running.difference(self.cut_off)
         return self._reply("prove_quorum", replace(member, reached=reached))
 
-    async def read_definitions(self, member: RabbitView) -> frozenset[Definition]:
+    async def read_definitions(self, member: RabbitNodeStatus) -> frozenset[Definition]:
         return self._reply("definitions", frozenset(() if member.observer in self.without_queues else [ORDERS]))
 
     async def replica_status(self, *_arguments: Any) -> ReplicaStatus:
@@ -129,7 +134,7 @@ def planned(views: Views, *desired: str, partial: bool = False, stopping: str = 
     observation = asyncio.run(observer.add_member_table(views, failures, frozenset(desired)))
     nodes = [Node(name, state=TERMINATING if name == stopping else READY) for name in desired]
     discovery = Discovery.partial(nodes, ["a page is missing"]) if partial else Discovery.complete(nodes)
-    todo = plan(discovery, observation, TOPOLOGY.policy, DataTableRules(reversible=False))
+    todo = plan(discovery, observation, TOPOLOGY.policy, VotingWithReplicatedDataRules(reversible=False))
     return Result(observation, todo, find_verdicts(discovery, observation, todo)[0])
 
 
@@ -261,7 +266,7 @@ def test_script_that_adds_replicas_also_receives_the_members_that_are_down() -> 
     views = clustered(A, B, C)
     del views[C]
     with patch.object(changes_module, "build_script_call") as script_call:
-        asyncio.run(changes.perform_action(Action(CONNECT, B, Reason.MISSING, A), ClusterGrouping(views)))
+        asyncio.run(changes.perform_action(Action(CONNECT, B, Reason.MISSING, A), NodesGroupedByCluster(views)))
     inputs = script_call.call_args.kwargs
     assert (inputs["members"], inputs["listed"]) == ({A, B}, {A, B, C})
 
@@ -273,8 +278,8 @@ def test_surviving_member_is_reported_as_the_only_copy_if_its_peers_formed_a_new
 
 def test_wiped_node_that_khepri_readmitted_is_a_member_despite_a_different_cluster_id() -> None:
     views = clustered(A, B, C, cluster_id="old")
-    grouping = ClusterGrouping({**views, A: replace(views[A], cluster_id="new")})
-    assert (grouping.running_member_names, grouping.view_from_equally_ranked_cluster, grouping.cluster_id) == (
+    grouping = NodesGroupedByCluster({**views, A: replace(views[A], cluster_id="new")})
+    assert (grouping.running_member_names, grouping.status_of_node_in_rival_cluster, grouping.cluster_id) == (
         {A, B, C},
         None,
         "old",
@@ -325,7 +330,7 @@ def test_change_fails_if_the_member_chosen_to_run_it_is_gone() -> None:
         cast(BeamMembers, None), cast(ClusterQueries, None), grow=False, may_lose=lambda _queue: False
     )
     outcome = asyncio.run(
-        changes.perform_action(Action(PRUNE, C, Reason.NOT_DESIRED, A), ClusterGrouping(clustered(B, C)))
+        changes.perform_action(Action(PRUNE, C, Reason.NOT_DESIRED, A), NodesGroupedByCluster(clustered(B, C)))
     )
     assert isinstance(outcome, Failed)
     assert A in outcome.reason
@@ -335,7 +340,7 @@ def test_valid_rabbitmq_replies_are_parsed() -> None:
     view = parse_node_status(A, STATUS)
     assert (view.peers, view.down, view.release_series, view.cluster_id) == ({B}, {B}, "3.10", "id")
     assert not view.table.partitions  # C is not a member
-    own = add_standalone_node_contents_to_view(view, ([(b"queue", b"orders in /")], [(b"user", b"ann", 7)], [9]))
+    own = add_standalone_node_data_to_status(view, ([(b"queue", b"orders in /")], [(b"user", b"ann", 7)], [9]))
     assert (own.data, own.definitions, own.fingerprints) == (MESSAGES, {Definition("user", "ann", 7)}, (9,))
     replicas = parse_replica_status(([Atom(A)], [("stopped", Atom(B), (b"queue", b"/", b"orders"))], [(Atom(B), 7, 1)]))
     assert replicas == ReplicaStatus(frozenset({A}), (ReplicaProblem("stopped", B, "queue://orders"),))
@@ -347,10 +352,10 @@ def test_valid_rabbitmq_replies_are_parsed() -> None:
     [
         (lambda reply: parse_node_status(A, reply), ["stopped", ("other", []), STATUS[:-1], (7, *STATUS[1:])]),
         (
-            lambda reply: add_standalone_node_contents_to_view(parse_node_status(A, STATUS), reply),
+            lambda reply: add_standalone_node_data_to_status(parse_node_status(A, STATUS), reply),
             ["joined", ([], [], 1), ([b"orders"], [], []), ([], [(b"user", b"ann", b"7")], [])],
         ),
-        (lambda reply: add_reachable_peers_to_view(parse_node_status(A, STATUS), reply), [(["x"], "true")]),
+        (lambda reply: add_reachable_peers_to_status(parse_node_status(A, STATUS), reply), [(["x"], "true")]),
         (parse_queue_names, [[(b"queue", b"/")]]),
         (
             parse_replica_status,

@@ -42,7 +42,7 @@ def frame(to: Any, message: Any) -> bytes:
 def send_calls(loop: Any, calls: list[RemoteCall]) -> tuple[PendingCalls, CallBatch, list[Ref]]:
     pending = PendingCalls(OWN_NAME, 7, "where")
     batch = CallBatch(calls, loop.create_future())
-    rest, refs = pending.register_and_encode(batch), []
+    rest, refs = pending.register_pending_calls_and_encode(batch), []
     while rest:
         size = 4 + int.from_bytes(rest[:4], "big")
         _control, (_tag, (_pid, ref), _call) = decode_request(rest[:size])
@@ -53,7 +53,7 @@ def send_calls(loop: Any, calls: list[RemoteCall]) -> tuple[PendingCalls, CallBa
 
 def test_request_is_encoded_as_a_gen_server_call_to_rex(loop: Any) -> None:
     pending = PendingCalls(OWN_NAME, 7, "where")
-    request = pending.register_and_encode(
+    request = pending.register_pending_calls_and_encode(
         CallBatch([RemoteCall("erlang", "nodes", [Atom("connected")])], loop.create_future())
     )
     pid = Pid(Atom(OWN_NAME), 1, 0, 7)

@@ -11,7 +11,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.filter.membership_plan import membership_plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason, Verdict
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import EarlierRun, RunRecord
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import PreviousRunEndState, RunRecord
 
 from .._planner.plans import AT_ONCE, EXCLUSIVE, discovered, mesh
 
@@ -48,7 +48,7 @@ def test_filter_returns_plain_strings() -> None:
 def test_results_events_and_stored_verdict_are_plain_strings(max_prune: str) -> None:
     discovery, observation = discovered(1, 2, 4), mesh((1, 2, 3), (4,))
     planned = plan(discovery, observation, replace(AT_ONCE, max_prune=max_prune), EXCLUSIVE)
-    record = RunRecord("chat", True, earlier=EarlierRun(verdict="whole"))
+    record = RunRecord("chat", True, earlier=PreviousRunEndState(verdict="whole"))
     record.record_plan(discovery, observation, planned, EXCLUSIVE)
     assert record.membership_result()["events"]
     assert (
@@ -56,7 +56,7 @@ def test_results_events_and_stored_verdict_are_plain_strings(max_prune: str) -> 
             [
                 record.membership_result(),
                 record.info_result(),
-                record.baseline_for_next_run.verdict,
+                record.end_state_to_compare_with_next_run.verdict,
                 record.applicable_verdicts,
             ]
         )

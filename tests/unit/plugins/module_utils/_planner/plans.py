@@ -10,15 +10,15 @@ import dataclasses
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import ExclusiveRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import DropPartlyLinkedNodeRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import SingleNodeJoinRules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import PairwiseRules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import TransitiveRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import ConnectEveryPairRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import AutoConnectMeshRules
 
-EXCLUSIVE = ExclusiveRules(reversible=True, leaves_itself=True)
-TRANSITIVE = TransitiveRules(reversible=True)
-PAIRWISE = PairwiseRules(reversible=True)
-IRREVERSIBLE = PairwiseRules(reversible=False)
+EXCLUSIVE = DropPartlyLinkedNodeRules(reversible=True, leaves_itself=True)
+TRANSITIVE = AutoConnectMeshRules(reversible=True)
+PAIRWISE = ConnectEveryPairRules(reversible=True)
+IRREVERSIBLE = ConnectEveryPairRules(reversible=False)
 JOINS_ALONE = SingleNodeJoinRules(reversible=False, leaves_itself=True, spreads=True)
 AT_ONCE = Policy(scope=("app@*",), confirmations=1, max_prune="100%", min_nodes=0)
 

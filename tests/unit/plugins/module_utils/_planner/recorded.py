@@ -23,19 +23,19 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import ExclusiveRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import DropPartlyLinkedNodeRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import SingleNodeJoinRules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import PairwiseRules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import TransitiveRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import ConnectEveryPairRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import AutoConnectMeshRules
 
 FILE = Path(__file__).with_name("recorded_plans.json.gz")
 COUNT = 500
 _MAX_NODES = 8
 _RULES: dict[str, Rules] = {
-    "pairwise": PairwiseRules(reversible=True),
-    "pairwise, irreversible": PairwiseRules(reversible=False),
-    "transitive": TransitiveRules(reversible=True),
-    "exclusive": ExclusiveRules(reversible=True, leaves_itself=True),
+    "pairwise": ConnectEveryPairRules(reversible=True),
+    "pairwise, irreversible": ConnectEveryPairRules(reversible=False),
+    "transitive": AutoConnectMeshRules(reversible=True),
+    "exclusive": DropPartlyLinkedNodeRules(reversible=True, leaves_itself=True),
     "joins alone": SingleNodeJoinRules(reversible=False, leaves_itself=True, spreads=True),
 }
 

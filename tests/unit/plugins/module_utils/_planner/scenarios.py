@@ -20,10 +20,13 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared import DeclaredFacts, rules_from_facts
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import ExclusiveRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared import (
+    UserDeclaredClusterBehaviour,
+    rules_from_facts_option,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import DropPartlyLinkedNodeRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import SingleNodeJoinRules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import TransitiveRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import AutoConnectMeshRules
 from hypothesis import strategies as st
 
 from .plans import EXCLUSIVE, IRREVERSIBLE, JOINS_ALONE, PAIRWISE, TRANSITIVE
@@ -48,7 +51,7 @@ some_names = st.sets(st.sampled_from(NAMES))
 few_names = st.sets(st.sampled_from(NAMES), max_size=2)
 real_rules = st.sampled_from(REAL_RULES)
 any_rules = st.builds(
-    DeclaredFacts,
+    UserDeclaredClusterBehaviour,
     reversible=st.booleans(),
     transitive=st.booleans(),
     exclusive=st.booleans(),
@@ -56,7 +59,7 @@ any_rules = st.builds(
     prune_spreads=st.booleans(),
     joins_alone=st.booleans(),
     comes_back=st.booleans(),
-).map(rules_from_facts)
+).map(rules_from_facts_option)
 """Any rules that the filter membership_plan accepts."""
 recent_prunes = st.sets(st.sampled_from(NAMES), max_size=3).map(frozenset)
 
@@ -178,13 +181,17 @@ def _clusters(draw: Any, rules: Rules, steady: bool) -> Observation:
             down |= cut
         else:
             listed = own - cut
-        if isinstance(rules, TransitiveRules):
+        if isinstance(rules, AutoConnectMeshRules):
             listed, down = listed - down, frozenset()
-        unsynced = own & frozenset(draw(few_names)) if isinstance(rules, ExclusiveRules) and not steady else frozenset()
+        unsynced = (
+            own & frozenset(draw(few_names))
+            if isinstance(rules, DropPartlyLinkedNodeRules) and not steady
+            else frozenset()
+        )
         views[observer] = View(
             observer,
             listed,
-            synced=listed - unsynced if isinstance(rules, ExclusiveRules) else None,
+            synced=listed - unsynced if isinstance(rules, DropPartlyLinkedNodeRules) else None,
             down=down & listed,
             stopping=not steady and draw(st.integers(0, 5)) == 0,
             holds=frozenset(draw(st.sets(st.just("passwd")))) if is_table else frozenset(),

@@ -14,7 +14,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import AbsenceCounter
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import (
-    CacheDetector,
+    CachedDnsAnswerDetector,
     merge_discoveries_if_answers_are_partial,
     seconds_until_cache_expires,
 )
@@ -39,7 +39,7 @@ class Poller:
     """Feeds polls of a five-node cluster to an ``AbsenceCounter`` and its cache detector."""
 
     def __init__(self, period=300.0) -> None:
-        self.caches = CacheDetector()
+        self.caches = CachedDnsAnswerDetector()
         self.absences = AbsenceCounter(period, self.caches, samples=True)
 
     def record_poll(self, discovery, now, alive=(1, 2, 3, 4, 5)):
@@ -108,7 +108,7 @@ def test_absence_starts_at_first_poll_after_node_became_a_member() -> None:
 
 def test_empty_discovery_counts_towards_absence_time_only_with_allow_empty() -> None:
     for may_be_empty, seconds in ((True, 100), (False, 0)):
-        absences = AbsenceCounter(300.0, CacheDetector(), samples=False, may_be_empty=may_be_empty)
+        absences = AbsenceCounter(300.0, CachedDnsAnswerDetector(), samples=False, may_be_empty=may_be_empty)
         for now, listed in ((0, discovered(1, 2)), (100, discovered()), (200, discovered())):
             absences.record_poll(listed, now)
             absences.record_members(frozenset(), frozenset(), was_poll=False)
@@ -245,10 +245,10 @@ def test_answers_count_as_random_subsets_only_if_each_omits_a_node_that_the_othe
     ],
 )
 def test_cached_answer_is_detected_from_its_ttl(again, longest, older) -> None:
-    caches, first = CacheDetector(), answered(0, 30, 1)
+    caches, first = CachedDnsAnswerDetector(), answered(0, 30, 1)
     for one in (answered(-9999, longest, 1), first, again):
         caches.record_answers(one.answers)
-    assert caches.may_be_older_than_earlier_answers(again.answers, first.answers) == older
+    assert caches.may_be_cached_before_earlier_queries(again.answers, first.answers) == older
 
 
 @pytest.mark.parametrize(
@@ -262,18 +262,18 @@ def test_cached_answer_is_detected_from_its_ttl(again, longest, older) -> None:
     ],
 )
 def test_short_constant_ttl_is_treated_as_possibly_stale(ttl, longest, seen, older) -> None:
-    caches, first, again = CacheDetector(), answered(0, ttl, 1), answered(2, ttl, 1)
+    caches, first, again = CachedDnsAnswerDetector(), answered(0, ttl, 1), answered(2, ttl, 1)
     for one in (first, answered(-seen, longest, 1), again):
         caches.record_answers(one.answers)
-    assert caches.may_be_older_than_earlier_answers(again.answers, first.answers) == older
+    assert caches.may_be_cached_before_earlier_queries(again.answers, first.answers) == older
 
 
 def test_unknown_original_ttl_is_assumed_to_be_at_least_30_seconds() -> None:
     """Two caches share one address, like the two replicas of a Kubernetes DNS service."""
-    caches, first, again = CacheDetector(), answered(0, 10, 1), answered(2, 25, 1)
+    caches, first, again = CachedDnsAnswerDetector(), answered(0, 10, 1), answered(2, 25, 1)
     caches.record_answers(first.answers)
     caches.record_answers(again.answers)
-    assert caches.may_be_older_than_earlier_answers(again.answers, first.answers)
+    assert caches.may_be_cached_before_earlier_queries(again.answers, first.answers)
 
 
 def test_next_query_waits_until_a_fresh_answer_is_possible() -> None:

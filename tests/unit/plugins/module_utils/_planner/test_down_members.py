@@ -9,11 +9,11 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import draw_mesh_diagram
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import TransitiveRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import AutoConnectMeshRules
 
 from .plans import AT_ONCE, IRREVERSIBLE, discovered, name, names
 
-GOSSIP = TransitiveRules(reversible=False)
+GOSSIP = AutoConnectMeshRules(reversible=False)
 
 
 def observed(**down):

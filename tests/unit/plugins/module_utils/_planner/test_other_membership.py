@@ -15,7 +15,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import TableReport
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import _is_settled
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import (
+    _do_members_agree_and_link_fully,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import draw_mesh_diagram
 
 from .plans import (
@@ -88,7 +90,7 @@ def test_mnesia_allows_connects_but_not_rejoins() -> None:
     assert refused(planned) == [("connect", name(2), "other_membership")]
     assert not planned.connects
     # The run still waits, because the mesh may be about to complete itself.
-    assert not _is_settled(planned)
+    assert not _do_members_agree_and_link_fully(planned)
 
 
 @pytest.mark.parametrize("table", [RABBIT, SHARED])

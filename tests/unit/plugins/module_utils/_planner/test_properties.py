@@ -10,7 +10,7 @@ import random
 from itertools import permutations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph import find_islands
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph import find_connected_groups
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
@@ -151,7 +151,7 @@ def test_transitive_plan_connects_every_responding_wanted_node(scenario) -> None
         and (node.state == "ready" or (node.state == "not_ready" and policy.include_not_ready))
     }
     if wanted:
-        assert any(wanted <= set(island) for island in find_islands(after.views, after.members | wanted))
+        assert any(wanted <= set(island) for island in find_connected_groups(after.views, after.members | wanted))
 
 
 @given(scenarios(st.sampled_from(SHARED_LIST_RULES)) | arbitrary_scenarios(st.sampled_from(SHARED_LIST_RULES)))
@@ -169,7 +169,7 @@ def test_only_nodes_without_peers_and_data_join_if_joining_deletes_data(scenario
     assert len({action.observer for action in joins}) <= 1, "all nodes join through the same member"
     # Nodes that are not linked to a desired node are outside the topology. Prunes happen before joins.
     staying = (observation.members | discovery.names) - {action.node for action in found.prunes}
-    known = find_islands(observation.views, staying)
+    known = find_connected_groups(observation.views, staying)
     parts = [part for part in known if discovery.names & frozenset(part)]
     for action in joins:
         view = observation.views[action.node]
@@ -194,6 +194,6 @@ def test_no_joins_or_prunes_while_members_disagree(scenario) -> None:
 
 @given(scenarios(st.sampled_from(SHARED_LIST_RULES)) | arbitrary_scenarios(st.sampled_from(SHARED_LIST_RULES)))
 def test_prune_that_propagates_is_sent_once_per_island(scenario) -> None:
-    parts = find_islands(scenario.observation.views, scenario.observation.members)
+    parts = find_connected_groups(scenario.observation.views, scenario.observation.members)
     calls = [(action.node, part) for action in scenario.plan().prunes for part in parts if action.observer in part]
     assert len(calls) == len(set(calls))

@@ -17,8 +17,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes i
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action, Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Obstacle, Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import PairwiseRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import ReasonToRefuse, Rules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import ConnectEveryPairRules
 
 from tests.harness.simulation import virtual_time
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
@@ -138,11 +138,11 @@ def test_action_without_a_reported_outcome_is_unknown() -> None:
     assert "the driver did not report the outcome" in warnings_of(run)
 
 
-class GuardedRules(PairwiseRules):
+class GuardedRules(ConnectEveryPairRules):
     guarded = True
 
-    def find_actions_to_cancel(self, stage: Stage, observation: Observation) -> Mapping[Action, Obstacle]:
-        held = Obstacle("busy", f"{len(observation.members)} members")
+    def find_actions_to_cancel(self, stage: Stage, observation: Observation) -> Mapping[Action, ReasonToRefuse]:
+        held = ReasonToRefuse("busy", f"{len(observation.members)} members")
         return {action: held for action in stage if name(4) in (action.node, action.observer)}
 
 
@@ -164,7 +164,7 @@ class CountingDriver(SimulatedDriver):
 
 
 @pytest.mark.parametrize(
-    ("rules", "observations"), [(PairwiseRules(reversible=True), 2), (GuardedRules(reversible=True), 3)]
+    ("rules", "observations"), [(ConnectEveryPairRules(reversible=True), 2), (GuardedRules(reversible=True), 3)]
 )
 def test_driver_that_rechecks_between_stages_can_cancel_planned_actions(rules, observations) -> None:
     driver = CountingDriver(Cluster(names(1, 2, 9), names(3), names(4), transitive=False), rules)

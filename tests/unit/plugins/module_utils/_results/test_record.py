@@ -9,7 +9,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed, Pending
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import EarlierRun, RunRecord
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import PreviousRunEndState, RunRecord
 
 from .._planner.plans import AT_ONCE, EXCLUSIVE, JOINS_ALONE, discovered, mesh, name, seen_down
 
@@ -97,15 +97,18 @@ def test_info_result_has_the_plan_instead_of_changes() -> None:
 
 def test_verdict_is_compared_with_the_earlier_runs_verdict() -> None:
     for earlier, expected in ((None, []), ("whole", []), ("split", ["whole (was split)"])):
-        record = RunRecord("chat", False, earlier=EarlierRun(verdict=earlier))
+        record = RunRecord("chat", False, earlier=PreviousRunEndState(verdict=earlier))
         record.record_plan(
             discovered(1, 2), mesh((1, 2)), plan(discovered(1, 2), mesh((1, 2)), AT_ONCE, EXCLUSIVE), EXCLUSIVE
         )
         assert [event["reason"] for event in record.membership_result()["events"]] == expected
-        assert record.baseline_for_next_run.verdict == "whole"
-    assert RunRecord("chat", False, earlier=EarlierRun(verdict="split")).baseline_for_next_run.verdict == "split", (
-        "no observation"
-    )
+        assert record.end_state_to_compare_with_next_run.verdict == "whole"
+    assert (
+        RunRecord(
+            "chat", False, earlier=PreviousRunEndState(verdict="split")
+        ).end_state_to_compare_with_next_run.verdict
+        == "split"
+    ), "no observation"
 
 
 def test_check_mode_reports_predicted_changes_like_real_changes() -> None:

@@ -19,9 +19,9 @@ def test_waiting_event_repeats_only_while_a_slow_phase_lasts(monkeypatch) -> Non
     record = RunRecord("chat", False, emit=emitted.append)
 
     async def run() -> None:
-        with record.time_phase("discover"):
+        with record.measure_phase_duration("discover"):
             await asyncio.sleep(0)
-        with record.time_phase("observe"):
+        with record.measure_phase_duration("observe"):
             while len(emitted) < 2:
                 await asyncio.sleep(0.01)
         count = len(emitted)

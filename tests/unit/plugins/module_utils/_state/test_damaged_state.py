@@ -133,7 +133,7 @@ def test_state_file_of_an_older_version_keeps_its_pause(runs: Runs, earlier: dic
     state = runs.open_state()
     assert state.pause.pause_message()
     assert not state.problems
-    assert state.table.has_intent == ("intent" in earlier and earlier["intent"] is not None)
+    assert state.table.has_pending_change == ("intent" in earlier and earlier["intent"] is not None)
 
 
 def test_state_file_of_a_newer_version_is_not_overwritten(runs: Runs) -> None:
@@ -239,7 +239,7 @@ def test_failed_write_keeps_the_stored_pause_prunes_and_intent(
 ) -> None:
     state = runs.open_state()
     state.prune_budget.reserve_prunes(names(4))
-    state.table.store_intent("connect", name(6), name(1))
+    state.table.store_pending_change("connect", name(6), name(1))
     state.pause.set_or_clear_pause(Pause(runs.clock.now.wall + 7200))
     state = runs.open_state()
     with monkeypatch.context() as patched:
@@ -251,7 +251,7 @@ def test_failed_write_keeps_the_stored_pause_prunes_and_intent(
     assert later.prune_budget.recently_pruned_nodes() == names(4)
     assert later.table.pending_change(lambda _asked: False)
     later.pause.set_or_clear_pause(None)
-    later.prune_budget.release_reservation(names(4))
+    later.prune_budget.release_reserved_prunes(names(4))
     assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}, (
         "the run that could not write saw the node listed"
     )
@@ -261,15 +261,15 @@ def test_unwritten_state_is_written_once_the_file_is_usable_again(runs: Runs, mo
     state = runs.open_state()
     with monkeypatch.context() as patched:
         patched.setattr(os, "replace", refusing(os.replace, errno.ENOSPC, "state.json.new"))
-        state.store.retry_file_on_next_update()
+        state.store.retry_state_file_on_next_update()
         state.prune_budget.reserve_prunes(names(4))
-        state.table.store_intent("connect", name(6), name(1))
+        state.table.store_pending_change("connect", name(6), name(1))
         runs.clock.advance(60)
-        state.store.retry_file_on_next_update()
+        state.store.retry_state_file_on_next_update()
         state.absence.record_discovery(discovered(1, 2, 3, 4, 5))
         assert state.prune_budget.recently_pruned_nodes() == names(4)
     runs.open_state().prune_budget.reserve_prunes(names(3))
-    state.store.retry_file_on_next_update()
+    state.store.retry_state_file_on_next_update()
     state.absence.record_discovery(discovered(1, 2, 3))
     assert state.prune_budget.recently_pruned_nodes() == names(3, 4)
     assert runs.open_state().prune_budget.recently_pruned_nodes() == names(3, 4)
@@ -280,7 +280,7 @@ def test_absence_timers_still_work_within_one_run_if_the_state_file_is_read_only
     monkeypatch.setattr(os, "replace", refusing(os.replace, errno.EROFS, "state.json.new"))
     state = runs.open_state()
     for _poll in range(4):
-        state.store.retry_file_on_next_update()
+        state.store.retry_state_file_on_next_update()
         state.absence.record_discovery(discovered(1, 2, 3, 4))
         state.absence.record_members(mesh((1, 2, 3, 4, 5)))
         runs.clock.advance(200)

@@ -88,13 +88,13 @@ def test_only_the_lock_holder_clears_the_record_of_a_pending_change(kv: Kv) -> N
     kv.heal(*THREE)
     changing = ClusterLock(str(kv.folder), "2027-01-15 08:00 UTC")
     assert asyncio.run(changing.acquire(0)) is None
-    kv.open_state().table.store_intent("connect", "kv4", "kv1")
+    kv.open_state().table.store_pending_change("connect", "kv4", "kv1")
     assert kv.heal(*THREE)["busy"]
     assert kv.heal(*THREE, "kv4")["busy"]
-    assert kv.open_state().table.has_intent
+    assert kv.open_state().table.has_pending_change
     changing.release()
     assert kv.heal(*THREE)["verdict"] == "whole"
-    assert not kv.open_state().table.has_intent
+    assert not kv.open_state().table.has_pending_change
 
 
 def test_member_added_by_a_killed_run_is_recognised_by_the_next_run(kv: Kv) -> None:
@@ -104,4 +104,4 @@ def test_member_added_by_a_killed_run_is_recognised_by_the_next_run(kv: Kv) -> N
     kv.driver.stops = False
     assert refusals(kv.heal(*THREE, "kv4")) == {"kv4": "awaiting_start"}
     assert kv.open_state().table.added_members == {"4"}
-    assert not kv.open_state().table.has_intent
+    assert not kv.open_state().table.has_pending_change
