@@ -228,7 +228,10 @@ def _build_nodes_line(fields: tuple[str, ...]) -> ClusterNodesLine:
     number, ip, port, bus_port, hostname, flags, primary, ping, epoch, link, slots = fields
     address = ip, int(port), int(bus_port), hostname
     role = frozenset(flags.split(",")), None if primary == "-" else primary
-    return ClusterNodesLine(number, *address, *role, ping != "0", int(epoch), link == "connected", *_parse_slots(slots))
+    owned, migrating, importing = _parse_slots(slots)
+    return ClusterNodesLine(
+        number, *address, *role, ping != "0", int(epoch), link == "connected", owned, migrating, importing
+    )
 
 
 def _parse_slots(text: str) -> tuple[int, OpenSlots, OpenSlots]:
