@@ -113,12 +113,13 @@ class RedisNode:
             "repl-diskless-sync-delay": 0,
             "repl-ping-replica-period": 1,
             "save": '""',
+            "dir": self.directory,
             "logfile": "log",
         }
         settings = "".join(f"{key} {value}\n" for key, value in {**usual, **self.options}.items())
         (self.directory / "server.conf").write_text(settings)
-        command = ["setpriv", "--pdeathsig", "KILL", server_program(), "./server.conf"]
-        self.process = subprocess.Popen(command, cwd=self.directory, stdin=subprocess.DEVNULL)
+        command = ["setpriv", "--pdeathsig", "KILL", server_program(), self.directory / "server.conf"]
+        self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL)
 
         def is_ready() -> bool:
             assert self.process.poll() is None, (self.directory / "log").read_text()

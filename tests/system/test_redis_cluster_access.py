@@ -97,9 +97,10 @@ def test_documented_tls_and_acl_settings_work_and_wrong_settings_are_reported(tm
 def test_standalone_and_sentinel_servers_are_reported_as_not_cluster_nodes() -> None:
     with redis_cluster(replicas=0) as cluster:
         standalone, address = cluster.newcomer(cluster_enabled="no"), next(cluster.addresses)
-        (cluster.home / "sentinel.conf").write_text(f"bind {address}\nport 26379\nlogfile sentinel.log\n")
-        command = ["setpriv", "--pdeathsig", "KILL", server_program(), "./sentinel.conf", "--sentinel"]
-        with subprocess.Popen(command, cwd=cluster.home) as sentinel:
+        settings = cluster.home / "sentinel.conf"
+        settings.write_text(f"bind {address}\nport 26379\ndir {cluster.home}\nlogfile sentinel.log\n")
+        command = ["setpriv", "--pdeathsig", "KILL", server_program(), settings, "--sentinel"]
+        with subprocess.Popen(command) as sentinel:
             try:
                 wait_until(lambda: is_listening(address, 26379), PATIENCE, "the Sentinel to start")
                 wrong = [standalone.name, f"{address}:26379", f"{cluster[0].address}:16379"]
