@@ -44,8 +44,8 @@ def _nodes_reachable_from(start: str, views: Mapping[str, View], counted: frozen
 def missing_links(views: Mapping[str, View], among: Collection[str]) -> dict[str, set[str]]:
     """Map each responding node to the responding peers to which it lacks a working link.
 
-    A working link is reported by both ends and is synchronised. A missing link is listed under both of its nodes. Nodes
-    that lack no link are omitted.
+    A link works if both nodes report it, and neither is still exchanging its initial state over it. A missing link is
+    listed under both of its nodes. Fully connected nodes are omitted.
     """
     answering = frozenset(among) & frozenset(views)
     missing: dict[str, set[str]] = {}

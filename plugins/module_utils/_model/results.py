@@ -182,7 +182,10 @@ class CommonModuleResultKeys(TypedDict):
 
 
 class ExplanationLine(TypedDict):
-    """One line of a node's explanation. ``part`` is the label. ``good`` marks it as good, bad or neutral (None)."""
+    """One line of the report that explains a node's state.
+
+    ``part``: the line's heading. ``good``: True for a healthy finding, False for a problem, None if neutral.
+    """
 
     part: str
     text: str

@@ -381,7 +381,7 @@ class MaintenanceRun:
         return await self._reconnect_mesh_node(poll, why)
 
     async def _reconnect_mesh_node(self, poll: _ClusterPoll, why: str) -> str:
-        """Make the planner's connects that link this node to running nodes. Return what it still lacks."""
+        """Connect this node to the running nodes, as planned. Return why it is not back yet, if it is not."""
         nodes, in_scope = (
             poll.discovery.nodes,
             self._topology.policy.with_resolved_scope(poll.discovery).is_member_in_scope,

@@ -274,7 +274,7 @@ def test_kuberc_may_be_named_in_the_environment(directory: Path, monkeypatch) ->
     assert "DenyAll" in failure_message(directory, print_credential(token="abc"))
 
 
-def test_plugin_does_not_run_for_a_user_with_a_client_certificate(directory: Path) -> None:
+def test_exec_plugin_is_skipped_if_the_user_has_a_client_certificate(directory: Path) -> None:
     for name in ("crt", "key"):
         (directory / name).write_text(name)
     plugin = {"apiVersion": VERSION, "command": "touch", "args": ["ran"]}

@@ -333,7 +333,7 @@ def test_stuck_run_is_aborted_after_the_grace_period(loop) -> None:
 
 
 @pytest.mark.parametrize(("ttl", "pause"), [(None, 30), (0, 1), (5, 5), (86400, 300)])
-def test_ttl_interval_follows_the_records_within_limits(ttl, pause) -> None:
+def test_poll_interval_is_the_dns_ttl_within_its_limits(ttl, pause) -> None:
     assert LoopTiming(interval=None).pause(ttl) == pause
     assert LoopTiming(interval=7).pause(ttl) == 7
 
