@@ -80,8 +80,8 @@ class ActionModule(ModuleAction):
         if self._runs_for_another_host:
             if host.resolve("ansible_connection") != "local" or host.resolve("ansible_become"):
                 return (
-                    f"{subject}: its runs use become or a remote connection, and so have their own state directory. "
-                    f"Add delegate_to: {host.name} to this task"
+                    f"{subject}: its runs use become or a remote connection, so they would not see a maintenance "
+                    f"recorded in this task's state directory. Add delegate_to: {host.name} to this task"
                 )
             if self._task.async_val:
                 return f"{subject}: async works only together with delegate_to: {host.name}"

@@ -16,8 +16,8 @@ from ..plugin_utils._report.host_outcomes import failed_task_result, host_result
 
 _YAML_SUFFIXES = (".yml", ".yaml")
 _INVENTORY_HINT = (
-    "Pass a file that ends in .cluster.yml with -i, for example 'ansible-playbook -i app.cluster.yml"
-    " selfheal.cluster.converge'. If you did, see the errors above."
+    "Pass a file that ends in .cluster.yml with -i, for example 'ansible-playbook -i app.cluster.yml "
+    "selfheal.cluster.converge'. If you already passed one, see the errors above."
 )
 
 

@@ -276,8 +276,9 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             )
         if known:
             raise PluginError(
-                f"topology {topology!r}: another inventory has a host with the same name, and its tasks would run on"
-                " the controller. Rename one of them, or add that host to the group 'topologies' if it is the topology."
+                f"topology {topology!r}: another inventory has a host with the same name, and that host's tasks would "
+                "run on the controller. Rename the host or the topology. If the host is meant to represent this "
+                "topology, add it to the group 'topologies' instead."
             )
 
     def _add_host(self, name: str, group: str) -> Host:

@@ -113,8 +113,8 @@ class Handshake:
             )
         elif status in (b"nok", b"not_allowed"):
             raise HandshakeRefused(
-                f"{self._where} refuses the connection ({status.decode()}): it allows only certain node names, or its"
-                " version of Erlang/OTP is not supported (25 to 28 are)"
+                f"{self._where} refuses the connection ({status.decode()}): either it allows only certain node names, "
+                "or its version of Erlang/OTP is not supported (the driver supports 25 to 28)"
             )
         elif status not in (b"ok", b"ok_simultaneous") or not self.own_name:
             raise self._protocol_error("an unknown status")

@@ -168,7 +168,7 @@ class TlsStream:
             )
         hint = "check that both sides share a TLS version and a cipher"
         if alert == "HANDSHAKE_FAILURE" and not has_certificate:  # TLS 1.2's alert for "certificate required"
-            hint = f"if it requires a client certificate, set {_CLIENT_CERTIFICATE_OPTIONS}"
+            hint = f"if the node requires a client certificate, set {_CLIENT_CERTIFICATE_OPTIONS}"
         return f"refuses TLS with the driver ({_lowercase_words(alert)}): {hint}"
 
 

@@ -38,7 +38,8 @@ def http_error_advice(connection: ApiConnection, status: int, body: bytes) -> Op
         return _unauthorized_advice(connection)
     if status == 403 and "cannot impersonate" in text:
         return (
-            "the kubeconfig's user impersonates another identity ('as'), so RBAC must allow it the verb 'impersonate'"
+            "the kubeconfig's user impersonates another identity ('as'), so RBAC must allow that user the verb "
+            "'impersonate'"
         )
     if status == 400 and connection.host.startswith("http:") and _PLAIN_HTTP_ON_TLS_PORT.search(text):
         return f"{_HOST_OPTION} begins with http://, but this port expects TLS: use https://"

@@ -226,7 +226,10 @@ class MaintenanceRun:
                 self._obstacles = ()
                 break
             elif not await self._wait_for_next_poll(f"{poll.name} is not back yet"):
-                consequence = "It stays in maintenance. Repair it and run again, or end its maintenance with force"
+                consequence = (
+                    "It stays in maintenance. Repair the member and run again. To end its maintenance without a "
+                    "repair, use the option force"
+                )
                 raise self._timeout_error(f"{poll.name} is not back", consequence if poll.record else "")
         if poll.record:
             if not request.check_mode:

@@ -283,7 +283,7 @@ class Reconciler:
                     counted.append(latest)
                     delay, waited = self._confirmation_interval, 0.0
                     continue
-                log.debug("this discovery may come from a cache, so it confirms nothing")
+                log.debug("this discovery may come from a cache, so it does not count as a confirmation")
                 delay = seconds_until_cache_expires(latest, counted[-1])
                 waited += delay
                 if waited > MAX_FRESH_ANSWER_WAIT:

@@ -94,7 +94,9 @@ class AbsenceTracker:
         )
         if store.file:
             return replace(absence, clock=lambda ago: format_utc(now.wall - ago))
-        problem = f"the removal cannot be recorded, so it waits until this problem is fixed: {store.file_problem}"
+        problem = (
+            f"the removal cannot be recorded, so it is postponed until this problem is fixed: {store.file_problem}"
+        )
         return replace(absence, state_problem=problem if store.file_problem else "")
 
     def missing_since(self, observation: Observation) -> dict[str, str]:

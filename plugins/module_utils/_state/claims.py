@@ -28,9 +28,9 @@ _ADDRESS_COMPARISON_WINDOW = 600.0
 _MAX_UNLISTED = 4096
 _INDEX_LIFETIME = 5.0
 _UNREADABLE_STATE_MESSAGE = (
-    "the state file in {} (option memory) is damaged or from a newer selfheal.cluster, so no node that it may list "
-    "is pruned. This clears after a day, or when a run of its topology rewrites the file. If that topology no longer "
-    "exists, delete the directory"
+    "the state file in {} (option memory) is damaged or from a newer selfheal.cluster, so nodes that may belong to "
+    "that file's topology are not pruned. This clears after a day, or when a run of that topology rewrites the file. "
+    "If that topology no longer exists, delete the directory"
 )
 _TRANSIENT_ERRORS = (errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.EIO, errno.ESTALE)
 """Errors that can appear in the middle of a run, and do not mean that the state directory is absent."""

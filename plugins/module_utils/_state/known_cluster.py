@@ -32,10 +32,10 @@ class ClusterIdentity:
         if self._allows_new or not known or not table or table.cluster_id is None or _is_same_cluster(known, table):
             return None
         return (
-            f"earlier runs saw the cluster of {abbreviate_names(known.members.values())}, but the source "
-            f"now leads to a new or different cluster, on {abbreviate_names(table.by_name)}. The old members "
-            "may have the only copy of the data: list one that still has its disk, and start it. To give up the old "
-            "cluster, run once with policy.allow_new_cluster: true"
+            f"earlier runs saw the cluster of {abbreviate_names(known.members.values())}, but the source now leads to "
+            f"a new or different cluster, on {abbreviate_names(table.by_name)}. The old members may have the only copy"
+            " of the data. Add an old member that still has its disk to the source, and start that member. To give up"
+            " the old cluster, run once with policy.allow_new_cluster: true"
         )
 
     def record_cluster(self, table: Optional[MemberTable], may_replace: bool) -> None:

@@ -74,7 +74,10 @@ def nodes_from_srv_records(
     for target in sorted(by_target):
         records = by_target[target]
         if target == _ROOT:
-            left_out.append("DNS record SRV '.': means that there are no nodes, but other records list some")
+            left_out.append(
+                "DNS record SRV '.': this target means that there are no nodes, but other SRV records list nodes. "
+                "Remove the record with the target '.'"
+            )
             continue
         host = _choose_letter_case_of_srv_target(records)
         try:

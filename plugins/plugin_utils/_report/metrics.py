@@ -29,20 +29,24 @@ class _Sample(NamedTuple):
 
 _HELP = {
     "failed": "1 if the run for this topology failed, else 0.",
-    "converged": "1 if the cluster is whole, 0 if it is not or if its state is unknown.",
-    "verdict": "1 for the last run's verdict, 0 for the others. Absent if the run ended before reading the cluster.",
-    "discovery_status": "1 for the status of the last discovery, 0 for the others.",
+    "converged": "1 if the cluster needs no change, 0 if a change is outstanding or the state is unknown.",
+    "verdict": (
+        "1 for the last run's verdict, 0 for every other verdict. Absent if the run ended before reading the cluster."
+    ),
+    "discovery_status": "1 for the status of the last discovery, 0 for every other status.",
     "desired_nodes": "Nodes that should be in the cluster.",
     "actual_nodes": "Members that responded or are listed by a member that responded.",
-    "islands": "Parts of the cluster that are not linked with each other; more than 1 is a split.",
+    "islands": "Number of separate groups of members. More than 1 means that the cluster is split.",
     "tolerated_failures": "Voters that can still fail before quorum is lost. Negative if quorum is lost.",
     "unserved_slots": "Hash slots that have no running primary.",
     "shard_slots": "Hash slots that a primary owns.",
-    "shard_replicas": "Replicas of a primary that run and are in sync.",
-    "missing_links": "Links between desired nodes that at least one responding end does not list.",
+    "shard_replicas": "Number of running, in-sync replicas of each primary.",
+    "missing_links": (
+        "Missing links between desired nodes. A link is missing if either node responds and does not list the other."
+    ),
     "unreachable_nodes": "Nodes that did not respond.",
     "planned_nodes": "Nodes that a converge run would connect or prune.",
-    "refused_nodes": "Nodes on which an action is outstanding and was refused.",
+    "refused_nodes": "Nodes for which a needed connect or prune was refused.",
     "connected_nodes": "Nodes that the last run connected.",
     "pruned_nodes": "Nodes that the last run pruned.",
     "paused": "1 if changes are paused, else 0.",

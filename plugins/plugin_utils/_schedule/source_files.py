@@ -94,8 +94,8 @@ def _needed_files(directory: Path, strategy: str, config: Mapping[str, Any]) -> 
     base = config.get("directory")
     if base is not None and not str(base).startswith("/"):
         raise PluginError(
-            "config: the role cannot determine the files that it needs. Write config as a dictionary, in which"
-            " directory is an absolute path or unset"
+            "config: the role cannot determine the files that the source needs. Write config as a dictionary. If you "
+            "set config.directory, use an absolute path"
         )
     given = config.get("sources" if strategy == "inventory" else "argv") or []
     words = given if isinstance(given, list) else [given]
@@ -138,8 +138,9 @@ def _resolve_file_to_install(
         )
     if file.is_dir() or not _NAME.fullmatch(name) or _RESERVED.fullmatch(name):
         raise PluginError(
-            f"{option}: the role cannot install {word}. It installs only files in the directory of the cluster file,"
-            f" with names of letters, digits, '.', '-' and '_', except run, ansible.cfg and *.secret. {_ADVICE}"
+            f"{option}: the role cannot install {word}. It installs only files in the directory of the cluster file. A"
+            " name may contain only letters, digits, '.', '-' and '_'. The names run, ansible.cfg and *.secret are "
+            f"reserved. {_ADVICE}"
         )
     if not os.access(file, os.R_OK):
         raise PluginError(f"{option}: {file} does not exist on the controller, or is not readable")

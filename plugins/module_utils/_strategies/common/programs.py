@@ -38,7 +38,10 @@ def run_program(
     :raises DiscoveryError: the program could not start, timed out or printed more than ``max_output`` bytes.
     """
     if os.environ.get(NESTED_VARIABLE):
-        raise DiscoveryError(f"{label} was not started, because this discovery was itself started by a discovery")
+        raise DiscoveryError(
+            f"{label} was not started, because this discovery was itself started by a discovery, and the two could "
+            "start each other endlessly"
+        )
     if directory and not os.path.isdir(directory):
         raise DiscoveryError(f"{label} cannot run in {directory}, which is not a directory")
     variables = {**os.environ, **(environment or {}), NESTED_VARIABLE: "1"}

@@ -28,8 +28,8 @@ _RATE_LIMITED = f"ignored, because one sender sent more than {MAX_PACKETS_PER_SE
 _TOO_MANY_NAMES_FROM_SENDER = f"ignored, because one sender sent more than {MAX_NAMES_PER_SENDER} names"
 _TOO_MANY_NAMES = f"ignored, because there were more than {MAX_NAMES} names"
 _NO_PACKETS = (
-    "no packet arrived; check config.port, config.multicast_addr and config.multicast_if, that this machine is"
-    " in the nodes' network, the nodes' multicast_ttl, and firewalls"
+    "no packet arrived; check config.port, config.multicast_addr and config.multicast_if. Also check the nodes' "
+    "multicast_ttl, any firewalls, and that this machine is in the nodes' network"
 )
 
 

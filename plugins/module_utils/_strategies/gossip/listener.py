@@ -123,8 +123,8 @@ def _check_broadcast(address: str, interfaces: Mapping[str, str]) -> None:
     if ipaddress.IPv4Address(address).is_multicast:
         raise OptionError(
             "config.multicast_addr",
-            f"{address!r} is a multicast group, which does not work with config.broadcast_only: set it to the broadcast"
-            " address, such as 255.255.255.255, or leave out config.broadcast_only",
+            f"{address!r} is a multicast group, which does not work with config.broadcast_only: use the broadcast "
+            "address, such as 255.255.255.255, or leave out config.broadcast_only",
         )
     for option, interface in interfaces.items():
         raise OptionError(
@@ -208,5 +208,5 @@ def _join_multicast_group(sock: socket.socket, channel: GossipChannel) -> None:
         if channel.interface:
             problem = f"{channel.interface!r} is not the address of an interface of this machine"
         else:
-            problem = f"the system has no route to {channel.address}: set this to the address of an interface"
+            problem = f"the system has no route to {channel.address}: set this option to the address of an interface"
         raise OptionError(channel.interface_option, problem) from error

@@ -174,7 +174,7 @@ def _source_file_problems(path: str, plugin: str) -> Iterator[str]:
     if plugin == "ini" and path.endswith((".yml", ".yaml", ".json")):
         raise DiscoveryError(f"{path} is not a valid YAML inventory, and Ansible read it as INI. Correct or rename it")
     if not content.strip():
-        yield f"the source {path} is empty, perhaps because it is being written. Remove it if it is not needed"
+        yield f"the source {path} is empty, perhaps because it is being written. Remove the file if it is not needed"
     # amazon.aws 10.3 skips a region that denies access without any message.
     if plugin != "script" and _LENIENT_PERMISSIONS.search(content):
         yield f"{path} turns strict_permissions off, so a region that denies access is skipped silently. Turn it on"

@@ -132,7 +132,10 @@ class _Host:
             return _DEFAULT_ADDRESS
         # Ansible ignores an error in ``compose``, which leaves a host such as i-0abc without its address.
         if any_has_address and not re.search(r"[.:]|^localhost$", self._name):
-            raise ValueError(f"it has no {_DEFAULT_ADDRESS}, unlike other hosts, and its name has no domain. Set it")
+            raise ValueError(
+                f"it has no {_DEFAULT_ADDRESS}, unlike other hosts, and its name has no domain, so its address is "
+                f"unknown. Set {_DEFAULT_ADDRESS} for this host"
+            )
         return _HOST_NAME
 
     def _read_port(self, variable: Optional[str]) -> Optional[int]:
@@ -147,7 +150,10 @@ class _Host:
         for key in [variable] if variable in self._variables else variable.split("."):
             value = value.get(key) if isinstance(value, Mapping) else None
         if isinstance(value, Mapping) and "__ansible_vault" in value:
-            raise ValueError(f"{variable} is an inline Vault value, which stays encrypted. Encrypt its file instead")
+            raise ValueError(
+                f"{variable} is an inline Vault value, which stays encrypted. Encrypt the whole file instead of the "
+                "single value"
+            )
         if isinstance(value, Mapping):
             value = value.get("__ansible_unsafe", value)
         if value is None or value == "":
