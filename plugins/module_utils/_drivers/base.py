@@ -50,7 +50,7 @@ Problems = Mapping[Action, Optional[str]]
 """A map from each action to its error message, or to None if the action succeeded."""
 _ALWAYS_QUERIED = 64
 NOT_QUERIED = Unreachable(
-    "the node was not queried, because the members list too many nodes that the source does not", phase="none"
+    "the node was not queried, because the members list too many nodes that are not in the source", phase="none"
 )
 
 

@@ -128,7 +128,7 @@ def parse_observation(views: Any, unreachable: Any, down: Any, desired: Sequence
         found[observer] = View(observer, found[observer].peers | reported, down=reported)
     problems = {node.name: "the list_nodes tasks reported nothing for this node" for node in desired}
     if not isinstance(unreachable or {}, Mapping):
-        raise ValueError("converge_unreachable is not a dictionary from name to reason")
+        raise ValueError("converge_unreachable is not a dictionary that maps each node name to a reason")
     problems.update((str(name), str(reason) or "no reason was given") for name, reason in (unreachable or {}).items())
     both = sorted(found.keys() & (unreachable or {}).keys())
     if both:
@@ -138,7 +138,7 @@ def parse_observation(views: Any, unreachable: Any, down: Any, desired: Sequence
 
 def _validate_name_lists(variable: str, value: Any) -> List[Tuple[str, Sequence[str]]]:
     if not isinstance(value, Mapping):
-        raise ValueError(f"{variable} is not a dictionary from observer to names")
+        raise ValueError(f"{variable} is not a dictionary that maps each observer to a list of node names")
     for observer, peers in value.items():
         if not isinstance(peers, list) or not all(isinstance(peer, str) and peer for peer in peers):
             raise ValueError(f"{variable}[{observer!r}] is not a list of names")

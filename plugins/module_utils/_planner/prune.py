@@ -77,7 +77,7 @@ def prune_actions(
         elif name not in leaving:
             needed = f"the member must be absent from {policy.confirmations} complete discoveries in a row"
             yield _refuse_prune(
-                name, Reason.UNCONFIRMED, f"{needed} (policy.confirmations). A converge run performs them"
+                name, Reason.UNCONFIRMED, f"{needed} (policy.confirmations). A converge run performs these discoveries"
             )
         else:
             yield from rules.plan_removals(name, leaving, observation, why)
@@ -343,8 +343,8 @@ def _refuse_if_source_lists_minority(
     )
     detail = (
         f"the source lists only {len(listed)} of the {len(table.voters)} voting members, so it may describe another "
-        "cluster. If the source is right, make it list a majority of them or add new nodes, and remove members in "
-        "smaller steps"
+        "cluster. If the source is right, remove members in smaller steps: keep a majority of the voting members in "
+        "the source at each step. To replace dead members, list their replacements in the source"
     )
     refusals = {}
     for name in candidates:

@@ -61,8 +61,8 @@ def why_removal_would_lose_data(only: Iterable[str], accept_loss: Iterable[str])
         return None
     return ReasonToRefuse(
         Reason.LAST_COPY,
-        f"the other members hold no replica, or too few, of {abbreviate_names(lost)}. Bring the member "
-        "back, or list the data that may be lost in policy.accept_loss",
+        f"removing the member would lose {abbreviate_names(lost)}, because the other members hold too few replicas "
+        "or none. Bring the member back, or list the data that may be lost in policy.accept_loss",
     )
 
 
@@ -117,7 +117,7 @@ class Rules:
         if not reported_by:
             return None
         view = observation.views[reported_by]
-        unfinished = f"{reported_by} has not finished adding or dropping the node. This clears when it has"
+        unfinished = f"{reported_by} has not finished adding or dropping the node. This clears when that is done"
         return ReasonToRefuse(Reason.UNSTEADY, unresponsive_member_message(view) if view.busy else unfinished)
 
     def _refuse_connects_of_joining_or_leaving_nodes(

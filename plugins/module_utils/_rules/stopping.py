@@ -22,7 +22,9 @@ from .._model.reasons import Reason
 from .._model.shards import ShardMap
 from .base import ReasonToRefuse
 
-_NEVER_SAFE = "With so few, every stop causes an outage. Add more, or set force: true to accept the outage"
+_NEVER_SAFE = (
+    "With so few members or replicas, every stop causes an outage. Add more, or set force: true to accept the outage"
+)
 
 
 class StopDecision(NamedTuple):

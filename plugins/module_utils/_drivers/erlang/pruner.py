@@ -38,7 +38,7 @@ _DISCONNECT_TIMEOUT = 5.0
 _FENCE_WATCH_SECONDS = 10.0
 """Seconds to keep checking that a fenced node stays out. Without a fence, a node can reconnect in under a second."""
 _MAX_ATTEMPTS = 3
-_RECONNECTED = "it reconnected by itself: stop the code on the node that reconnects it, or set policy.fence"
+_RECONNECTED = "it reconnected by itself: stop the code on this node that opens the connections, or set policy.fence"
 
 _LEAVE = RemoteCall("global", "disconnect", [])
 _NODES = RemoteCall("erlang", "nodes", [])

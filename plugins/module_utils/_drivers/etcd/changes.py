@@ -70,8 +70,9 @@ async def promote_learner(members: EtcdMembers, step: MembershipChange, learner:
         is_stalled = not has_caught_up and now() - advanced_at > _STALLED
         if is_stalled or (poll == _LAST_POLL and await _is_peer_connected(members, via, learner) is False):
             return Failed(
-                f"it receives no log entries, so it is unreachable for its peers at {','.join(learner.peers)}, unless "
-                "it is loading a snapshot. Check the network and the firewall, and run again"
+                "the learner receives no log entries. Either it is unreachable for its peers at "
+                f"{','.join(learner.peers)}, or it is still loading a snapshot. Check the network and the firewall, "
+                "and run again"
             )
         if now() - start >= seconds:
             return Pending("it is still behind the leader. A later run promotes it once it has caught up")

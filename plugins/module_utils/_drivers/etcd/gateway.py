@@ -183,7 +183,7 @@ class Gateway:
             if await poll_until(accepts_token, min(seconds, _REPLICATION), _POLL):
                 return
         self._token = None
-        raise NoReplyError("it is a learner, which refuses logins, and no listed voter issued a token that it accepts")
+        raise NoReplyError("it is a learner, which refuses logins, and it accepts no login token from any listed voter")
 
     @property
     def _headers(self) -> dict[str, str]:

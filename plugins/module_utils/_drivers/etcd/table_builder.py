@@ -144,7 +144,7 @@ def _why_changes_are_blocked(table: MemberTable, snapshot: Snapshot) -> str:
     if damaged:
         return (
             f"the data of {damaged} differs from the other members' data (CORRUPT). No member is added or removed "
-            "until it is repaired and you have run: etcdctl alarm disarm"
+            "until the data is repaired and you have run: etcdctl alarm disarm"
         )
     return table.blocker
 

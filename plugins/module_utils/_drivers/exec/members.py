@@ -217,7 +217,8 @@ def describe_list_without_discovered_names(listing: ListedNames) -> Unreachable:
     """Explain that a member's list is ignored because the cluster and discovery seem to name all nodes differently."""
     first = ", ".join(sorted(listing.names)[:3])
     return Unreachable(
-        f"it lists {first}, and no member lists a discovered name: check whether the cluster uses other names"
+        f"it lists {first}, and no member lists a discovered name: check whether the cluster uses other names than "
+        "the source does"
     )
 
 

@@ -35,7 +35,7 @@ _KNOWN = {
     # The errors of RabbitMQ.
     "rabbit_still_running": "RabbitMQ is running on it again",
     "active": "Mnesia is running on it again",
-    "inconsistent_cluster": f"it and the cluster disagree on whether it is a member. {_RETRY}",
+    "inconsistent_cluster": f"the node and the cluster disagree on whether the node is a member. {_RETRY}",
     "incompatible_feature_flags": (
         "it does not support all feature flags of the cluster. Compare the versions, the plugins and the output of "
         "rabbitmqctl list_feature_flags"
@@ -77,7 +77,9 @@ def is_already_forgotten(result: Any) -> bool:
 
 
 def data_loss_failure(queues: Sequence[str]) -> Failed:
-    return Failed(f"{abbreviate_names(queues)} would now be lost with it, and policy.accept_loss does not allow that")
+    return Failed(
+        f"{abbreviate_names(queues)} would now be lost with the node, and policy.accept_loss does not allow that"
+    )
 
 
 def _summarize_result_without_user_data(result: Any) -> list[str]:

@@ -135,7 +135,9 @@ class MembershipChanger:
         if view.state != RUNNING or view.peers:
             return Failed("it has stopped or joined a cluster since it was read")
         if view.data:
-            return Failed("it has received messages since. Consume them or move them to the cluster")
+            return Failed(
+                "it has received messages since the step was planned. Consume them or move them to the cluster"
+            )
         problem = self._check_for_data_loss(
             await self._queries.find_queues_at_risk(member, layout.running_member_names, node, is_emptied=True)
         )

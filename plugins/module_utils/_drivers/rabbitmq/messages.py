@@ -17,8 +17,8 @@ from .replies import Definition, RabbitNodeStatus, ReplicaProblem
 GUIDE = "docs/docsite/rst/rabbitmq.rst"
 
 RUNS_OUTSIDE = (
-    "a node of this name runs outside the cluster, as after the loss of its disk. Shut that node down to have the "
-    "member removed, or list it to have it joined"
+    "a node of this name runs outside the cluster, as after the loss of its disk. To have the member removed, shut "
+    "that node down. To have the node joined again, list it in the source"
 )
 FORGOTTEN = "the cluster has forgotten it, and it still has its old member list"
 REJOIN_FORGOTTEN = (
@@ -92,8 +92,9 @@ def describe_other_cluster(view: RabbitNodeStatus, main: RabbitNodeStatus, is_em
     start = f"it is in another cluster, with {abbreviate_names(view.peers)}, and clusters are never merged"
     if is_empty:
         return (
-            f"{start}. That cluster has no queues, so the cluster of {main.observer} counts. Export any definitions "
-            "that you need, then run rabbitmqctl stop_app, reset and start_app on each node of the empty cluster"
+            f"{start}. That cluster has no queues, so the cluster of {main.observer} is the one to keep. Export any "
+            "definitions that you need, then run rabbitmqctl stop_app, reset and start_app on each node of the "
+            "empty cluster"
         )
     return f'{start}. See "Two clusters" in {GUIDE}'
 
@@ -136,8 +137,8 @@ def describe_replica_faults(problems: Iterable[ReplicaProblem], version: str) ->
             )
         elif problem == "missing":
             yield (
-                f"{node} has lost its replica of {abbreviate_names(queues)}. List the node to have it restored, or "
-                "remove it"
+                f"{node} has lost its replica of {abbreviate_names(queues)}. To have the replica restored, list the "
+                "node in the source. Otherwise remove the node"
             )
         elif problem == "learner":
             yield f"the new replica of {abbreviate_names(queues)} on {node} has no vote until it has caught up"
@@ -154,7 +155,7 @@ def describe_replica_faults(problems: Iterable[ReplicaProblem], version: str) ->
 def _describe_leftover_replicas(node: str, queues: Collection[str], version: str) -> Iterator[str]:
     remedies = {
         "queue": f"Run: rabbitmq-queues shrink {node}",
-        "stream": f"Run for each: rabbitmq-streams delete_replica --vhost VHOST STREAM {node}",
+        "stream": f"Run for each stream: rabbitmq-streams delete_replica --vhost VHOST STREAM {node}",
     }
     if version.startswith(("3.10.", "3.11.")):
         remedies["stream"] = f'See "A queue counts a forgotten node" in {GUIDE}'

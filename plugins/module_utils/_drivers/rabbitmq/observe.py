@@ -27,7 +27,7 @@ from .table_builder import DepartingMember, build_member_table, find_change_bloc
 _WITNESSES = 2
 """The number of members that must confirm that a node is down."""
 _UNCONFIRMED = (
-    "it is not known to be down: {}. If you know that it is, set policy.silent_is_dead: true, or run "
+    "it is not known to be down: {}. If you are sure that the node is down, set policy.silent_is_dead: true, or run "
     "rabbitmqctl forget_cluster_node"
 )
 
@@ -176,7 +176,9 @@ class ClusterObserver:
         if not is_gone:
             return _UNCONFIRMED.format(why.reason)
         if len(witnesses) < _WITNESSES:
-            return _UNCONFIRMED.format(f"{_WITNESSES} members must probe its host, and only {len(witnesses)} runs")
+            return _UNCONFIRMED.format(
+                f"{_WITNESSES} members must probe its host to confirm that, and only {len(witnesses)} runs"
+            )
         for witness in witnesses[:_WITNESSES]:
             if not await self._does_member_confirm_node_is_gone(witness, name):
                 return _UNCONFIRMED.format(f"{witness.observer} probed its host and got no clear response")

@@ -207,4 +207,4 @@ def _parse_text(term: Any) -> str:
             return bytes(term).decode("utf-8", "replace")
     except (TypeError, ValueError):
         pass
-    raise UnreachableError("its reply has another type where text was expected")
+    raise UnreachableError("its reply has a value of the wrong type where text was expected")

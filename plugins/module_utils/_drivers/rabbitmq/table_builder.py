@@ -224,4 +224,7 @@ def _describe_minor_faults(views: Collection[RabbitNodeStatus]) -> Iterator[str]
     drained = [view.observer for view in views if view.drained]
     if drained:
         drained_names = abbreviate_names(drained)
-        yield f"{drained_names}: in maintenance mode, which serves no clients until rabbitmq-upgrade revive"
+        yield (
+            f"{drained_names}: in maintenance mode. Such a node serves no clients until you run rabbitmq-upgrade "
+            "revive on it"
+        )

@@ -128,7 +128,7 @@ class ClusterChanger:
         return (
             Done()
             if await self._poll_nodes_until(self._running, is_promotion_visible)
-            else Unknown(f"not all know that {replica} took over")
+            else Unknown(f"some members do not yet report that {replica} took over as primary")
         )
 
     async def rebalance_slots(self, name: str) -> Outcome:
@@ -232,7 +232,9 @@ class ClusterChanger:
             self._jobs.append(AtomicMigration(source, target, move.slots, f"from {move.source} to {move.target}"))
             return await wait_for_atomic_migration(self._jobs)
         if self._reports[move.source].has_other_databases:
-            return Failed(f"{move.source} has keys outside database 0. They can be moved once all members run Valkey 9")
+            return Failed(
+                f"{move.source} has keys outside database 0. Those keys can be moved once all members run Valkey 9"
+            )
         moved = await KeyMigration(source, target, self._nodes.access).move_slots(move.slots, _PART)
         left = self._shards.slot_counts_by_primary[move.source] - moved
         return _partial_progress_outcome(
@@ -247,7 +249,7 @@ class ClusterChanger:
         slots, number = self._shards.members[name].slots, self._table.by_name[name].id
         receivers = empty_primaries(self._table)[:1] or sorted(primaries_that_may_take_over_slots(self._table))
         if not receivers:
-            return Failed("no listed primary runs that could take its slots. List an empty node")
+            return Failed("no listed primary is running, so none can take its slots. Add an empty node to the source")
         for receiver, share in divide_slots(slots, receivers).items():
             line = self._reports[receiver].lines.get(number)
             known = share & line.slots if line else 0
@@ -261,7 +263,8 @@ class ClusterChanger:
         if not await self._poll_nodes_until(self._running, are_slots_released):
             return Unknown(f"some members still list it as the owner of {describe_slots(slots)}")
         return _partial_progress_outcome(
-            f"{slot_count(slots)} slots assigned to {', '.join(receivers)}, without their keys"
+            f"{slot_count(slots)} slots assigned to {', '.join(receivers)}, without their keys, which are lost with "
+            "the dead primary"
         )
 
     async def _forget_member(self, name: str) -> Outcome:
@@ -361,7 +364,7 @@ async def wait_for_atomic_migration(jobs: list[AtomicMigration]) -> Outcome:
 
 
 def _partial_progress_outcome(progress: str) -> Pending:
-    return Pending("it is not finished, and the next run resumes it", progress, is_partial=True)
+    return Pending("the step is not finished, and the next run resumes it", progress, is_partial=True)
 
 
 def _slot_range_bounds(slots: int) -> Iterable[int]:

@@ -357,7 +357,11 @@ class TableBuilder:
             if entry.state != RUNS and member.slots:
                 replicas = [name for name in shards.replicas_of_primary(entry.name) if shards.members[name].has_keys]
                 heir = member.heir or next(iter(replicas), "")
-                advice = f". If no failover follows, start it, or run CLUSTER FAILOVER FORCE on {heir}" if heir else ""
+                advice = (
+                    f". If no failover follows, start the primary, or run CLUSTER FAILOVER FORCE on {heir}"
+                    if heir
+                    else ""
+                )
                 yield (
                     f"primary {entry.name} does not respond, so {describe_slots(member.slots)} may not be "
                     f"served{advice}"
@@ -367,7 +371,7 @@ class TableBuilder:
             elif member.slots and len(shards.replicas_of_primary(entry.name)) < (self._rules.replicas or 0):
                 yield (
                     f"primary {entry.name} has {len(shards.replicas_of_primary(entry.name))} replicas, and "
-                    f"driver_config.replicas is {self._rules.replicas}. List another empty node"
+                    f"driver_config.replicas is {self._rules.replicas}. Add another empty node to the source"
                 )
         if shards.unsettled:
             yield shards.unsettled
@@ -389,7 +393,7 @@ def _describe_missing_quorum(entries: Sequence[MemberEntry]) -> str:
         return ""
     return (
         f"{running} of {len(voters)} primaries respond, and a majority is needed. Start the others. If they are gone "
-        "for good, run CLUSTER FAILOVER TAKEOVER on a replica of each"
+        "for good, run CLUSTER FAILOVER TAKEOVER on one replica of each lost primary"
     )
 
 

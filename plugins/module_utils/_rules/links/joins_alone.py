@@ -167,7 +167,8 @@ class _JoinPlanner:
         if not hub:
             return (
                 Reason.NO_ANSWER,
-                f"no member of the cluster of {main[0]} is ready and reachable. This clears when one is",
+                f"no member of the cluster of {main[0]} is ready and reachable. This clears when a member is ready "
+                "and responds",
             )
         if not self._clusters:
             unseen = [n.name for n in self._discovery.nodes if n.state != TERMINATING and n.name not in self._views]

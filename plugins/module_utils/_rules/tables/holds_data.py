@@ -52,7 +52,7 @@ class VotingWithReplicatedDataRules(VotingRules):
                 yield refuse_connect(node, Reason.NO_ANSWER, "it is not a member, and cannot join until it responds")
         for node in sorted((table.needs_replicas & wanted).difference(table.unjoinable)):
             obstacle = self.why_all_removals_are_blocked(observation)
-            detail = f"some {self.replicated} have no replica on it"
+            detail = f"some {self.replicated} have no replica on this member"
             add_replicas = Action(
                 CONNECT, node, Reason.MISSING, choose_member_to_send_change_to(table, node), detail=detail
             )
@@ -81,7 +81,7 @@ class VotingWithReplicatedDataRules(VotingRules):
         )
         if not obstacle and not seed:
             return ReasonToRefuse(
-                Reason.NO_ANSWER, "the source lists no ready member that responds, so there is none to join"
+                Reason.NO_ANSWER, "the source lists no ready member that responds, so the node has no cluster to join"
             )
         return obstacle or _why_join_may_create_second_cluster(discovery, observation)
 
@@ -124,6 +124,7 @@ def _why_join_may_create_second_cluster(discovery: Discovery, observation: Obser
     if discovery.status != COMPLETE:
         return ReasonToRefuse(
             Reason.PARTIAL,
-            "the source did not list all nodes. No cluster is created until it does, since one may exist",
+            "the source did not list all nodes. No cluster is created until the list is complete, because a missing "
+            "node may already be in a cluster",
         )
     return None

@@ -153,13 +153,24 @@ class ShardedRules(VotingRules):
             return ReasonToRefuse(Reason.NO_CLUSTER, detail)
         if discovery.status != COMPLETE:
             return ReasonToRefuse(
-                Reason.PARTIAL, "the source did not list all nodes, and another one may be in the cluster"
+                Reason.PARTIAL,
+                "the source did not list all nodes, so no cluster is formed: a missing node may already be in one",
             )
-        if not get_shard_map(table).is_cluster_being_created or not wanted.issuperset(table.by_name):
-            detail = (
-                "the members have keys but no slots, or know unlisted nodes. Run CLUSTER RESET HARD on each of them"
+        if not get_shard_map(table).is_cluster_being_created:
+            return ReasonToRefuse(
+                Reason.DATA,
+                "the members have keys but no slots, so no cluster is formed. If their keys are not needed, run "
+                "FLUSHALL on each primary, because Redis refuses to reset a primary that has keys. Then run "
+                "CLUSTER RESET HARD on every member",
             )
-            return ReasonToRefuse(Reason.DATA, f"{detail}, which fails on a node that has keys")
+        unlisted = sorted(set(table.by_name) - wanted)
+        if unlisted:
+            return ReasonToRefuse(
+                Reason.DATA,
+                f"the members know unlisted nodes, such as {unlisted[0]}, so no cluster is formed. Add those nodes to "
+                "the source. To form a cluster without them, run CLUSTER RESET HARD on each listed node, but only if "
+                "its keys are not needed",
+            )
         needed = _FEWEST_PRIMARIES * ((self.replicas or 0) + 1)
         if len(wanted) < needed:
             return ReasonToRefuse(
@@ -250,7 +261,10 @@ class ShardedRules(VotingRules):
         shards = get_shard_map(table)
         for name in shards.replicas_of_primary(entry.name):
             if obstacle and (name not in table.running_member_names or shards.members[name].has_keys):
-                advice = f"Its replica {name} may have an older copy. To use that, run CLUSTER FAILOVER FORCE on it"
+                advice = (
+                    f"Its replica {name} may have an older copy. To use that copy, run CLUSTER FAILOVER FORCE on the "
+                    "replica"
+                )
                 return obstacle._replace(detail=f"{obstacle.detail}. {advice}")
         return obstacle
 
@@ -284,8 +298,8 @@ class ShardedRules(VotingRules):
             if other.state == SILENT or (other.state == DEAD and not other.lost and not is_leaving):
                 return ReasonToRefuse(
                     Reason.NO_ANSWER,
-                    f"{other.name} is unreachable, and would bring the member back when it returns, because every "
-                    f"member must forget it. Start {other.name}, or remove it too",
+                    f"{other.name} is unreachable, so it cannot be made to forget this member, and would bring the "
+                    f"member back later. Start {other.name}, or remove both",
                 )
         primary = shards.members[name].primary
         if primary in shards.slot_counts_by_primary and primary not in table.running_member_names:
@@ -299,7 +313,8 @@ class ShardedRules(VotingRules):
             return ReasonToRefuse(Reason.DRAIN, detail)
         if name in shards.slot_counts_by_primary and not primaries_that_may_take_over_slots(table):
             detail = (
-                "no listed primary has slots. Add a node with driver_config.rebalance: true, or list a primary again"
+                "no listed primary has slots, so none can take over this member's slots. Either list a primary in "
+                "the source again, or add a node and set driver_config.rebalance: true"
             )
             return ReasonToRefuse(Reason.LAST_COPY, detail)
         if (
@@ -307,7 +322,10 @@ class ShardedRules(VotingRules):
             and not shards.members[name].primary
             and shards.members[name].has_keys
         ):
-            detail = f"it has keys but no slots. Run {self.repair_command} to keep the keys, or delete them"
+            detail = (
+                f"it has keys but no slots. Run {self.repair_command} to keep the keys, or delete them if they are "
+                "not needed"
+            )
             return ReasonToRefuse(Reason.DATA, detail)
         return _refusal_if_slots_are_unserved(table)
 
@@ -422,7 +440,7 @@ def _why_only_repairs_are_allowed(table: MemberTable) -> Optional[ReasonToRefuse
         return ReasonToRefuse(Reason.CHANGING, shards.resharding)
     if shards.interrupted:
         return ReasonToRefuse(
-            Reason.CHANGING, f"the migration of {describe_slots(shards.interrupted.slots)} is finished first"
+            Reason.CHANGING, f"the migration of {describe_slots(shards.interrupted.slots)} must be finished first"
         )
     return ReasonToRefuse(Reason.UNSTEADY, shards.unsettled) if shards.unsettled else None
 

@@ -136,8 +136,8 @@ class VotingRules(Rules):
             return ReasonToRefuse(Reason.UNSTARTED, _append_removal_advice(detail, entry))
         if entry.may_be:
             detail = (
-                f"it may be the listed node {entry.may_be}, which is unreachable, so it stays until that node responds "
-                "or is no longer listed"
+                f"it may be the listed node {entry.may_be}, which is unreachable, so the member stays until that "
+                "node responds or is no longer listed"
             )
             return ReasonToRefuse(
                 Reason.UNIDENTIFIED, detail if entry.state == RUNS else _append_removal_advice(detail, entry)
@@ -259,7 +259,10 @@ def _describe_pending_learner(name: str) -> str:
 
 def _describe_blocking_voter(entry: MemberEntry) -> str:
     problem = "cannot be reached by the other members" if entry.peer_problem else "is unreachable"
-    return f"voting member {entry.name} {problem}. No member is added or promoted until that is fixed or it is removed"
+    return (
+        f"voting member {entry.name} {problem}. No member is added or promoted until that is fixed or this voter is "
+        "removed"
+    )
 
 
 def _append_removal_advice(detail: str, entry: MemberEntry) -> str:

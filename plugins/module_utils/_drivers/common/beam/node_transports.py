@@ -186,7 +186,10 @@ class PortForwardTransport(Transport):
         trace = pod_hints_from_node_name(name.partition("@")[2], self._config["mode"], self._config["cluster_domain"])
         namespaces = trace.candidate_namespaces(server.connection.namespaces(self._config)) if trace else []
         if not trace or not namespaces:
-            raise PortForwardError("discovery does not list it, and its name does not contain the address of a pod")
+            raise PortForwardError(
+                "the node's pod is unknown: discovery does not list it, and its name does not contain the address "
+                "of a pod"
+            )
         if trace.pod_name:
             return Pod(namespaces[0], trace.pod_name)
         ip, remaining = str(trace.ip), deadline - asyncio.get_running_loop().time()

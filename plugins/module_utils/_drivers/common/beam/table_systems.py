@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from ...._model.member_table import SystemWithOwnMemberTable
 
-_RESTART = "run rabbitmqctl stop_app and start_app on the side whose changes since the partition may be lost"
+_RESTART = "run rabbitmqctl stop_app and start_app on the side whose changes since the partition you can afford to lose"
 
 RABBITMQ = SystemWithOwnMemberTable(
     "RabbitMQ",
