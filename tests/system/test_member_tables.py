@@ -174,7 +174,7 @@ def test_rabbitmq_partition_is_reported(two: list[Rabbit], ansible: Ansible) -> 
     def expected_reports() -> set[str]:
         parted = (
             "RabbitMQ on {} reports that it is partitioned from {}: run rabbitmqctl stop_app and start_app on the side "
-            "whose changes since the partition may be lost"
+            "whose changes since the partition you can afford to lose"
         )
         return {parted.format(node.name, peer) for node in two for peer in node.partitions()}
 

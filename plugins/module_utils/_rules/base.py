@@ -61,8 +61,8 @@ def why_removal_would_lose_data(only: Iterable[str], accept_loss: Iterable[str])
         return None
     return ReasonToRefuse(
         Reason.LAST_COPY,
-        f"removing the member would lose {abbreviate_names(lost)}, because the other members hold too few replicas "
-        "or none. Bring the member back, or list the data that may be lost in policy.accept_loss",
+        "removing the member would lose data: the other members hold no replica, or too few, of "
+        f"{abbreviate_names(lost)}. Bring the member back, or list the data that may be lost in policy.accept_loss",
     )
 
 

@@ -124,8 +124,8 @@ class Fence:
     @staticmethod
     def describe_leave_failure(answer: Any) -> Optional[str]:
         return (
-            "fencing must change the node's cookie for every other node, and one change failed. A partial fence "
-            "would split the cluster, so the node was neither fenced nor disconnected"
+            "fencing changes the cookie that the node uses for each other node, and these cookies could not all be "
+            "changed. A partial fence would split the cluster, so the node was neither fenced nor disconnected"
             if answer == _NOT_FENCED
             else None
         )

@@ -17,8 +17,8 @@ from .replies import Definition, RabbitNodeStatus, ReplicaProblem
 GUIDE = "docs/docsite/rst/rabbitmq.rst"
 
 RUNS_OUTSIDE = (
-    "a node of this name runs outside the cluster, as after the loss of its disk. To have the member removed, shut "
-    "that node down. To have the node joined again, list it in the source"
+    "a node of this name runs outside the cluster, as after the loss of its disk. Shut that node down to have the "
+    "member removed. To have the node joined again instead, list it in the source"
 )
 FORGOTTEN = "the cluster has forgotten it, and it still has its old member list"
 REJOIN_FORGOTTEN = (

@@ -160,7 +160,7 @@ class ShardedRules(VotingRules):
             return ReasonToRefuse(
                 Reason.DATA,
                 "the members have keys but no slots, so no cluster is formed. If their keys are not needed, run "
-                "FLUSHALL on each primary, because Redis refuses to reset a primary that has keys. Then run "
+                "FLUSHALL on each primary, because a primary that has keys cannot be reset. Then run "
                 "CLUSTER RESET HARD on every member",
             )
         unlisted = sorted(set(table.by_name) - wanted)
