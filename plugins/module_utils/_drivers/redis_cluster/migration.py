@@ -86,7 +86,16 @@ class KeyMigration:
         closing = [("CLUSTER", "SETSLOT", slot, "NODE", taker.id) for slot in slot_list(slots)[::-1]]
         await target.run_status_commands(closing, self._setslot_timeout)
         try:
-            await source.run_status_commands(closing, self._setslot_timeout)
+            await self._release_on_source(closing)
+        except NoReplyError as error:
+            # Valkey 8 disconnects a waiting client when the node turns into a replica. The next observation checks it.
+            if error.silent or giver.slots & ~slots:
+                raise
+
+    async def _release_on_source(self, commands: Sequence[Command]) -> None:
+        source = self._source.connection
+        try:
+            await source.run_status_commands(commands, self._setslot_timeout)
         except CommandRefusedError:
             # A primary turns into a replica when it hears that it has lost its last slot.
             if not find_line_flagged_myself(await source.call("CLUSTER", "NODES")).primary:
