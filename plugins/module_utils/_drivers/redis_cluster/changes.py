@@ -236,6 +236,8 @@ class ClusterChanger:
                 f"{move.source} has keys outside database 0. Those keys can be moved once all members run Valkey 9"
             )
         moved = await KeyMigration(source, target, self._nodes.access).move_slots(move.slots, _PART)
+        if not source.connection.is_open:
+            await self._reread_member(move.source)
         left = self._shards.slot_counts_by_primary[move.source] - moved
         return _partial_progress_outcome(
             f"{moved} slots moved from {move.source} to {move.target}, {left} left on {move.source}"
