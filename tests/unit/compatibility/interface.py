@@ -37,7 +37,7 @@ def interface_of(root):
                 found[f"{name}, result"] = set(_paths(parts.get("RETURN")))
     guides = root / "docs/docsite/rst"
     code = "".join(file.read_text() for file in root.glob("plugins/plugin_utils/**/*metrics.py"))
-    found["metrics"] = set(re.findall(r'^(?:    |_\w+_METRIC = )"(\w+)"(?:: "|$)', code, re.MULTILINE))
+    found["metrics"] = set(re.findall(r'^(?:    |_\w+_METRIC = )"(\w+)"(?:: ["(]|$)', code, re.MULTILINE))
     words = "".join(file.read_text() for file in guides.glob("troubleshooting.rst"))
     found["reasons, verdicts and events"] = set(re.findall(r"^``(\w+)``  ", words, re.MULTILINE))
     return found
