@@ -69,10 +69,15 @@ class Etcd:
         return result_of(run.ok())["ok_to_stop"]
 
 
+def avoid_elections(member: Member) -> None:
+    """Keep the leader in place. Otherwise a restarted member, or a busy machine, can cause an election."""
+    member.options |= {"pre-vote": "true", "election-timeout": 3000}
+
+
 @pytest.fixture
 def etcd(ansible: Ansible) -> Iterator[Etcd]:
     """Yield the cluster. Afterwards, check that no stop was unsafe and no acknowledged write was lost."""
-    with etcds(3) as members, ExitStack() as stack:
+    with etcds(3, configure=avoid_elections) as members, ExitStack() as stack:
         cluster = Etcd(ansible, members, stack)
         with etcd_writer(members, pause=0.1) as writer:
             yield cluster
