@@ -291,7 +291,7 @@ def test_separate_clusters_are_not_merged(empty_nodes: list[Ejabberd]) -> None:
         assert all(node.has(user) for node in side)
 
 
-def test_custom_functions_are_called_on_the_observer(three_members: list[Ejabberd]) -> None:
+def test_custom_functions_run_on_the_queried_member(three_members: list[Ejabberd]) -> None:
     custom: dict[str, Any] = {
         "driver": "erlang",
         "list_nodes": ["ejabberd_cluster", "get_nodes", []],

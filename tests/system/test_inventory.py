@@ -137,7 +137,7 @@ def test_error_in_one_node_skips_all_nodes_of_its_topology(
     assert set(data["_meta"]["hostvars"]) == {"one", "two", "two.b@h"}
 
 
-def test_failed_topology_keeps_a_group_from_another_inventory(ansible: Ansible, tmp_path: Path) -> None:
+def test_failed_topology_does_not_remove_a_group_of_another_inventory(ansible: Ansible, tmp_path: Path) -> None:
     (tmp_path / "a.ini").write_text("[cluster_one]\ndb ansible_host=127.0.0.9\n[cluster_one:vars]\nzone=eu\n")
     write(tmp_path, {"one": static("lost@h")}, "b.cluster.yml", **STRICT)
     run, data = list_inventory(ansible, tmp_path)

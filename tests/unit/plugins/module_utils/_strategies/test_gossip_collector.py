@@ -117,7 +117,7 @@ def test_names_are_limited_per_sender(collector: HeartbeatCollector) -> None:
     assert found.reasons == ("3 packets from 10.0.0.9: ignored, because one sender sent more than 256 names",)
 
 
-def test_total_names_and_senders_are_limited(collector: HeartbeatCollector) -> None:
+def test_gossip_limits_the_number_of_node_names_and_senders(collector: HeartbeatCollector) -> None:
     """Thousands of names from thousands of addresses cause neither unbounded memory use nor a failure."""
     for number in range(3 * MAX_SENDERS):
         address = f"10.{number >> 16}.{number >> 8 & 255}.{number & 255}"
