@@ -57,8 +57,9 @@ class Writer:
 
     def lost(self, member: Member) -> list[str]:
         """Return the acknowledged keys that the member does not have."""
+        acknowledged = set(self.written)  # the writer may still be running
         stored = member.call("kv/range", key=_encoded("key"), range_end=_encoded("kez"), keys_only=True).get("kvs", [])
-        return sorted(set(self.written) - {entry["key"] for entry in stored})
+        return sorted(acknowledged - {entry["key"] for entry in stored})
 
 
 def _encoded(text: str) -> str:

@@ -146,8 +146,12 @@ class Rabbit(Beam):
     def suspend_streams(self) -> None:
         """Suspend this node's stream replicas until :meth:`resume_streams`."""
         replicas = "[P || {_, P, _, _} <- supervisor:which_children(osiris_server_sup), is_pid(P)]"
-        hold = "[erlang:suspend_process(P) || P <- Replicas], receive go -> ok end"
-        self.eval(f"begin Replicas = {replicas}, register(holder, spawn(fun() -> {hold} end)) end")
+        # Suspending fails if a replica has just exited. The replicas resume when the process that holds them ends.
+        hold = (
+            f"fun Hold() -> case catch [erlang:suspend_process(P) || P <- {replicas}] of "
+            "{'EXIT', _} -> timer:sleep(50), Hold(); _ -> Test ! held, receive go -> ok end end end"
+        )
+        self.eval(f"begin Test = self(), register(holder, spawn({hold})), receive held -> ok end end")
 
     def resume_streams(self) -> None:
         self.eval("holder ! go")
