@@ -12,6 +12,7 @@ from __future__ import annotations
 import multiprocessing
 import os
 import signal
+import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -28,6 +29,7 @@ from tests.harness.erlang.clusters import run_once
 from tests.harness.etcd_runs import refusals
 from tests.harness.redis_cluster import (
     LIVE,
+    PATIENCE,
     Cluster,
     RedisNode,
     Writer,
@@ -220,11 +222,10 @@ def test_invalid_or_missing_reply_at_any_step_of_a_drain_loses_no_key(rows: list
         patch.setattr(connection, "_send_and_read_replies", faulty)
         results: list[dict[str, Any]] = []
         hit: list[str] = []
-        for _run in range(3 * len(words)):
+        deadline = time.monotonic() + 2 * PATIENCE  # some runs only wait for a migration or for gossip
+        while words and time.monotonic() < deadline:
             results.append(cluster.heal(cluster[1:], ANY_NUMBER))
             hit += [""] * (len(results) - len(hit))
-            if not words:
-                break
         assert words == [], messages(results[-1])
         results += heal_until_whole(cluster, cluster[1:])
         wait_healthy(cluster[1:])
