@@ -81,9 +81,9 @@ def _killed_run(topology: dict[str, Any], state: str) -> None:
 
 def heal_until_whole(cluster: Cluster, nodes: Sequence[RedisNode], **config: Any) -> list[dict[str, Any]]:
     """Run as a schedule would. A run does nothing beside a migration that the servers are still performing."""
-    results = [cluster.heal(nodes, ANY_NUMBER, **config)]
+    results, deadline = [cluster.heal(nodes, ANY_NUMBER, **config)], time.monotonic() + 2 * PATIENCE
     while results[-1]["verdict"] != "whole":
-        assert len(results) < 30, messages(results[-1])
+        assert time.monotonic() < deadline, messages(results[-1])
         results.append(cluster.heal(nodes, ANY_NUMBER, **config))
     return results
 
