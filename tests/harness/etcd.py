@@ -128,16 +128,20 @@ class Member:
 
     def call(self, what: str, timeout: float = 10, **content: Any) -> Any:
         """Return the reply of its JSON gateway, even if it is an error."""
-        return self._request(f"/v3/{what}", timeout, json.dumps(content).encode())
+        return json.loads(self._request(f"/v3/{what}", timeout, json.dumps(content).encode()))
 
     def is_healthy(self) -> bool:
         try:
-            return bool(self._request("/health", 5)["health"] == "true")
+            return bool(json.loads(self._request("/health", 5))["health"] == "true")
         except (OSError, ValueError, KeyError, http.client.HTTPException):
             return False
 
-    def _request(self, path: str, timeout: float, content: bytes | None = None) -> Any:
-        """Return the JSON reply. urllib would load the system's certificates for each request, even without TLS."""
+    def is_connected_to(self, member_id: str) -> bool:
+        """Return True if this member's metrics list the other member as an active peer."""
+        return f'Remote="{member_id}"}} 1\n'.encode() in self._request("/metrics", 10)
+
+    def _request(self, path: str, timeout: float, content: bytes | None = None) -> bytes:
+        """Return the reply's body. urllib would load the system's certificates for each request, even without TLS."""
         if self._tls:
             context = self._tls.trusting()
             context.check_hostname = False
@@ -148,7 +152,7 @@ class Member:
         with closing(connection):
             headers = {"Authorization": self.token} if self.token else {}
             connection.request("GET" if content is None else "POST", path, content, headers)
-            return json.load(connection.getresponse())
+            return connection.getresponse().read()
 
     def leads(self) -> bool:
         status = self.call("maintenance/status")

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -121,14 +122,33 @@ def test_member_on_a_separate_peer_network_needs_its_peer_address() -> None:
         assert heal([first, second])["table"]["tolerance"] == 1
 
 
+def start_at_unregistered_peer_url(moved: Member, members: Sequence[Member]) -> None:
+    """Start a member, and wait until its peers steadily report it as unreachable.
+
+    A peer counts the member as connected whenever the member opens a stream to it, until the peer's own next attempt
+    to connect fails, about 100 ms later.
+    """
+
+    def is_steadily_unreachable() -> bool:
+        for _poll in range(5):
+            if any(peer.is_connected_to(member_id) for peer in members if peer is not moved):
+                return False
+            time.sleep(0.1)
+        return True
+
+    moved.start()
+    moved.wait_until_healthy()
+    member_id = moved.id
+    wait_until(is_steadily_unreachable, 30, f"the peers to lose their connections to {moved.name}")
+
+
 def test_stale_peer_url_is_reported_and_updated_only_on_request() -> None:
     with etcds(3) as members:
         moved = next(member for member in members if not member.leads())
         number, registered = moved.id, peer_urls(members[0])
         moved.kill()
         moved.move()
-        moved.start()
-        moved.wait_until_healthy()
+        start_at_unregistered_peer_url(moved, members)
         result = heal([*members, members.newcomer()])
         assert (result["changed"], result["verdict"]) == (False, "not_whole")
         assert refusals(result) == {moved.name: "peer_url", "kv4": "changing"}
@@ -145,8 +165,7 @@ def test_stale_peer_url_is_reported_and_updated_only_on_request() -> None:
         # Only the operator knows a new port.
         moved.kill()
         moved.peer_url = f"http://{moved.address}:7001"
-        moved.start()
-        moved.wait_until_healthy()
+        start_at_unregistered_peer_url(moved, members)
         result = heal(members, driver_config=UPDATES)
         assert (result["changed"], refusals(result)) == (False, {moved.name: "peer_url"})
         config = {**UPDATES, "peer_addresses": {moved.name: f"{moved.address}:7001"}}
