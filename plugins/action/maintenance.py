@@ -38,12 +38,12 @@ class ActionModule(ModuleAction):
         self._variables = task_vars or {}
         result = super().run(tmp, task_vars)
         if is_interrupted() and not result.get("failed"):  # the next task would stop the member
-            return {**result, "failed": True, "msg": "interrupted. It is safe to run the play again"}
+            return {**result, "failed": True, "msg": "the task was interrupted. It is safe to run the play again"}
         return result
 
     @cached_property
     def _topology_host(self) -> TopologyHost | None:
-        """The inventory host whose variables hold the topology's options; None if the task's arguments give them."""
+        """The inventory host whose variables define the topology, or None if the task's own arguments define it."""
         variables, given = self._variables, self._task.args
         if "strategy" in given:
             return None
@@ -54,7 +54,10 @@ class ActionModule(ModuleAction):
         if name not in known:
             problem = f"the inventory has no topology {name!r}" if given.get("topology") else "is required"
             advice = f"The inventory has {abbreviate_names(known)}" if known else "Add its .cluster.yml file with -i"
-            raise AnsibleActionFail(f"topology: {problem}. {advice}, or give the task the arguments of membership")
+            raise AnsibleActionFail(
+                f"topology: {problem}. {advice}. Alternatively, define the topology in this task's options, starting "
+                "with strategy"
+            )
         # The play's variables may hold the topology's secrets.
         shared = {key: value for key, value in variables.items() if not key.startswith(("topology_", "ansible_become"))}
         own = {**shared, **variables["hostvars"].raw_get(name)}
@@ -80,11 +83,12 @@ class ActionModule(ModuleAction):
         if self._runs_for_another_host:
             if host.resolve("ansible_connection") != "local" or host.resolve("ansible_become"):
                 return (
-                    f"{subject}: its runs use become or a remote connection, so they would not see a maintenance "
-                    f"recorded in this task's state directory. Add delegate_to: {host.name} to this task"
+                    f"{subject}: this topology is managed with become or over a remote connection, so it may use a "
+                    "different state directory than this task and overlook the maintenance. "
+                    f"Add delegate_to: {host.name} to this task"
                 )
             if self._task.async_val:
-                return f"{subject}: async works only together with delegate_to: {host.name}"
+                return f"{subject}: to run this task with async, add delegate_to: {host.name} to the task"
         return host.variables.get("topology_problem") or check_variables(
             subject, host.variables, lambda: host.resolve(OWN_VARIABLES_OPTION)
         )

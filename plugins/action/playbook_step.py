@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The steps of the collection's playbooks and roles that need Python."""
+"""The action plugin that runs and reports on all topologies of a play, for the collection's playbooks and roles."""
 
 from __future__ import annotations
 
@@ -74,7 +74,10 @@ class ActionModule(ActionBase):
         try:
             fleet.run(self._loader.get_basedir(), options["together"], options["node"])
         except Exception as error:  # the error's text may contain a secret
-            Display().warning(f"Unexpected {type(error).__name__}. Each topology runs as an ordinary task instead.")
+            Display().warning(
+                f"Unexpected {type(error).__name__} while running all topologies in one process. "
+                "Each topology now runs as a separate Ansible task instead."
+            )
             return {}
         if self._task.diff:
             show_diffs(fleet.results)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The action plugin for the playbook ``rolling``: the steps before and after the work on the members."""
+"""The action plugin that validates the variables, orders the members and prints the report for ``rolling.yml``."""
 
 from __future__ import annotations
 
@@ -54,9 +54,11 @@ class ActionModule(ActionBase):
     def _validate_variables(self, tasks: Any) -> Mapping[str, Any]:
         """Validate the playbook's variables before any member is touched, and return the path of the task file."""
         if "rolling_node" in self._variables:
-            raise OptionError("rolling_node", "is set by the playbook. To leave out members, use rolling_skip")
+            raise OptionError(
+                "rolling_node", "must not be set, because the playbook sets it. To exclude members, use rolling_skip"
+            )
         if "topology_list_nodes_tasks" in self._variables:
-            raise OptionError("list_nodes_tasks", "the playbook rolling needs a driver instead of task files")
+            raise OptionError("list_nodes_tasks", "is not supported by selfheal.cluster.rolling, which needs a driver")
         for name in ("rolling_wait_timeout", "rolling_expires_after"):
             if name in self._variables:
                 parse_duration(name, self._resolve_variable(name))

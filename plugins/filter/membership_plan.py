@@ -94,7 +94,8 @@ def _build_observation(
     for argument, by_observer in (("down", down), ("holds", holds)):
         if by_observer.keys() - views.keys():
             raise ValueError(
-                f"{argument} has the key {min(by_observer.keys() - views.keys())!r}, which is not in views"
+                f"the argument {argument} has an entry for node {min(by_observer.keys() - views.keys())!r}, which is "
+                "not in views. Add the node to the argument views, or remove the entry"
             )
     return Observation(
         {
@@ -111,7 +112,7 @@ def _build_observation(
 
 
 def _parse_names_listed_by_each_member(argument: str, value: Any) -> dict[str, frozenset[str]]:
-    """Validate an argument that maps each observer to a list of names, and return the lists as sets."""
+    """Validate an argument that maps each member to a list of node names, and return the lists as sets."""
     by_observer = _require_mapping(argument, value)
     for observer, names in by_observer.items():
         if not isinstance(names, (list, tuple)) or not all(isinstance(name, str) for name in names):
@@ -120,15 +121,17 @@ def _parse_names_listed_by_each_member(argument: str, value: Any) -> dict[str, f
 
 
 def _simulate_earlier_confirming_polls(discovery: Discovery, policy: Policy, confirmed: Any) -> tuple[Discovery, ...]:
-    """Turn the argument ``confirmed`` into the earlier polls that the planner requires before it removes a member.
+    """Return copies of the current discovery that stand in for earlier polls of the source.
 
-    Each of these polls is a copy of the current discovery.
+    The planner removes a member only after several polls agree that the member is gone.
 
     :param confirmed: the number of polls that agreed, or True for as many as the policy requires.
     """
     count = (policy.confirmations if confirmed else 1) if isinstance(confirmed, bool) else confirmed
     if not isinstance(count, int) or count < 1:
-        raise ValueError(f"confirmed must be true, false or a number of discoveries, not {confirmed!r}")
+        raise ValueError(
+            f"the argument confirmed must be true, false or the number of discoveries that agreed, not {confirmed!r}"
+        )
     return (discovery,) * min(count - 1, policy.confirmations)
 
 

@@ -55,7 +55,7 @@ def why_play_has_no_topologies(
             str(source).lower().endswith(_YAML_SUFFIXES) and not str(source).endswith(_YAML_SUFFIXES)
             for source in sources
         ):
-            where += "; Ansible reads an inventory only if its suffix .yml is lower case"
+            where += "; Ansible reads a YAML inventory only if the file extension is lower case, as in .yml"
         return f"The inventory has no topologies, so there is nothing to do{where}. {_INVENTORY_HINT}"
     if missing:
         return f"The inventory {absent}."

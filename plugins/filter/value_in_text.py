@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The filter that reads a topology's secret from the text of its inventory file when a task needs it."""
+"""The filter that reads a secret from an inventory file on demand, so that host variables need not hold it."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from ..plugin_utils._inventory.raw_text import parse_inventory_text
 
 
 def value_in_text(text: str, topology: str, option: str, key: str) -> Any:
-    """Return one key of a topology's option from the text of an inventory file. See value_in_text.yml."""
+    """Return ``topologies.<topology>.<option>.<key>`` from an inventory file's text. See value_in_text.yml."""
     return parse_inventory_text(str(text))["topologies"][topology][option][key]
 
 

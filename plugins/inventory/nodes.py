@@ -235,7 +235,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                 else:
                     other = groups[_topology_group_name(topology)]
                     self._problems.add_error(
-                        f"topology {topology!r}: its group name clashes with {other!r}. Rename one."
+                        f"topology {topology!r}: its group name clashes with {other!r}, because both topology names "
+                        "map to the same inventory group. Rename one of the two topologies."
                     )
         return valid
 
@@ -333,7 +334,10 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
 
     def _add_nodes(self, topology: str, nodes: list[dict[str, Any]]) -> None:
         if (name := _topology_group_name(topology)) in self.inventory.hosts:
-            raise PluginError(f"topology {topology!r}: its group {name!r} has the same name as a host. Rename one.")
+            raise PluginError(
+                f"topology {topology!r}: its group {name!r} has the same name as a host. "
+                "Rename the topology or the host."
+            )
         before, is_new = set(self.inventory.hosts), name not in self.inventory.groups
         group = self.inventory.add_group(name)
         try:
@@ -350,7 +354,9 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                 self.inventory.remove_host(self.inventory.hosts[host])
             if is_new:
                 self.inventory.remove_group(self.inventory.groups[group])
-            raise PluginError(f"topology {topology!r}: {error}; none of its nodes was added as a host") from None
+            raise PluginError(
+                f"topology {topology!r}: {error}; no node of this topology was added to the inventory"
+            ) from None
 
     def _passes_filters(self, variables: Mapping[str, Any]) -> bool:
         self.templar.available_variables = variables

@@ -70,7 +70,7 @@ class Node:
             raise RuntimeError(f"node {self.name} did not start: {line!r}")
 
     def links(self) -> dict[str, list[str]]:
-        """Return the node's ``peers``, and the connections that it ``lost`` since the previous call."""
+        """Return the node's connected ``peers``, and the connections ``lost`` since this method was last called."""
         os.write(cast(IO[bytes], self._process.stdin).fileno(), b"?\n")
         peers, lost = self._read_line(10).split("|")
         return {"peers": sorted(peers.split()), "lost": sorted(lost.split())}
@@ -80,7 +80,10 @@ class Node:
         self._process.wait()
 
     def _read_line(self, timeout: float) -> str:
-        """Read the node's next line, byte by byte, so that no data waits in a buffer that select can't see."""
+        """Read the next line of the node's output.
+
+        The line is read byte by byte, because ``select`` cannot see data that waits in a Python buffer.
+        """
         deadline = time.monotonic() + timeout
         descriptor = cast(IO[bytes], self._process.stdout).fileno()
         line = b""

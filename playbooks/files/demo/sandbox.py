@@ -178,7 +178,7 @@ def _handle_command(sandbox: Sandbox, connection: socket.socket) -> tuple[str, d
 
 
 def _start_and_print_settings(sandbox: Sandbox) -> None:
-    """Start the sandbox, print its settings, and close the output pipe, because the reader may wait for its end."""
+    """Start the sandbox and print its settings. Then close stdout, because the caller may be waiting for EOF."""
     print(json.dumps(sandbox.start()), flush=True)
     with open(os.devnull, "wb") as devnull:
         os.dup2(devnull.fileno(), 1)
@@ -186,7 +186,10 @@ def _start_and_print_settings(sandbox: Sandbox) -> None:
 
 
 def _playbook_pid() -> int:
-    """Return the PID of the outermost ansible-playbook ancestor. The nearer ones are its workers."""
+    """Return the PID of the main ansible-playbook process.
+
+    This is the outermost ansible-playbook among the ancestors of this process. The others are forked workers.
+    """
     pid, outermost = os.getpid(), 0
     while pid > 1:
         pid = int(Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[1])

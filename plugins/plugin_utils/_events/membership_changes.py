@@ -17,7 +17,9 @@ UNCHANGED = "unchanged"
 DISCOVERY_FAILED = "discovery_failed"
 RECOVERED = "discovery_recovered"
 
-EMPTY_SOURCE_MESSAGE = "The source lists no nodes. No node is reported as left until it lists at least one."
+EMPTY_SOURCE_MESSAGE = (
+    "The source lists no nodes. Departed nodes are not reported until the source lists at least one node."
+)
 
 SourceEvent = dict[str, Any]
 
@@ -43,14 +45,14 @@ class MembershipDiff:
     def is_empty(self) -> bool:
         """Whether the last discovery was complete and listed no nodes.
 
-        No node is reported as gone in this case. A renamed label looks the same as a cluster that was scaled to zero,
-        and a rulebook would act on the event without confirmation.
+        No node is reported as gone in this case, because the empty list may be a mistake, such as a renamed
+        Kubernetes label. A rulebook would act on the event without any confirmation.
         """
         last = self._last
         return last is not None and last.status == COMPLETE and self._authoritative and not last.nodes
 
     def record_discovery(self, discovery: Discovery) -> SourceEvent | None:
-        """Record a discovery, and return the event for its differences from the previous one, or None."""
+        """Record a discovery. Return an event that describes what changed since the previous discovery, or None."""
         was_failing, was_empty, self._last = self.is_failing, self.is_empty, discovery
         if discovery.status == FAILED:
             return None if was_failing else self._build_event(DISCOVERY_FAILED)

@@ -18,7 +18,7 @@ async def watch_source_with_restarts(
 ) -> None:
     """Watch a source until cancelled, and restart the watch whenever it ends. Report each problem and recovery once.
 
-    :param changed: called on each change and when a watch starts, as by :func:`registry.watch`.
+    :param changed: the callback for :func:`registry.watch`, called when a watch starts and on each change.
 
     :param longest: the maximum delay in seconds before a watch is restarted.
     """

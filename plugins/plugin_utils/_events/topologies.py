@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads the topologies of a ``*.cluster.yml``, for discoveries outside of an inventory or a play."""
+"""Reads topologies from ``*.cluster.yml`` files for the event source, which runs without an Ansible inventory."""
 
 from __future__ import annotations
 

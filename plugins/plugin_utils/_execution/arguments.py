@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds the request for a module's command from task arguments and from the variables of a topology's host."""
+"""Builds a module's validated arguments from the task's arguments and the host's ``topology_*`` variables."""
 
 from __future__ import annotations
 

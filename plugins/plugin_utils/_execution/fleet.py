@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the topologies of a play concurrently in one process.
 
-Topologies that cannot run there, or that have hooks to call, are handed back to the role ``converge``.
+The role ``converge`` then uses ordinary Ansible tasks to call hooks, and to run the topologies that cannot share the
+process.
 """
 
 from __future__ import annotations
@@ -35,7 +36,7 @@ _INVALID_VARIABLE_ERRORS = (AnsibleError, TypeError, ValueError)
 
 @dataclass(frozen=True)
 class TopologyHost:
-    """A topology's host, with the variables that a task on it would have."""
+    """The inventory host that represents a topology, with the variables that a task on this host would see."""
 
     name: str
     variables: Mapping[str, Any]
@@ -83,10 +84,10 @@ class TopologyHost:
 
 
 class Fleet:
-    """The topologies of a play.
+    """Runs the topologies of a play concurrently in one process, and collects their results.
 
-    After :meth:`run`, ``results`` holds the result of each finished host. ``pending`` lists the hosts that have work
-    left (the whole run, or only hooks), with the role's task file that does it.
+    After :meth:`run`, ``results`` holds the result of each finished host. ``pending`` maps each host that still needs
+    Ansible tasks (for its whole run, or only for hooks) to the task file that the role must include.
 
     :param task: the task that runs once for the whole play. ``task_vars`` and ``templar`` belong to it.
     """

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Lets Ctrl-C and SIGTERM stop the active runs, while the play continues with its hooks, table and status page.
+"""Makes Ctrl-C and SIGTERM stop only the reconciliation, so that the play still calls hooks and prints its report.
 
 Ansible's own handler ends the play at once and discards the workers' results. Our handler, in Ansible's main process,
 signals the runs to stop and raises the signal again when the playbook ends. A second signal goes straight to Ansible's
@@ -56,7 +56,10 @@ class SignalMaskedThread(threading.Thread):
 
 
 def install_signal_handler() -> None:
-    """Put our signal handler in front of Ansible's. Call it in Ansible's main process, before the workers fork."""
+    """Install a signal handler that takes precedence over Ansible's.
+
+    Call this function in Ansible's main process, before the workers fork.
+    """
     global _play
     if _play or threading.current_thread() is not threading.main_thread():
         return
@@ -133,7 +136,7 @@ def stop_module_on_interrupt() -> Iterator[None]:
 
 @contextmanager
 def _track_active_run(poll: Callable[[], None]) -> Iterator[None]:
-    """Mark a run as active for the duration of the context, and call the given function every second."""
+    """Count a topology run as active inside the ``with`` block, and call the given function every second."""
     finished = threading.Event()
 
     def poll_until_finished() -> None:

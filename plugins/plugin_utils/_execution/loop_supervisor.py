@@ -69,13 +69,16 @@ def supervise_loop(
 
 
 def _merge_results(earlier: Mapping[str, Any], result: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the later result, with the changes of the earlier attempts added."""
+    """Return the result of a loop's latest attempt, extended with the changes that earlier attempts made."""
     done = {key: [*earlier[key], *result.get(key, ())] for key in _ACCUMULATED_KEYS if earlier.get(key)}
     return {**result, **done, **({"changed": True} if earlier.get("changed") else {})}
 
 
 def report_failure(events_file: str, topology: str, message: str, is_final: bool) -> None:
-    """Write a loop's failure to the events file, so that it is printed at once. Secrets must already be masked."""
+    """Write a loop's failure to the events file, which is being tailed to the terminal.
+
+    The caller must already have masked any secrets in the message.
+    """
     problem = message.removeprefix(f"topology {topology!r}: ")
     event, reason = ("ended", f"the loop failed: {problem}") if is_final else ("round_failed", f"{problem}; retrying")
     described = add_timestamp(build_event(event, None, reason))

@@ -128,7 +128,7 @@ class ModuleAction(ActionBase):
 
     @property
     def _runs_on_controller(self) -> bool:
-        """Whether the module would run as a child of this process, as the same user."""
+        """Whether Ansible would run the module locally on the controller, as the current user."""
         return self._connection.transport == "local" and self._connection.become is None and not self._task.async_val
 
     def _can_run_in_process(self, variables: Mapping[str, Any]) -> bool:

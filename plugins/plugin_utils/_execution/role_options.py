@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The options of a topology that only the role ``converge`` has: hooks, and task files in place of a driver."""
+"""Reads and validates the options that the role ``converge`` handles itself: hooks, and user-supplied task files."""
 
 from __future__ import annotations
 

@@ -39,7 +39,7 @@ def plan_member_order(
             "rolling_skip", f"{abbreviate_names(unknown)} is not a member. The members are {abbreviate_names(known)}"
         )
     left_out = {
-        **dict.fromkeys(members.keys() - by_name.keys(), "skipped: the source does not list it"),
+        **dict.fromkeys(members.keys() - by_name.keys(), "skipped: the source does not list this member"),
         **dict.fromkeys(by_name.keys() - members.keys(), "skipped: it is not a member"),
         **dict.fromkeys(skipped, "skipped: rolling_skip"),
     }

@@ -47,7 +47,7 @@ def run_topologies(
     events: AbstractContextManager[Any],
     restart_loops: bool = False,
 ) -> dict[str, dict[str, Any]]:
-    """Run a module's logic for all topologies in a child process, and return the results under the requests' keys.
+    """Run a module's logic for all topologies in a child process, and return the results, keyed like ``requests``.
 
     :param directory: where relative paths start.
     :param events: a context manager that prints events during the runs. It starts a thread, so it is entered after the
@@ -110,7 +110,9 @@ def run_in_threads(
             except RuntimeError as error:
                 if restart_loops and _is_loop_request(request):
                     advice = "Raise the process or memory limit, or select fewer topologies"
-                    failed = _failed_result(request, f"the loop could not start: {error}. {advice}")
+                    failed = _failed_result(
+                        request, f"a thread for the reconciliation loop could not start: {error}. {advice}"
+                    )
                     report_failure(request.params["events_file"], request.topology, failed["msg"], is_final=True)
                     send(key, failed)
                 else:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Validates the options of a topology whose members are read and changed by task files."""
+"""Validates the options of a topology that uses the user's Ansible task files instead of a driver."""
 
 from __future__ import annotations
 
@@ -57,7 +57,10 @@ def next_step_from_options(
         check_protect_patterns(policy.protect)
         unused = tuple(policy_warnings(policy, "task files"))
         if parse_watch_option(validated.pop("watch") or False):
-            unused += ("watch: has no effect with task files, which do not support loops. Set watch to auto.",)
+            unused += (
+                "watch: has no effect with task files, because they cannot run in a continuous reconciliation loop. "
+                "Set watch to auto.",
+            )
         # Use the default driver, so that membership_pause finds the same state directory for this topology.
         wanted = Topology(
             source,

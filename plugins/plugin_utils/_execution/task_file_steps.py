@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Computes the next step for a topology whose members are read and changed by task files.
+"""Computes the next step for a topology that uses the user's Ansible task files instead of a driver.
 
 Only a playbook can run tasks, and only the reconciler knows what comes next. The role therefore keeps a log of
 completed steps and calls :func:`next_step` after each one. That function replays the run from its start, answering each
@@ -98,7 +98,7 @@ def next_step(
 
 
 def _without_timings(result: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the result without its timings, which are meaningless in a replay."""
+    """Return the result without its timings, which would measure only the replay of the log, not the real tasks."""
     return {key: value for key, value in result.items() if key != "timings"}
 
 
@@ -125,7 +125,7 @@ class _TaskOutcomeReplayer(TaskFileRunner):
         self._addresses: dict[str, str | None] = {}
 
     def discover(self, attempt: int, pause: float) -> Any:
-        """Return the logged result of the next discovery, without sleeping: the role waits for ``pause``."""
+        """Return the next discovery result from the log. The role's tasks, not this method, sleep for ``pause``."""
         return self._next_log_entry(DISCOVER, attempt=attempt, pause=pause)["listing"]
 
     def list_nodes(self, desired: Sequence[Node], pause: float) -> Observation:
@@ -168,6 +168,9 @@ class _TaskOutcomeReplayer(TaskFileRunner):
             raise needed
         entry = self._log[self._position]
         if entry.get("step") != step:
-            raise ValueError(f"entry {self._position} of the log is {entry.get('step')!r} but {step!r} was expected")
+            raise ValueError(
+                f"entry {self._position} of the log is {entry.get('step')!r} but {step!r} was expected. "
+                "The role's log of completed steps does not match the run that is being replayed"
+            )
         self._position += 1
         return entry

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Fills in the options of the strategies ``inventory`` and ``command`` whose defaults only the controller knows."""
+"""Adds controller-side defaults, such as paths and Vault IDs, to the strategies ``inventory`` and ``command``."""
 
 from __future__ import annotations
 

@@ -66,7 +66,7 @@ class InventoryProblems:
                 Display().error(text)
 
     def _find_line_number(self, keys: Sequence[str]) -> int | None:
-        """Follow the path of keys as far as it exists in the file, and return the line number of the last key found."""
+        """Return the line number of a nested YAML key, or of its nearest existing parent if the key is missing."""
         node, line = self._parsed_file, None
         for key in keys:
             child = _find_yaml_child(node, key)
@@ -94,7 +94,7 @@ def _find_yaml_child(node: yaml.Node | None, key: str) -> tuple[int, yaml.Node] 
 
 
 def _will_playbook_report_problems() -> bool:
-    """Whether this command runs only playbooks of this collection that end with a report on every topology."""
+    """Whether every playbook on the command line is one of this collection's playbooks that print a final report."""
     cli_args = context.CLIARGS
     playbooks = cli_args.get("args") or ()
     return bool(playbooks) and _REPORTING_PLAYBOOKS.issuperset(playbooks) and not any(map(cli_args.get, _ONLY_LISTING))

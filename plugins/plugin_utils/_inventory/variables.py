@@ -92,7 +92,7 @@ def check_variables(subject: str, variables: Collection[str], own: Callable[[], 
         return None
     head = (
         f"{subject}: these variables are unknown and would be ignored."
-        f" If they are your own, list them in {OWN_VARIABLES_OPTION}."
+        f" If the names are intentional, add them to {OWN_VARIABLES_OPTION}."
     )
     return "\n".join([head, *(f"{name}: {problem}" for name, problem in errors.items())])
 
@@ -103,7 +103,7 @@ def warn_of_typos(variables: Iterable[str], own: Callable[[], Any] = list) -> li
     for name, suggestion in typos.items():
         Display().warning(
             f"variable {name} is ignored: did you mean {suggestion}? "
-            f"If it is your own, list it in {OWN_VARIABLES_OPTION}"
+            f"If the name is intentional, add it to {OWN_VARIABLES_OPTION}"
         )
     return list(typos)
 
@@ -175,14 +175,14 @@ def _nested_key_error(option: str, key: str) -> str:
 
 
 def _first_word(name: str) -> str:
-    """Return the first word of a variable name, in lower case. Any name that starts with "topology" gives that word."""
+    """Return the first word of a variable name in lower case, or "topology" if the name starts with that text."""
     lower = name.lower()
     return _TOPOLOGY if lower.startswith(_TOPOLOGY) else lower.replace("-", "_").replace(".", "_").partition("_")[0]
 
 
 @lru_cache(maxsize=256)
 def _edit_distance_to_prefix(word: str) -> int:
-    """Return the edit distance from the word to ``topology``. It is cached, since many names share a first word."""
+    """Return the edit distance between the word and "topology". Cached, because many variables share a first word."""
     return edit_distance(word, _TOPOLOGY)
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The messages about a topology's refusals, unreachable nodes and discovery problems, shared by all outputs."""
+"""Builds the messages on refused actions, unreachable nodes and discovery problems that all report formats use."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads the outcome of each topology from its host's variables, and turns it into Ansible's failures and statistics."""
+"""Reads each topology's result from host variables, and converts it to Ansible task failures and custom stats."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from .words import RUN_FAILED, topology_status
 
 
 def host_results(hosts: Iterable[str], hostvars: Any) -> list[TopologyResult]:
-    """Return the outcome of each host that the last run included."""
+    """Return the parsed result of each topology host that took part in the most recent run."""
     return [one for host in hosts if (one := host_result(host, hostvars.raw_get(host)))]
 
 

@@ -49,7 +49,7 @@ def _graph_legend(result: TopologyResult) -> Iterator[LegendItem]:
     if result.unreachable or result.unresponsive_nodes_without_links:
         yield LegendItem("unreachable", build_element("circle", cx="7", cy="7", r="5.5", class_="node i dark"), 14)
     if not graph.has_few_enough_missing_links_to_draw(result):
-        yield LegendItem("too many links are missing inside islands to draw; see the count above")
+        yield LegendItem("missing links are not drawn because there are too many; see their count above")
 
 
 def _matrix_legend() -> Iterator[LegendItem]:
@@ -57,4 +57,6 @@ def _matrix_legend() -> Iterator[LegendItem]:
         yield LegendItem(
             _LINK_LABELS[kind], build_element("path", d=f"M1 {top}h12v{height}h-12z", class_=f"cell {kind} i0"), 14
         )
-    yield LegendItem("each frame is an island; rows and columns are in the same order")
+    yield LegendItem(
+        "each frame marks an island (a group of connected nodes); rows and columns have the same node order"
+    )

@@ -86,7 +86,7 @@ def _draw_node_group_outlines(plan: GraphLayout) -> Markup:
 
 
 def _draw_node_group_labels(plan: GraphLayout) -> Markup:
-    """Return the island labels. They are drawn over the links, with an outline that keeps them readable."""
+    """Return the label of each group of connected nodes. An outline keeps the text readable on top of the links."""
     labels = [(f"island {number}", island.label) for number, island in enumerate(plan.islands, start=1)]
     if plan.apart:
         labels.append(("in no island", Point(plan.width / 2, plan.apart_top + 11)))
@@ -128,7 +128,7 @@ def _svg_line_path(one: Point, other: Point) -> str:
 
 
 def _draw_node(result: TopologyResult, number: int, name: str, point: Point) -> Markup:
-    """Draw a node as a disc if the source lists it, or else as a diamond. An unreachable node is dashed."""
+    """Draw a node: a disc if the discovery source lists it, a diamond if not, with a dashed outline if unreachable."""
     x, y = _svg_number(point.x), _svg_number(point.y)
     place = next((at for at, island in enumerate(result.islands, start=1) if name in island), 0)
     classes = f"node {node_group_css_class(place)}{' dark' if name in result.unreachable or not place else ''}"
@@ -147,7 +147,7 @@ def _draw_node(result: TopologyResult, number: int, name: str, point: Point) -> 
 
 
 def node_group_css_class(island: int) -> str:
-    """Return the CSS class for the colour of an island. Islands count from 1, and 0 means no island."""
+    """Return the CSS colour class for a group of connected nodes. Groups are numbered from 1; 0 means no group."""
     return f"i{(island - 1) % COLOURS}" if island else "i"
 
 

@@ -31,11 +31,11 @@ _HELP = {
     "failed": "1 if the run for this topology failed, else 0.",
     "converged": "1 if the cluster needs no change, 0 if a change is outstanding or the state is unknown.",
     "verdict": (
-        "1 for the last run's verdict, 0 for every other verdict. Absent if the run ended before reading the cluster."
+        "1 if this is the cluster's health verdict from the last run, else 0. Absent if the cluster was not read."
     ),
-    "discovery_status": "1 for the status of the last discovery, 0 for every other status.",
+    "discovery_status": "1 if the last discovery ended with this status, else 0.",
     "desired_nodes": "Nodes that should be in the cluster.",
-    "actual_nodes": "Members that responded or are listed by a member that responded.",
+    "actual_nodes": "Number of known members: those that responded, plus the peers that they report.",
     "islands": "Number of separate groups of members. More than 1 means that the cluster is split.",
     "tolerated_failures": "Voters that can still fail before quorum is lost. Negative if quorum is lost.",
     "unserved_slots": "Hash slots that have no running primary.",
@@ -46,11 +46,11 @@ _HELP = {
     ),
     "unreachable_nodes": "Nodes that did not respond.",
     "planned_nodes": "Nodes that a converge run would connect or prune.",
-    "refused_nodes": "Nodes for which a needed connect or prune was refused.",
+    "refused_nodes": "Nodes that need to be connected or pruned, but for which the change was refused.",
     "connected_nodes": "Nodes that the last run connected.",
     "pruned_nodes": "Nodes that the last run pruned.",
     "paused": "1 if changes are paused, else 0.",
-    "ok_to_stop": "1 if the member may stop now, else 0.",
+    "ok_to_stop": "1 if the member can be stopped safely now, else 0.",
     "maintenance": "1 for each member that is in maintenance.",
     _ABSENCE_METRIC: "Seconds for which a member has been missing from the source.",
     "changed_timestamp_seconds": "Unix time at which a run last changed the cluster.",

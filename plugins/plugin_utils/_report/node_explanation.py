@@ -44,12 +44,15 @@ def node_explanations(query: str, results: Sequence[TopologyResult], width: int 
 
 
 def _lines_for_topologies_without_explanation(query: str, results: Sequence[TopologyResult]) -> Iterator[TableLine]:
-    """Yield a line for each topology that has no details on the node: its run failed, or it uses task files."""
+    """Yield a line for each topology that cannot report on the node, because the run failed or used task files."""
     for result in results:
         if result.failure:
             yield TableLine(make_printable(f"{result.topology}: {truncate(result.failure, _MAX_TEXT_LENGTH)}"), BAD)
         elif not result.story and query in result.desired | result.members:
-            text = "contains the node, but task files give no details about it. Run with -v to see the cluster."
+            text = (
+                "this topology contains the node, but uses task files, which provide no per-node details. "
+                "Run with -v to see the whole cluster."
+            )
             yield TableLine(f"{make_printable(result.topology)}: {text}", WARN)
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The status page's list of nodes, grouped by island, with remarks on each node."""
+"""Builds the status page's node list, grouped by island (set of connected nodes), with remarks on each node."""
 
 from __future__ import annotations
 

@@ -91,7 +91,7 @@ def _member_list_lines(result: TopologyResult, listed: MemberList, width: int) -
 
 
 def diagram_lines(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
-    """Yield each topology's diagram, and below it every planned and refused action."""
+    """Yield the text diagram of each cluster, followed by all of its planned and refused actions."""
     for result in latest_results_by_name(results):
         actions = [
             f"{row.verb.infinitive} {result.display_name(row.node)}"

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Prints the topologies of a play on the terminal."""
+"""Prints the results of a play's topologies to the terminal."""
 
 from __future__ import annotations
 
@@ -37,7 +37,10 @@ def show_table(
     variables: Mapping[str, Any],
     check_mode: bool,
 ) -> dict[str, Any]:
-    """Print the table, or the explanation of one node. Return the result of writing the page and the metrics."""
+    """Print the results table or the report on one node, and write the status page and the metrics file.
+
+    :returns: the task result of writing these files.
+    """
     node, width = options["node"], _terminal_width()
     if node:
         lines = node_explanations(node, topology_results, width)
@@ -54,7 +57,7 @@ def show_table(
 
 
 def show_check(topology_results: Sequence[TopologyResult], allow: Sequence[str], output: str | None) -> None:
-    """Print one line for each topology, and write the same facts as JSON to ``output``."""
+    """Print one health check line per topology, and write the same data as JSON to the file ``output``."""
     _warn_of_omitted_findings(topology_results, format_check_line)
     print_lines(format_check_lines(topology_results, allow))
     if output:
@@ -96,7 +99,7 @@ def _warn_of_omitted_findings(
 
 
 def print_lines(lines: Sequence[TableLine]) -> None:
-    """Print the lines in as few messages as possible, on the standard error if the standard output is JSON."""
+    """Print the lines with as few display calls as possible. Use stderr if Ansible writes JSON to stdout."""
     callback = str(C.DEFAULT_STDOUT_CALLBACK).rpartition(".")[2]
     for message in _split_into_messages(
         map(_colour_line, lines), _AWX_MESSAGE_LIMIT if callback == "awx_display" else sys.maxsize

@@ -54,7 +54,7 @@ class EventRow:
 
 @dataclass(frozen=True)
 class ExplanationRow:
-    """One line of a node's explanation. ``good`` is True for good news, False for a problem, and None if neutral."""
+    """One line of the report on a single node. ``good`` is True if healthy, False for a problem, None if neutral."""
 
     part: str
     text: str
@@ -210,7 +210,7 @@ class TopologyResult:
 
     @cached_property
     def ordered_nodes(self) -> tuple[str, ...]:
-        """All nodes, with connected nodes grouped. A node's position, counted from 1, is its number on the page."""
+        """All nodes, ordered so that connected nodes are adjacent. The status page numbers them in this order."""
         return (*(name for island in self.islands for name in island), *self.unresponsive_nodes_without_links)
 
     @cached_property
@@ -349,7 +349,7 @@ def _failure_message(raw: Mapping[str, Any], failure: str) -> str:
 
 
 def _failure_was_suppressed(raw: Mapping[str, Any]) -> bool:
-    """Whether the run failed but ``failed_when`` kept its task from failing, so that only the report shows it."""
+    """Whether the run failed but ``failed_when`` hid the failure from Ansible, leaving only the report to show it."""
     # A module that ended without a result may have no message.
     return raw.get("failed_when_result") is False and bool(
         raw.get("msg") or raw.get("failed_when_suppressed_exception")

@@ -49,7 +49,7 @@ def write_files(
 
 
 def absolute_path(path: str) -> Path:
-    """Return the absolute path. A relative path starts at Ansible's working directory, not at the playbook's."""
+    """Return the path as an absolute path, resolved against Ansible's working directory rather than the playbook's."""
     return Path(path).absolute()
 
 

@@ -116,7 +116,7 @@ def content_checksum(files: Mapping[str, str], secrets: Mapping[str, str], salt:
 def _parse_inventory_file(file: str, text: str) -> Iterator[tuple[str, Any]]:
     if text.startswith("$ANSIBLE_VAULT"):
         raise PluginError(
-            f"{file}: is fully encrypted with Ansible Vault, so the permissions that it needs are unknown. Encrypt only"
+            f"{file}: is fully encrypted with Ansible Vault, so the required RBAC permissions are unknown. Encrypt only"
             " its secret values, or pass them in schedule_secrets."
         )
     try:
@@ -191,7 +191,7 @@ def _required_permissions(
 
 
 def _may_watch_source(subject: str, for_all: bool | str, own: Any) -> bool:
-    """Whether a topology may watch its source. The schedule's ``watch`` option overrides the topology's."""
+    """Whether the topology may watch its discovery source. The schedule's ``watch`` option overrides the topology's."""
     try:
         watch = parse_watch_option(for_all)
         if watch is None and own is not None and not _is_template(own):
@@ -219,7 +219,7 @@ def _require_literal_string(subject: str, option: str, options: Mapping[str, Any
 
 def _template_error(subject: str, option: str) -> PluginError:
     return PluginError(
-        f"{subject}: {option}: is a template, so the permissions that it needs are unknown until the pod runs."
+        f"{subject}: {option}: is a template, so the required RBAC permissions are unknown until the pod runs."
         " Use a literal value, or set schedule_kubernetes_roles to the RBAC rules for each namespace."
     )
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds the files that the strategies ``inventory`` and ``command`` need where a schedule runs.
+"""Finds the files that a schedule must install for the discovery strategies ``inventory`` and ``command``.
 
 A schedule keeps its cluster files in one flat directory, without execute permission: systemd credentials and ConfigMaps
 allow nothing else. A needed file in the same directory as a cluster file is installed along with it. Any other relative
@@ -29,13 +29,13 @@ _PLAIN_SECRET = re.compile(
     r"""(?!["']?(?:\{\{|!vault|\$|[ \t]|$)|[>|]-?\s+\{\{)""",
     re.IGNORECASE | re.MULTILINE,
 )
-_ADVICE = "Install it where the schedule runs, and give its absolute path"
+_ADVICE = "Install the file yourself on the host that runs the schedule, and use its absolute path"
 
 
 class SourceFiles(NamedTuple):
     """The files that a schedule's topologies read.
 
-    ``copied``: the path on the controller of each file to install, by its name.
+    ``copied``: maps the name of each file to install to its path on the controller.
     ``expected``: the absolute paths that must already exist where the schedule runs.
     """
 
@@ -60,7 +60,8 @@ def source_files(cluster_files: Mapping[str, str], secret_names: Collection[str]
                         found.expected.append(file)
                     elif file.name in taken or not file.samefile(found.copied.setdefault(file.name, str(file))):
                         raise PluginError(
-                            f"{option}: another file of the schedule is also named {file.name}. Rename one"
+                            f"{option}: another file that the schedule installs is also named {file.name}. "
+                            "Rename one of the two files"
                         )
             except PluginError as error:
                 raise PluginError(f"{os.path.basename(path)}: topology {topology!r}: {error}") from None
@@ -94,7 +95,7 @@ def _needed_files(directory: Path, strategy: str, config: Mapping[str, Any]) -> 
     base = config.get("directory")
     if base is not None and not str(base).startswith("/"):
         raise PluginError(
-            "config: the role cannot determine the files that the source needs. Write config as a dictionary. If you "
+            "config: the role cannot determine which files this topology reads. Write config as a dictionary. If you "
             "set config.directory, use an absolute path"
         )
     given = config.get("sources" if strategy == "inventory" else "argv") or []
@@ -114,7 +115,8 @@ def _needed_files(directory: Path, strategy: str, config: Mapping[str, Any]) -> 
             yield option, _resolve_file_to_install(option, directory, word, is_program=strategy == "command")
             if variables := [name for name in ("group_vars", "host_vars") if (directory / name).is_dir()]:
                 raise PluginError(
-                    f"{option}: {word} would be installed without the {variables[0]} beside it. {_ADVICE}"
+                    f"{option}: the inventory {word} would lose its variables, because the role does not copy the "
+                    f"{variables[0]} directory next to it. {_ADVICE}"
                 )
         elif index and os.path.isfile(directory / word):
             yield option, _resolve_file_to_install(option, directory, word, is_argument=True)
@@ -130,7 +132,7 @@ def _resolve_file_to_install(
     name = os.path.normpath(word)
     file = directory / name
     if _is_template(word):
-        raise PluginError(f"{option}: is a template, so the role cannot determine the file. {_ADVICE}")
+        raise PluginError(f"{option}: is a template, so the role cannot determine which file to install. {_ADVICE}")
     if is_program:
         raise PluginError(
             f"{option}: the role cannot install the program {word}. {_ADVICE}, or name its interpreter first, as in"
@@ -145,7 +147,10 @@ def _resolve_file_to_install(
     if not os.access(file, os.R_OK):
         raise PluginError(f"{option}: {file} does not exist on the controller, or is not readable")
     if not is_argument and is_cluster_file(str(file)):
-        raise PluginError(f"{option}: {word} is a cluster file, which cannot be a source of nodes. Remove it")
+        raise PluginError(
+            f"{option}: {word} is a cluster file, which cannot be a source of nodes. "
+            "Remove this entry from config.sources"
+        )
     if not is_argument and file.read_bytes().startswith((b"#!", b"\x7fELF")):
         raise PluginError(f"{option}: the role cannot install the inventory script {word}. {_ADVICE}")
     return file

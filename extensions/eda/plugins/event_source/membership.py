@@ -121,7 +121,7 @@ def _enable_collection_imports() -> None:
 
 
 async def main(queue: asyncio.Queue[Any], args: dict[str, Any]) -> None:
-    """Put events into the queue until cancelled."""
+    """Put an event into the queue whenever a topology's nodes change, until this task is cancelled."""
     _enable_collection_imports()
     from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.source import emit_events
 
