@@ -131,7 +131,7 @@ def test_error_in_one_node_skips_all_nodes_of_its_topology(
     in_a_zone = [{"name": f"{name}@h", "attributes": {"zone": "x"}} for name in "abc"]
     topologies = {"one": static(in_a_zone[0], "lost@h", in_a_zone[2]), "two": static(in_a_zone[1])}
     run, data = list_inventory(ansible, write(tmp_path, topologies, **options))
-    assert "none of its nodes was added" in run.text
+    assert "no node of this topology was added" in run.text
     assert data["cluster_two"]["hosts"] == ["two.b@h"]
     assert "cluster_one" not in data
     assert set(data["_meta"]["hostvars"]) == {"one", "two", "two.b@h"}
@@ -141,7 +141,7 @@ def test_failed_topology_does_not_remove_a_group_of_another_inventory(ansible: A
     (tmp_path / "a.ini").write_text("[cluster_one]\ndb ansible_host=127.0.0.9\n[cluster_one:vars]\nzone=eu\n")
     write(tmp_path, {"one": static("lost@h")}, "b.cluster.yml", **STRICT)
     run, data = list_inventory(ansible, tmp_path)
-    assert "none of its nodes was added" in run.text
+    assert "no node of this topology was added" in run.text
     assert data["cluster_one"]["hosts"] == ["db"]
     assert data["_meta"]["hostvars"]["db"] == {"ansible_host": "127.0.0.9", "zone": "eu"}
 

@@ -127,7 +127,7 @@ def test_down_member_is_pruned_once_and_only_nodes_without_data_join() -> None:
         pytest.param({"policy": {"max_prune": "few"}}, "policy.max_prune: 'few'", id="bad policy"),
         pytest.param({"facts": {"fast": True}}, "fast", id="unknown fact"),
         pytest.param({"facts": {"transitive": "perhaps"}}, "transitive", id="mistyped fact"),
-        pytest.param({"confirmed": 0}, "discoveries, not 0", id="confirmed zero"),
+        pytest.param({"confirmed": 0}, "discoveries that agreed, not 0", id="confirmed zero"),
         pytest.param({"confirmed": "twice"}, "not 'twice'", id="confirmed not a number"),
     ],
 )
