@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Changes the members, replicas and slots of a Redis Cluster.
 
-Each change is based on a state of the cluster that was read while this run held the cluster lock.
+The driver locks the cluster and reads its state again before each change.
 """
 
 from __future__ import annotations
@@ -48,8 +48,8 @@ Reports = Mapping[str, NodeReport]
 class ClusterChanger:
     """Changes a Redis Cluster, based on one observation of its state.
 
-    :param responding: the members and the empty nodes that responded, by the names that the plan uses.
-    :param jobs: the atomic slot migration that the current step has started and is still waiting for, if any.
+    :param responding: the members and the empty nodes that responded, by node name.
+    :param jobs: a list that holds the current step's unfinished atomic slot migration, if there is one.
     """
 
     def __init__(
@@ -77,7 +77,7 @@ class ClusterChanger:
         return await self._wait_for_bus_links([*self._running, name])
 
     async def reconnect_members(self) -> Outcome:
-        """Send CLUSTER MEET to each member for the members that it cannot reach, with their current addresses."""
+        """Reconnect members that cannot reach each other, by sending CLUSTER MEET with their current addresses."""
         names = {self._reports[name].id: name for name in self._running}
         pairs = find_unlinked_member_pairs({number: self._reports[name] for number, name in names.items()})
         others = sorted({other for _one, other in pairs})
@@ -120,7 +120,7 @@ class ClusterChanger:
             ):
                 break
         else:
-            return Failed(f"replica {replica} was not elected. Its log has the reason")
+            return Failed(f"replica {replica} was not elected as primary. See the replica's log for the reason")
 
         def is_promotion_visible(reports: Reports) -> bool:
             return all(number in one.lines and one.lines[number].slots for one in reports.values())
@@ -147,13 +147,14 @@ class ClusterChanger:
             holders = [name for name in primaries if await self._holds_migrating_slots(name, migration)]
             if len(holders) > 1:
                 return Failed(
-                    f"{' and '.join(holders)} have keys of {describe_slots(slots)}. Run redis-cli --cluster fix"
+                    f"{' and '.join(holders)} each hold keys in {describe_slots(slots)}, so the migration cannot "
+                    "be resumed. Run redis-cli --cluster fix"
                 )
             if not primaries or not (holders or self._may_change_migration_target(migration)):
                 return Failed(
                     f"{describe_slots(slots)} were being moved to {target}, which is down and may have the only copy "
-                    f"of some keys. Start it, or list slots:{' and slots:'.join(format_slot_ranges(slots))} in "
-                    f"policy.accept_loss"
+                    "of some keys. Start that node, or accept the loss by listing "
+                    f"slots:{' and slots:'.join(format_slot_ranges(slots))} in policy.accept_loss"
                 )
             target = min(
                 holders or primaries, key=lambda name: name not in primaries_that_may_take_over_slots(self._table)
@@ -251,7 +252,10 @@ class ClusterChanger:
         slots, number = self._shards.members[name].slots, self._table.by_name[name].id
         receivers = empty_primaries(self._table)[:1] or sorted(primaries_that_may_take_over_slots(self._table))
         if not receivers:
-            return Failed("no listed primary is running, so none can take its slots. Add an empty node to the source")
+            return Failed(
+                "no discovered primary is running to take over the dead primary's slots. Add an empty node to the "
+                "discovery source"
+            )
         for receiver, share in divide_slots(slots, receivers).items():
             line = self._reports[receiver].lines.get(number)
             known = share & line.slots if line else 0
@@ -263,10 +267,10 @@ class ClusterChanger:
             return not any(number in one.lines and one.lines[number].slots for one in reports.values())
 
         if not await self._poll_nodes_until(self._running, are_slots_released):
-            return Unknown(f"some members still list it as the owner of {describe_slots(slots)}")
+            return Unknown(f"some members still list the dead primary as the owner of {describe_slots(slots)}")
         return _partial_progress_outcome(
-            f"{slot_count(slots)} slots assigned to {', '.join(receivers)}, without their keys, which are lost with "
-            "the dead primary"
+            f"{slot_count(slots)} slots assigned to {', '.join(receivers)}. The keys in these slots were lost with the "
+            "dead primary"
         )
 
     async def _forget_member(self, name: str) -> Outcome:
@@ -286,7 +290,10 @@ class ClusterChanger:
 
         problems = await asyncio.gather(*(send_cluster_forget(member) for member in self._running if member != name))
         if any(problems):
-            return Unknown(f"{next(filter(None, problems))}. A later run forgets the member again if any node lists it")
+            return Unknown(
+                f"{next(filter(None, problems))}. A later run repeats CLUSTER FORGET if any node still lists the "
+                "removed member"
+            )
         return Done()
 
     async def _run_with_retry(self, name: str, command: Command, *temporary: str, tolerated: str = "") -> None:

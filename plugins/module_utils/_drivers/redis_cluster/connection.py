@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One plain redis-py connection to one node. It never follows a redirect, and never repeats a command."""
+"""A redis-py connection to a single Redis node, which does not follow redirects or retry commands."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from ..._model.endpoints import Endpoint
 from ..._model.errors import ClusterError, MissingLibraryError, UnreachableError
 
 CONNECTION, ANSWER = "connection", "answer"
-"""The phases of reading a node."""
+"""The phases in which a query of a node can fail: while connecting, or while waiting for the reply."""
 BUS_OFFSET = 10000
 """The default offset from a node's client port to its cluster bus port."""
 _MAX_ERROR_LENGTH = 300
@@ -55,7 +55,7 @@ class CommandRefusedError(ClusterError):
 
 
 class ConnectionSettings(NamedTuple):
-    """How to connect to any node of a cluster. ``timeout`` is in seconds."""
+    """The timeout, TLS settings and login for all nodes of a cluster. ``timeout`` is in seconds."""
 
     timeout: float
     tls: Optional[TlsSettings] = None
@@ -138,7 +138,7 @@ class NodeConnection:
         """
         self.close()
         deadline = asyncio.get_running_loop().time() + self._access.timeout
-        failure = NotConnectedError(f"{self} has no address")
+        failure = NotConnectedError(f"the host name of {self} does not resolve to an IP address")
         for address, until in split_deadline_among_addresses(
             await resolve_host(self.host, deadline, NotConnectedError), deadline
         ):
@@ -163,7 +163,7 @@ class NodeConnection:
         for reply in await self.run_pipeline(commands, timeout):
             if not (isinstance(reply, bytes) and reply.startswith((b"OK", b"NOKEY", b"BUMPED", b"STILL"))):
                 self.close()
-                raise NoReplyError(f"{self} sent a reply that is not from Redis")
+                raise NoReplyError(f"{self} sent a reply that is not a valid Redis reply")
 
     async def run_pipeline(self, commands: Sequence[Command], timeout: Optional[float] = None) -> list[Any]:
         """Send several commands in one pipeline, and return their replies.
@@ -202,20 +202,26 @@ class NodeConnection:
         try:
             reader, writer = await await_with_deadline(deadline, asyncio.open_connection(sock=sock, **options))
         except ssl.SSLCertVerificationError as error:
-            problem = f"its certificate is not accepted: {error.verify_message}. Check driver_config.tls.ca_cert"
+            problem = (
+                f"the server's certificate is not accepted: {error.verify_message}. Check driver_config.tls.ca_cert"
+            )
             raise NotConnectedError(f"{self}: {problem}") from None
         except (OSError, ValueError, DeadlinePassed) as error:
             sock.close()
             what = "timed out" if isinstance(error, DeadlinePassed) else "failed"
-            advice = "If this is not the node's tls-port, correct the port or remove driver_config.tls"
+            advice = (
+                "Check that the port is the node's tls-port. If the node does not use TLS, remove driver_config.tls"
+            )
             raise NotConnectedError(f"the TLS handshake with {self} {what}. {advice}{self._bus_port_advice}") from None
         client = build_client_class()(reader, writer)
         if tls and tls.check_hostname:
             valid_for, hosts = certificate_hosts(writer.get_extra_info("peercert") or {}), (self.host, *self._names)
             if not any(matches_host(valid_for, host) for host in hosts):
                 client.abort()
-                problem = f"it is valid for {', '.join(valid_for[:5]) or 'no host'}, and not for {' or '.join(hosts)}"
-                raise NotConnectedError(f"{self}: its certificate is not accepted: {problem} (driver_config.tls)")
+                raise NotConnectedError(
+                    f"{self}: the server's certificate is not accepted: it is valid for "
+                    f"{', '.join(valid_for[:5]) or 'no host'}, and not for {' or '.join(hosts)} (driver_config.tls)"
+                )
         return client
 
     @property
@@ -228,12 +234,14 @@ class NodeConnection:
         if isinstance(error, DeadlinePassed):
             return NoReplyError(f"{self} did not respond within {seconds:g} s", silent=True)
         if not isinstance(error, OSError) and type(error).__name__ != "ConnectionError":
-            return NoReplyError(f"{self} sent a reply that is not from Redis")
+            return NoReplyError(f"{self} sent a reply that is not a valid Redis reply")
         if self._has_answered:
             return NoReplyError(f"{self} closed the connection")
-        advice = "requires a client certificate, set driver_config.tls.client_cert"
-        advice = advice if self._access.tls else "serves TLS, set driver_config.tls"
-        return NoReplyError(f"{self} closed the connection without a reply{self._bus_port_advice}. If it {advice}")
+        if self._access.tls:
+            advice = "If the server requires a client certificate, set driver_config.tls.client_cert"
+        else:
+            advice = "If the server uses TLS, set driver_config.tls"
+        return NoReplyError(f"{self} closed the connection without a reply{self._bus_port_advice}. {advice}")
 
     def _refusal_error(self, command: Command, error: str) -> CommandRefusedError:
         code = error.partition(" ")[0]
@@ -249,7 +257,9 @@ class NodeConnection:
         if self._access.password:
             error = error.replace(self._access.password, "********")
         advice = (
-            ". docs/docsite/rst/redis_cluster.rst lists the permissions that are needed" if "NOPERM" in error else ""
+            ". See docs/docsite/rst/redis_cluster.rst for the ACL permissions that the driver needs"
+            if "NOPERM" in error
+            else ""
         )
         return CommandRefusedError(
             f"{self} refused {name}: {make_printable(error[:_MAX_ERROR_LENGTH]).rstrip('.')}{advice}", code

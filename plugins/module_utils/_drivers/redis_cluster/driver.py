@@ -65,8 +65,14 @@ class RedisClusterDriver(TableDriver[NodeReport]):
     system = "Redis Cluster"
     needs_leader = False
     phases = (
-        ConnectionPhase(CONNECTION, "check that the server runs there and listens on that port", "redis_cluster.rst"),
-        ConnectionPhase(ANSWER, "check the login, and read the server's log on that node", "redis_cluster.rst"),
+        ConnectionPhase(
+            CONNECTION,
+            "check that Redis is running on the node and listening on the configured port",
+            "redis_cluster.rst",
+        ),
+        ConnectionPhase(
+            ANSWER, "check the user name and password, and read the Redis log on the node", "redis_cluster.rst"
+        ),
     )
 
     _rules: ShardedRules
@@ -99,7 +105,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         return await self._nodes.read_node_report(node)
 
     async def apply_change(self, step: MembershipChange) -> Outcome:
-        """Lock the cluster, observe it again, and perform the next part of the step if the rules still allow it."""
+        """Lock the cluster, read its state again, and continue the change if it is still safe."""
         if self._jobs:
             return await wait_for_atomic_migration(self._jobs)
         obstacle = await self._lock_cluster() or await self._wait_until_action_is_allowed(step.action)
@@ -216,7 +222,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         )
 
     async def _wait_until_action_is_allowed(self, action: Action) -> Optional[ReasonToRefuse]:
-        """Observe the cluster until the rules allow the action, or refuse it for a reason that waiting cannot fix."""
+        """Poll the cluster until the action is safe. Return the obstacle if it is permanent or the wait times out."""
         now = asyncio.get_running_loop().time
         deadline = now() + GOSSIP
         while True:
@@ -224,7 +230,9 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             if action.kind == PRUNE and _look_up_member_id_and_dead_flag(
                 self.table, action.node
             ) != _look_up_member_id_and_dead_flag(self._planned_on, action.node):
-                return ReasonToRefuse(Reason.CHANGING, f"{action.node} has changed since the step was planned")
+                return ReasonToRefuse(
+                    Reason.CHANGING, f"the id or state of {action.node} has changed since its removal was planned"
+                )
             if not obstacle or obstacle.reason not in _CLEAR_BY_GOSSIP or now() > deadline:
                 return obstacle
             await asyncio.sleep(_POLL)

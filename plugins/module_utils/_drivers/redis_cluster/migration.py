@@ -176,9 +176,12 @@ class AtomicMigration:
         if not find_line_flagged_myself(await self._source.call("CLUSTER", "NODES")).slots & self._slots:
             return True
         if not jobs:
-            raise NoReplyError(f"{self._source} does not list the migration of {describe_slots(self._slots)}")
+            raise NoReplyError(
+                f"{self._source} accepted the migration of {describe_slots(self._slots)}, but CLUSTER "
+                "GETSLOTMIGRATIONS does not list it"
+            )
         raise CommandRefusedError(
-            f"{self._source} keeps {describe_slots(self._slots)}, because the migration failed: {jobs[0].message}"
+            f"{self._source} still owns {describe_slots(self._slots)}, because the migration failed: {jobs[0].message}"
         )
 
     async def _list_migration_jobs(self) -> tuple[MigrationJob, ...]:

@@ -47,15 +47,19 @@ def node_client_port(node: Node, config: Mapping[str, Any]) -> int:
 def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
     """Check the nodes of a static list against ``driver_config``, and return warnings.
 
-    :raises OptionError: a node is a URL, or two entries lead to the same server.
+    :raises OptionError: a node is given as a URL or with peer settings, or two entries have the same host and port.
     """
     seen: dict[tuple[str, int], Node] = {}
     for index, node in enumerate(nodes):
         option = f"config.nodes[{index}]"
         if node.scheme:
-            raise OptionError(option, "is an HTTP URL: write host:port, and set driver_config.tls for TLS")
+            raise OptionError(
+                option, "the node is given as an HTTP URL: write host:port, and set driver_config.tls for TLS"
+            )
         if node.peer_port or node.peer_address:
-            raise OptionError(option, "has peer_port or peer_address. Remove it: the driver reads both from the node")
+            raise OptionError(
+                option, "remove peer_port and peer_address: the driver reads the cluster bus address from Redis"
+            )
         first = seen.setdefault((normalize_host(node_host(node)), node_client_port(node, config)), node)
         if first is not node:
             raise OptionError(option, f"{node.name!r} has the address and port of {first.name!r}: list each node once")
@@ -65,7 +69,7 @@ def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
 
 
 class RedisNodes:
-    """One connection to each node, kept open between observations.
+    """The connections to the nodes of a Redis Cluster: one for each node, kept open and reused.
 
     :raises MissingLibraryError: redis-py is not installed.
     """
@@ -114,7 +118,7 @@ class RedisNodes:
             raise NoReplyError(f"{connection} is loading its data" if error.code == "LOADING" else str(error)) from None
         except ValueError as error:
             connection.close()
-            raise NoReplyError(f"the reply from {connection} is not from Redis: {error}") from None
+            raise NoReplyError(f"the reply from {connection} is not a valid Redis reply: {error}") from None
 
     async def lock_cluster(self, nodes: Iterable[Node]) -> Optional[str]:
         """Lock the cluster against concurrent runs, including runs that use another state directory.
@@ -148,7 +152,7 @@ class RedisNodes:
         await asyncio.gather(*map(release_node_lock, locked))
 
     def close_connections_except(self, nodes: Iterable[Node]) -> None:
-        """Close the connections to all nodes except ``nodes``, so that unused ones do not pile up in a long loop."""
+        """Close all connections except those to ``nodes``, so that a long-running process does not leak connections."""
         for place in self._connections.keys() - set(map(self.node_connection_id, nodes)):
             self._connections.pop(place).close()
 
@@ -160,7 +164,9 @@ class RedisNodes:
             raise CommandRefusedError(f"the cluster could not be locked: {error}") from None
         holders = _LOCK_HOLDER.findall(clients.decode("utf-8", "replace")) if isinstance(clients, bytes) else []
         if not any(name == self._lock_name for _address, name in holders):
-            raise CommandRefusedError(f"{connection} does not list the controller's connection in CLIENT LIST")
+            raise CommandRefusedError(
+                f"the cluster could not be locked: CLIENT LIST on {connection} does not show this run's connection"
+            )
         return next((address for address, name in holders if name != self._lock_name), None)
 
 
@@ -172,10 +178,10 @@ async def _read_node_report(connection: NodeConnection) -> NodeReport:
         problem = why_server_is_unsupported(parse_info(await connection.call("INFO", "server")))
         if not problem:
             raise
-        raise CommandRefusedError(f"{connection} {problem}") from None
+        raise CommandRefusedError(f"{connection}: {problem}") from None
     info = parse_info(text)
     problem = why_server_is_unsupported(info)
     if problem:
-        raise CommandRefusedError(f"{connection} {problem}")
+        raise CommandRefusedError(f"{connection}: {problem}")
     command = list_migrations_command(info) if info.get("role") == "master" else None
     return build_node_report(info, nodes, state, await connection.call(*command) if command else [], connection.peer_ip)

@@ -63,7 +63,7 @@ class ClusterNodesLine(NamedTuple):
     def as_member_entry(self) -> Member:
         """This CLUSTER NODES line, converted to an entry of a member list.
 
-        The address is omitted if the line has the flag ``noaddr``, which means that another node now answers there.
+        The address is omitted if the line has the flag ``noaddr``, which means that a different node now uses it.
         """
         hosts = () if "noaddr" in self.flags or not self.port else filter(None, (self.ip, self.hostname))
         clients = tuple(Endpoint(host, self.port).host_and_port for host in hosts)
@@ -171,7 +171,7 @@ def has_migrateslots(info: Mapping[str, str]) -> bool:
 
 
 def list_migrations_command(info: Mapping[str, str]) -> Optional[tuple[str, ...]]:
-    """Return the command that lists atomic slot migrations, if the server has them."""
+    """Return the command that lists atomic slot migrations, or None if the server does not support them."""
     if has_migrateslots(info):
         return ("CLUSTER", "GETSLOTMIGRATIONS")
     return ("CLUSTER", "MIGRATION", "STATUS", "ALL") if _parse_version(info["redis_version"]) >= (8, 4) else None
@@ -181,12 +181,12 @@ def why_server_is_unsupported(info: Mapping[str, str]) -> str:
     """Return why this server cannot be in a cluster that the driver manages, or an empty string."""
     mode = info.get("redis_mode") or info.get("server_mode")
     if not mode or "redis_version" not in info:
-        raise ValueError("INFO has no version or no mode")
+        raise ValueError("the INFO reply lacks the server's version or mode")
     if mode == "sentinel":
-        return "is a Sentinel. This driver manages only Redis Cluster: list servers that have cluster-enabled yes"
+        return "the server is a Sentinel, and this driver manages only Redis Cluster: list cluster nodes instead"
     if mode != "cluster":
-        return "does not run in cluster mode: start it with cluster-enabled yes"
-    return "" if _parse_version(info["redis_version"]) >= (7,) else "is older than Redis 7.0: upgrade it"
+        return "the server does not run in cluster mode: start it with cluster-enabled yes"
+    return "" if _parse_version(info["redis_version"]) >= (7,) else "the server is older than Redis 7.0: upgrade it"
 
 
 def build_node_report(info: Mapping[str, str], nodes: Any, cluster_info: Any, jobs: Any, peer_ip: str) -> NodeReport:

@@ -34,11 +34,13 @@ from .replies import ClusterNodesLine, NodeReport
 BATCH = 64
 """The maximum number of slots that a run migrates at a time."""
 _FIX = "run redis-cli --cluster fix"
-_NOT_FLAGGED = "a majority of the primaries has not flagged it as failed, which takes cluster-node-timeout"
+_NOT_FLAGGED = (
+    "a majority of the primaries has not flagged the node as failed yet. They do so after cluster-node-timeout"
+)
 
 
 def merge_member_lists(reports: Iterable[NodeReport]) -> Optional[NodeReport]:
-    """Choose the cluster that has the most responding nodes, and return the union of its members' lists.
+    """Return the merged member list of the cluster that has the most responding nodes.
 
     A node counts as a member while any member lists it, because gossip will add it back to the other lists. If all
     nodes are empty, one of them is chosen as the start of a new cluster.
@@ -114,7 +116,7 @@ def has_lost_address(number: str, reports: Iterable[NodeReport]) -> bool:
 
 
 def find_unlinked_member_pairs(reports: Mapping[str, NodeReport]) -> list[tuple[str, str]]:
-    """Return the pairs of ids of responding members in which the first does not list or reach the second."""
+    """Return the id pairs ``(a, b)`` of responding members where ``a`` has no working cluster bus link to ``b``."""
     return [
         (number, other)
         for number, report in reports.items()
@@ -265,7 +267,7 @@ class TableBuilder:
         )
 
     def _describe_unused_empty_nodes(self, shards: ShardMap) -> str:
-        """Return a note naming the empty nodes that the current options use neither as a primary nor as a replica."""
+        """Return a note that names the spare nodes: empty members that are needed neither as primary nor as replica."""
         spares = [
             name for name in sorted(self._running_members & self._desired) if shards.members[name].is_empty_primary
         ]
@@ -277,8 +279,8 @@ class TableBuilder:
         ):
             return ""
         return (
-            f"no slots and no primary for {', '.join(spares)}, because every primary has enough replicas. To use "
-            "spare nodes, raise driver_config.replicas or set driver_config.rebalance: true"
+            f"unused spare nodes: {', '.join(spares)}. Every primary already has enough replicas. To use spare nodes, "
+            "raise driver_config.replicas or set driver_config.rebalance: true"
         )
 
     def _describe_partition(self, pairs: Sequence[tuple[str, str]]) -> str:
@@ -286,8 +288,8 @@ class TableBuilder:
             return ""
         one, other = min((self._names[one], self._names[other]) for one, other in pairs)
         return (
-            f"{one} does not list or reach {other}, although both run. If that lasts, check that they can connect to "
-            "each other's cluster bus port"
+            f"{one} has no cluster bus link to {other}, although both are running. If this persists, check that they "
+            "can connect to each other's cluster bus port"
         )
 
     def _describe_disagreements(self) -> Iterator[str]:
@@ -301,12 +303,12 @@ class TableBuilder:
         for report in self._reports.values():
             name = self._names[report.id]
             for number in report.member_ids - self._names.keys():
-                yield f"only {name} knows the node {number}. {wait}"
+                yield f"{name} lists the node {number}, which the other members do not list. {wait}"
             for owner in owners:
                 line = report.lines.get(owner.id)
                 slots = owner.own_cluster_nodes_line.slots
                 if line and ((slots != line.slots and slots & ~line.slots) or "fail" in line.flags):
-                    yield f"{name} does not yet agree with {self._names[owner.id]} on its slots or its health. {wait}"
+                    yield f"{name} has an outdated view of the slots or the health of {self._names[owner.id]}. {wait}"
         for epoch, count in Counter(owner.own_cluster_nodes_line.epoch for owner in owners).items():
             if count > 1:
                 yield f"{count} primaries have the same configuration epoch, {epoch}. {wait}"
@@ -316,7 +318,10 @@ class TableBuilder:
                     yield f"{self._names[report.id]} does not yet report cluster_state:ok. {wait}"
 
     def _find_open_migration(self) -> tuple[Optional[Migration], str]:
-        """Return the slot migration that an interrupted run left unfinished, or a message if another tool started it.
+        """Find an unfinished slot migration.
+
+        Return the migration if an interrupted run of this driver started it, or else a message that explains why
+        changes must wait.
 
         The slot numbers show which tool started a migration. This driver moves a node's highest slots, several at a
         time. redis-cli moves the lowest slots, one at a time.
@@ -328,7 +333,7 @@ class TableBuilder:
         }
         for number in primaries:
             if any(job.is_active for job in self._reports[number].jobs):
-                return None, f"{self._names[number]} is migrating slots. Nothing is changed until that has finished"
+                return None, f"{self._names[number]} is migrating slots. Nothing is changed until the migration ends"
         slots = slot_set((slot, slot) for own in primaries.values() for slot in (*own.migrating, *own.importing))
         if not slots:
             return None, ""
@@ -345,8 +350,8 @@ class TableBuilder:
                 return Migration(self._names[source], self._names.get(target, target), slots), ""
         where = " and ".join(sorted(self._names[number] for number in sources | running))
         return None, (
-            f"another tool is migrating {describe_slots(slots)} on {where}. Nothing is changed until that has "
-            f"finished. If the tool has stopped, {_FIX}"
+            f"another tool is migrating {describe_slots(slots)} on {where}. Nothing is changed until the migration "
+            f"ends. If the tool has stopped, {_FIX}"
         )
 
     def _describe_faults(self, shards: ShardMap, entries: Sequence[MemberEntry]) -> Iterator[str]:
@@ -358,7 +363,7 @@ class TableBuilder:
                 replicas = [name for name in shards.replicas_of_primary(entry.name) if shards.members[name].has_keys]
                 heir = member.heir or next(iter(replicas), "")
                 advice = (
-                    f". If no failover follows, start the primary, or run CLUSTER FAILOVER FORCE on {heir}"
+                    f". If no automatic failover happens, start the primary, or run CLUSTER FAILOVER FORCE on {heir}"
                     if heir
                     else ""
                 )
@@ -371,7 +376,7 @@ class TableBuilder:
             elif member.slots and len(shards.replicas_of_primary(entry.name)) < (self._rules.replicas or 0):
                 yield (
                     f"primary {entry.name} has {len(shards.replicas_of_primary(entry.name))} replicas, and "
-                    f"driver_config.replicas is {self._rules.replicas}. Add another empty node to the source"
+                    f"driver_config.replicas is {self._rules.replicas}. Add another empty node to the discovery source"
                 )
         if shards.unsettled:
             yield shards.unsettled
@@ -392,8 +397,8 @@ def _describe_missing_quorum(entries: Sequence[MemberEntry]) -> str:
     if running >= quorum_size(len(voters)) or all(entry.state == RUNS or entry.lost for entry in entries) or not voters:
         return ""
     return (
-        f"{running} of {len(voters)} primaries respond, and a majority is needed. Start the others. If they are gone "
-        "for good, run CLUSTER FAILOVER TAKEOVER on one replica of each lost primary"
+        f"{running} of {len(voters)} primaries respond, and a majority is needed. Start the other primaries. If they "
+        "are gone for good, run CLUSTER FAILOVER TAKEOVER on one replica of each lost primary"
     )
 
 
@@ -405,7 +410,7 @@ def _describe_foreign_node(report: NodeReport) -> str:
         f"has {report.keys} keys": report.keys,
     }
     return (
-        f"it is not a member, and it {' and '.join(fact for fact, holds in facts.items() if holds)}. Joining it could "
-        "merge two clusters and lose data. Remove it from the source, or, if its data is not needed, run FLUSHALL and "
-        "CLUSTER RESET HARD on it"
+        f"the node is not a member, and it {' and '.join(fact for fact, holds in facts.items() if holds)}. "
+        "Adding it could merge two clusters and lose data. Remove it from the discovery source, or, if its data "
+        "is not needed, run FLUSHALL and CLUSTER RESET HARD on it"
     )
