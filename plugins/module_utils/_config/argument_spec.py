@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The argument specs of the modules, with the options of all strategies and all drivers.
+"""Builds the modules' Ansible argument specs, which contain the options of every discovery strategy and driver.
 
-Ansible thus checks each type and masks each secret before our code runs, whichever strategy is chosen. The options of
-strategies and drivers have no defaults here, because these differ from one strategy to the next.
+This lets Ansible check each type and mask each secret before our code runs, whichever strategy is chosen. Strategy and
+driver options have no defaults here, because the same option can have a different default in each strategy.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ def merge_specs(declarations: Iterable[Options]) -> dict[str, dict[str, Any]]:
     for options in declarations:
         for name, option in options.spec.items():
             if spec.setdefault(name, option) != option:
-                raise ValueError(f"option {name!r} is declared as {spec[name]} and as {option}")
+                raise ValueError(f"option {name!r} is declared as both {spec[name]} and {option}, which conflict")
     return {name: spec[name] for name in sorted(spec)}
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The argument spec of ``policy``, and its validation and defaults."""
+"""Declares the option ``policy``, validates it and fills in its defaults."""
 
 from __future__ import annotations
 
@@ -123,7 +123,7 @@ def _why_pattern_matches_nothing(pattern: str) -> Optional[str]:
     loose = spelling_insensitive_key(pattern)
     example = _WILDCARD.sub("x", loose)
     if not _NODE_NAME_PATTERN.fullmatch(example):
-        return "does not have the form of a name"
+        return "is not a valid node name or host name"
     return why_host_is_invalid(loose.rpartition("@")[2]) if example == loose else None
 
 
@@ -131,7 +131,7 @@ def policy_warnings(policy: Policy, driver_label: str, used: Collection[str] = (
     """Yield a warning about each part of the policy that has no effect.
 
     :param driver_label: the driver's name as messages show it.
-    :param used: the driver-specific keys that the driver uses.
+    :param used: the driver-specific policy keys, such as ``drain``, that have an effect with this driver.
     """
     unused = [key for key in _DRIVER_SPECIFIC if key not in used and getattr(policy, key) != getattr(Policy, key)]
     if unused:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Validates the parameters of a topology, and returns a :class:`Topology` or an error that names the option."""
+"""Validates a topology's options, and builds a :class:`Topology` or raises an error that names the bad option."""
 
 from __future__ import annotations
 
@@ -43,10 +43,10 @@ _OPTIONAL_FEATURES = {**{call: call for call in CALLS}, FENCE: f"policy.{FENCE}"
 
 
 def source_params(options: Mapping[str, Any]) -> dict[str, Any]:
-    """Return ``strategy`` and ``config`` of a topology, with the defaults that follow from its driver.
+    """Return a topology's discovery options (``strategy`` and ``config``), adding the defaults that its driver needs.
 
-    Drivers that run commands or task files enable ``verbatim``, because they need names such as
-    ``system@10.0.0.1:2552`` unchanged. Wildcards in ``node_basename`` are resolved on the driver's epmd port.
+    If the driver runs commands or task files, ``verbatim`` defaults to true, so that names such as
+    ``system@10.0.0.1:2552`` stay unchanged. If ``node_basename`` has wildcards, ``epmd_port`` defaults to the driver's.
     """
     params = {key: options[key] for key in ("strategy", "config") if options.get(key) is not None}
     config, driver_config = params.get("config"), options.get("driver_config")
@@ -101,8 +101,8 @@ def parse_topology(params: Mapping[str, Any]) -> Topology:
     if is_basename_pattern(source.config.get("node_basename")) and driver_config.get("transport") == "port_forward":
         raise OptionError(
             "config.node_basename",
-            "a pattern needs direct access to epmd, which transport 'port_forward' does not have. Use the exact "
-            "basename, or config.node_basename_label",
+            "wildcards need direct access to epmd, which is not possible with transport 'port_forward'. Use "
+            "the exact basename, or config.node_basename_label",
         )
     preset = driver_config[options.other_driver] if options.other_driver else None
     policy = parse_policy(
@@ -182,7 +182,9 @@ def _parse_option_value(path: str, option: Option, value: Any) -> Any:
         # An empty entry may be a node whose template rendered nothing, so it must not be dropped silently.
         for index, entry in enumerate(value):
             if isinstance(entry, str) and not split_list_items([entry], at_blanks=False):
-                raise OptionError(f"{path}[{index}]", "is empty: fill it in, or remove it and its comma")
+                raise OptionError(
+                    f"{path}[{index}]", "is empty: give this list entry a value, or remove the entry and its comma"
+                )
         value = split_list_items(value, at_blanks=False)
     for one in (value if isinstance(value, list) else [value]) if option.choices else ():
         if one not in option.choices:
@@ -205,7 +207,10 @@ def _check_ranges(path: str, options: Options, values: Mapping[str, Any]) -> Non
 
 
 def _validate_source_nodes(driver: str, options: DriverOptions, source: Source) -> Sequence[Node]:
-    """Check that the source's node names have the form that the driver needs. Return the nodes of a static source."""
+    """Check that the driver can use the node names that discovery will return.
+
+    :returns: the nodes that were checked. Only the strategy ``static`` has nodes to check before the first poll.
+    """
     config = source.config
     has_basename = config.get("node_basename") or config.get("node_basename_label")
     has_full_names = strategies.get_declared_options(source.strategy).lists_full_names(config)
@@ -233,7 +238,7 @@ def _check_address(option: str, node: Node, has_address: bool, is_erlang: bool) 
     if has_address and ("/" in address or "@" in address):
         raise OptionError(f"{option}.address", "is not a host, host:port, or an HTTP or HTTPS URL")
     if is_erlang and (node.scheme or node.peer_port or node.peer_address):
-        mistake = "an Erlang node cannot have a URL or a peer_port or peer_address"
+        mistake = "an Erlang node cannot be given as a URL, or with peer_port or peer_address"
         raise OptionError(option, f"{mistake}. Write it as app@10.0.0.1:4371")
     # A node with an explicit address answers under its real name, so the planner keeps it despite a typo.
     problem = None if has_address else why_host_is_invalid(address)
@@ -243,11 +248,12 @@ def _check_address(option: str, node: Node, has_address: bool, is_erlang: bool) 
 
 
 def check_driver_supports_options(driver: str, options: DriverOptions, params: Mapping[str, Any]) -> None:
-    """Reject the options that the driver does not support, or that cannot be combined.
+    """Raise an error if a topology sets an option that its driver does not support, or two options that conflict.
 
     :param driver: the driver's name as messages show it.
-    :param params: ``connect``, ``disconnect``, ``list_nodes``, ``policy`` and ``driver_config``, as far as known.
-    :raises OptionError: the topology sets such an option.
+    :param params: the topology's options. Only ``connect``, ``disconnect``, ``list_nodes``, ``policy`` and
+        ``driver_config`` are read, and any of them may be missing.
+    :raises OptionError: an option is unsupported, or conflicts with another option.
     """
     for word in _OPTIONAL_FEATURES:
         if word not in options.supported and _get_option_value(word, params) is not None:
@@ -283,5 +289,5 @@ def _option_that_enables_feature(word: str) -> str:
 
 
 def _none_if_driver_default(options: DriverOptions, key: str, value: Any) -> Any:
-    """Return an option's value, or None if the value only spells out what the driver does by default."""
+    """Return an option's value, or None if the value equals the driver's built-in default."""
     return None if key in options.builtin_calls and value == options.builtin_calls[key] else value

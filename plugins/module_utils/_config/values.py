@@ -54,14 +54,16 @@ _LIST_ENTRY = r"(?:\[[^\[\]\s]*\]|[^,;%s])+"
 
 
 def parse_duration(option: str, value: Any, least: float = 0.0, most: float = math.inf) -> float:
-    """Parse a duration: a number of seconds, or a time span as Go, systemd or ISO 8601 write it.
+    """Parse a duration: a number of seconds, or a time span in Go, systemd or ISO 8601 syntax.
 
     :returns: seconds.
     :raises OptionError: the value is not a duration, or is not between ``least`` and ``most`` seconds.
     """
     text = " ".join(str(value).split())
     if re.search(r"[0-9] ?M(?![A-Za-z])", text) and not text.upper().startswith("P"):
-        raise OptionError(option, f"{value!r} is ambiguous, since systemd reads M as months: write m for minutes")
+        raise OptionError(
+            option, f"{value!r} is ambiguous, since M means months in systemd's time syntax: write m for minutes"
+        )
     seconds = _duration_to_seconds(text.lower())
     if seconds is None or not math.isfinite(seconds):
         raise OptionError(option, f"{value!r} is not a duration: {_DURATION_HINT}")
@@ -95,7 +97,7 @@ def _parse_time_span(text: str) -> Optional[float]:
 
 
 def parse_time(option: str, value: str) -> float:
-    """Parse a date, year first, with an optional time of day and zone. Without a zone it is UTC.
+    """Parse a date such as ``2027-01-24``, with an optional time of day and time zone (default: UTC).
 
     :returns: seconds since 1970.
     :raises OptionError: the value is not such a time, or is ambiguous.
@@ -130,7 +132,8 @@ def _parse_time_zone(text: str) -> tzinfo:
 def split_list_items(values: Iterable[Any], at_blanks: bool = True) -> list[Any]:
     """Split the strings in a list at commas, semicolons and newlines, strip the parts, and drop empty parts.
 
-    Ansible has already split a single string at its commas, but has kept the spaces. Other entries are unchanged.
+    When Ansible converts a string to a list, it splits only at commas and keeps the spaces. Entries that are not
+    strings are returned unchanged.
 
     :param at_blanks: whether spaces also separate entries.
     """

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The base class of all drivers, and the contract between a run and a driver.
+"""The base class of all drivers, and the guarantees that every driver must give.
 
-A driver reads the members and applies the plan. It makes no decisions: the planner decides which members leave, and the
-driver's rules decide how and in what order. Each round uses a driver like this::
+A driver reads a cluster's membership and applies the planned changes. It makes no decisions: the planner decides which
+members leave, and the driver's rules decide how and in what order. Each round uses a driver like this::
 
     driver = create_driver(topology)
     try:
@@ -63,7 +63,9 @@ class ConnectionPhase(NamedTuple):
 
 
 class Driver:
-    """The base class of all drivers. A driver keeps its connections open, across rounds, until it is closed.
+    """The base class of all drivers. A driver reads and changes the membership of one kind of cluster.
+
+    A driver reuses its connections to the members until :meth:`close` is called.
 
     ``phases``: the steps that must succeed, in order, before a member returns its list of peers. An ``Unreachable``
         result names the step that failed; the default is the last step.
@@ -72,7 +74,7 @@ class Driver:
     preparation: str = ""
     """A description of the driver's preparation for the first change of a run, for check mode to report."""
     phases: Sequence[ConnectionPhase] = (
-        ConnectionPhase("view", "check how the driver reads the members", "architecture.rst"),
+        ConnectionPhase("view", "check that the driver can query this node for its member list", "architecture.rst"),
     )
     listed_as: Mapping[str, str] = MappingProxyType({})
     """The name that discovery last gave each member, by member id. A run sets it before reading the cluster."""
@@ -81,14 +83,17 @@ class Driver:
 
     @property
     def rules(self) -> Rules:
-        """The rules by which nodes join and leave. A driver sets ``_rules``, or derives them from an observation."""
+        """The rules that the planner must follow when it adds or removes nodes in this kind of cluster.
+
+        A subclass either sets ``_rules``, or overrides this property to choose the rules from what the members report.
+        """
         return self._rules
 
     def start_run(self) -> None:
-        """Reset the state that is valid for only one run. A long-running loop calls this method before each run."""
+        """Discard data left from the previous run. A long-running loop calls this method before each run."""
 
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
-        """Read the peer lists of the desired nodes, and of any further nodes in those lists that ``in_scope`` accepts.
+        """Read the peer list of each desired node, then of each other listed peer for which ``in_scope`` is true.
 
         A node that cannot be read is reported in ``unreachable`` with the reason, never as having an empty peer list.
         """
@@ -139,7 +144,7 @@ class Driver:
 
 
 def report_action_outcomes(problems: Problems, report: OutcomeCallback) -> None:
-    """Report each action as ``Failed`` if it has a problem, and otherwise as ``Done``."""
+    """Report each action as ``Failed`` if it has an error message, and otherwise as ``Done``."""
     for action, problem in problems.items():
         report(action, Done() if problem is None else Failed(problem))
 

@@ -99,7 +99,7 @@ def _members_still_listing_nodes(seen: Observation, nodes: frozenset[str], gone:
 def _why_prune_failed(action: Action, problem: Optional[str], seen: Observation, gone: frozenset[str]) -> Optional[str]:
     listing = _members_still_listing_nodes(seen, frozenset({action.node}), gone)
     if listing:
-        return problem or f"{listing[0]} still lists it"
+        return problem or f"{listing[0]} still lists the node"
     if action.observer not in seen.views:
         return problem or f"{action.observer} stopped responding, so the removal could not be verified"
     return None
@@ -123,7 +123,7 @@ def parse_observation(views: Any, unreachable: Any, down: Any, desired: Sequence
     }
     for observer, peers in _validate_name_lists("converge_down", down or {}):
         if observer not in found:
-            raise ValueError(f"converge_down[{observer!r}] names an observer that is missing from converge_views")
+            raise ValueError(f"converge_down[{observer!r}] is set, but converge_views has no entry for that member")
         reported = frozenset(peers) - {observer}
         found[observer] = View(observer, found[observer].peers | reported, down=reported)
     problems = {node.name: "the list_nodes tasks reported nothing for this node" for node in desired}
@@ -138,7 +138,7 @@ def parse_observation(views: Any, unreachable: Any, down: Any, desired: Sequence
 
 def _validate_name_lists(variable: str, value: Any) -> List[Tuple[str, Sequence[str]]]:
     if not isinstance(value, Mapping):
-        raise ValueError(f"{variable} is not a dictionary that maps each observer to a list of node names")
+        raise ValueError(f"{variable} is not a dictionary that maps each queried member to a list of node names")
     for observer, peers in value.items():
         if not isinstance(peers, list) or not all(isinstance(peer, str) and peer for peer in peers):
             raise ValueError(f"{variable}[{observer!r}] is not a list of names")

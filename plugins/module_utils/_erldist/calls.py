@@ -42,7 +42,7 @@ CallResult = Union[Any, BadRpc]
 
 
 class CallBatch:
-    """A group of remote calls that are awaited together, through one future."""
+    """A group of remote calls whose replies are awaited together, with a single asyncio future."""
 
     def __init__(self, calls: Sequence[RemoteCall], future: asyncio.Future[list[CallResult]]) -> None:
         self.calls = calls
@@ -103,7 +103,7 @@ class PendingCalls:
         return list({id(batch): batch for batch, _index in self._waiting.values()}.values())
 
     def deliver_reply(self, frame: bytes) -> None:
-        """Deliver a frame from the peer to the call that it replies to. Ignore other messages.
+        """Match a frame received from the node to its pending call, and store the reply. Ignore other messages.
 
         :raises TermError: the frame is not a valid message, or its terms exceed the limits.
         """
@@ -117,7 +117,7 @@ class PendingCalls:
             return
         answer, end = decode_nested_term_at(frame, position)
         if end != len(frame):
-            raise TermError(f"{len(frame) - end} unexpected bytes follow the message")
+            raise TermError(f"the node's reply is followed by {len(frame) - end} unexpected bytes")
         batch, index = self._waiting.pop(number)
         batch.store_reply(index, answer, self._where)
 
@@ -144,9 +144,9 @@ def _parse_call_result(term: Any, call: RemoteCall, where: str) -> CallResult:
 
 
 def _classify_error(reason: Any) -> tuple[str, Optional[str]]:
-    """Return the kind of error of a failed call, and the function's name if the function is undefined.
+    """Return the error type of a failed remote call and, if a function was undefined, that function's name.
 
-    The rest of the reason is dropped, because it may contain secret arguments of the call.
+    The rest of Erlang's error term is dropped, because it may contain secret arguments of the call.
     """
     kind, stack = reason, None
     if isinstance(kind, tuple) and len(kind) == 2 and kind[0] == "EXIT":

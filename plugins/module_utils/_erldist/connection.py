@@ -103,7 +103,7 @@ class NodeConnection(asyncio.Protocol):
         addresses = (
             list(dict.fromkeys([*addresses, *filter(None, map(parse_ip_literal, others))])) if others else addresses
         )
-        failure: UnreachableError = kind(f"{name}: host {address or host!r} has no address")
+        failure: UnreachableError = kind(f"{name}: host {address or host!r} does not resolve to an IP address")
         for target, address_deadline in split_deadline_among_addresses(addresses, deadline):
             try:
                 member_port = port or await epmd.look_up_port(name, target, epmd_port, address_deadline, dial)

@@ -44,7 +44,7 @@ def decode(data: bytes, max_terms: int = MAX_TERMS) -> Any:
     """
     term, end = decode_term_at(data, 0, max_terms)
     if end != len(data):
-        raise TermError(f"{len(data) - end} unexpected bytes follow the term")
+        raise TermError(f"{len(data) - end} unexpected bytes follow the Erlang term")
     return term
 
 
@@ -100,7 +100,7 @@ class _TermParser:
         """Read the items of a tuple, a list or a map."""
         left = len(self._data) - self.position
         if count > left:
-            raise TermError(f"{count} terms do not fit in the remaining {left} bytes")
+            raise TermError(f"the data is truncated: {count} Erlang terms do not fit in the remaining {left} bytes")
         if self._depth == MAX_DEPTH:
             raise TermError(f"terms are nested more than {MAX_DEPTH} levels deep")
         self._count_terms_against_limit(count)
@@ -127,7 +127,7 @@ class _TermParser:
     def _count_terms_against_limit(self, terms: int) -> None:
         self._terms_left -= terms
         if self._terms_left < 0:
-            raise TermError("the message has more terms than the limit allows")
+            raise TermError("the message has more terms than the decoder's limit allows")
 
     def read_big_integer(self, size: int) -> int:
         if size > MAX_INTEGER_BYTES:
@@ -184,7 +184,7 @@ class _TermParser:
     def read_reference(self) -> Ref:
         count = self.read_uint(2)
         if not 1 <= count <= _MAX_REF_WORDS:
-            raise TermError(f"a reference has an invalid length of {count} words")
+            raise TermError(f"an Erlang reference has an invalid length of {count} words")
         return Ref(self.read_atom(), self.read_uint(4), tuple(self.read_uint(4) for _word in range(count)))
 
     def read_export_fun(self) -> ExportFun:
@@ -196,7 +196,7 @@ class _TermParser:
     def read_local_fun(self) -> Fun:
         size = self.read_uint(4)
         if size < 4:
-            raise TermError(f"a fun has an invalid size of {size} bytes")
+            raise TermError(f"an Erlang fun has an invalid size of {size} bytes")
         return Fun(self.read_bytes(size - 4))
 
 

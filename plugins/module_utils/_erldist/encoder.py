@@ -42,7 +42,7 @@ def encode_nested_term(term: Any) -> bytes:
     try:
         return _encode_term(term, MAX_DEPTH + 1)
     except (struct.error, OverflowError):
-        raise TermError("a number does not fit its field") from None
+        raise TermError("a number is out of range for its field in Erlang's external term format") from None
 
 
 def _encode_term(term: Any, levels: int) -> bytes:

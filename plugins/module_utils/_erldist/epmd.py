@@ -72,7 +72,7 @@ async def list_registered_nodes(host: str, epmd_port: int, timeout: float) -> li
     :raises ProtocolError: the service on that port is not epmd, or the response is truncated.
     """
     deadline = asyncio.get_running_loop().time() + timeout
-    failure = EpmdUnreachable(f"host {host!r} has no address")
+    failure = EpmdUnreachable(f"host {host!r} does not resolve to an IP address")
     for address, address_deadline in split_deadline_among_addresses(
         await resolve_host(host, deadline, EpmdUnreachable), deadline
     ):
@@ -116,8 +116,8 @@ async def _describe_registered_nodes(where: str, address: Address, epmd_port: in
 def _is_complete_port_response(response: bytes) -> bool:
     """Return True if epmd's response to a port lookup (PORT2_RESP) has arrived in full.
 
-    Its fields are tag, result, port, type, protocol, two versions, name and extra. For an unknown node it has only the
-    tag and the result.
+    The response's fields are tag, result, port, type, protocol, two versions, name and extra. For an unknown node it
+    has only the tag and the result.
     """
     if response[:1] != bytes((_PORT2_RESP,)) or response[1:2] not in (b"", b"\x00"):
         return len(response) >= 2

@@ -27,7 +27,7 @@ class NotRegistered(UnreachableError):
 
 
 class NodeUnreachable(UnreachableError):
-    """Nothing accepts a connection on the node's port, or its host has no address."""
+    """The node's port does not accept connections, or its host name does not resolve."""
 
     phase = PORT
 
@@ -37,11 +37,11 @@ class TlsFailed(UnreachableError):
 
 
 class HandshakeRefused(UnreachableError):
-    """The node refuses connections from us."""
+    """The node refused the driver's connection during the Erlang distribution handshake."""
 
 
 class NameInUse(HandshakeRefused):
-    """The node is already connected to another node with our name."""
+    """The node already has a connection to a peer with the same node name as the driver."""
 
 
 class WrongNode(UnreachableError):

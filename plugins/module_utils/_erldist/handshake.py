@@ -23,7 +23,7 @@ from .errors import ConnectionLost, CookieRejected, HandshakeRefused, NameInUse,
 
 
 class _Capability(enum.IntEnum):
-    """The distribution flags that every handshake offers."""
+    """The Erlang distribution capability flags that the driver sends in every handshake."""
 
     EXTENDED_REFERENCES = 1 << 2
     FUN_TAGS = 1 << 4
@@ -108,8 +108,8 @@ class Handshake:
             (self.creation,) = struct.unpack(">I", rest)
         elif status == b"alive":
             raise NameInUse(
-                f"{self._where} is already connected to a node {self.own_name!r}:"
-                " choose another driver_config.node_name"
+                f"{self._where} is already connected to a node named {self.own_name!r}, which is also the driver's "
+                "name: choose another driver_config.node_name"
             )
         elif status in (b"nok", b"not_allowed"):
             raise HandshakeRefused(

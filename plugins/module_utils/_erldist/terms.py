@@ -88,7 +88,7 @@ class ImproperList:
 
 @dataclass(frozen=True)
 class MapAsPairs:
-    """An Erlang map stored as key-value pairs, because its keys do not work in a Python dict.
+    """An Erlang map stored as key-value pairs, because its keys cannot be used as keys of a Python dict.
 
     Examples are keys that are lists, and the keys 1 and 1.0, which Python treats as equal.
     """
@@ -102,7 +102,7 @@ def charlist(text: str) -> list[int]:
 
 
 def parse_node_names(answer: Any, query: str) -> frozenset[str]:
-    """Return the node names in a term.
+    """Convert an Erlang list of atoms, returned by a node, to node names.
 
     :param query: the query that returned the term, for messages.
     :raises UnreachableError: the term is not a list of printable atoms.

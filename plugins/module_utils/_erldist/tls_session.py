@@ -1,9 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The TLS layer for Erlang distribution, compatible with ``inet_tls_dist``. No I/O: bytes in, bytes out.
+"""The TLS layer for Erlang distribution, compatible with ``inet_tls_dist``. It only converts bytes and does no I/O.
 
-The TLS layer of asyncio would add a second deadline and a large buffer to each connection, and hide the peer's alerts.
+asyncio's own TLS support is not used, because it would add a second deadline and a large buffer to each connection, and
+hide the peer's alerts.
 """
 
 from __future__ import annotations
@@ -163,13 +164,13 @@ class TlsStream:
             return f"refuses the driver's certificate ({_lowercase_words(alert)}): check {_CLIENT_CERTIFICATE_OPTIONS}"
         if alert in _CLIENT_CERTIFICATE_ALERTS:
             return (
-                f"refuses the driver, which has no certificate ({_lowercase_words(alert)}): set "
-                f"{_CLIENT_CERTIFICATE_OPTIONS}"
+                f"refuses the connection because the driver has no client certificate ({_lowercase_words(alert)}): "
+                f"set {_CLIENT_CERTIFICATE_OPTIONS}"
             )
         hint = "check that both sides share a TLS version and a cipher"
         if alert == "HANDSHAKE_FAILURE" and not has_certificate:  # TLS 1.2's alert for "certificate required"
             hint = f"if the node requires a client certificate, set {_CLIENT_CERTIFICATE_OPTIONS}"
-        return f"refuses TLS with the driver ({_lowercase_words(alert)}): {hint}"
+        return f"refuses the driver's TLS handshake ({_lowercase_words(alert)}): {hint}"
 
 
 def certificate_hosts(certificate: Mapping[str, Any]) -> list[str]:
@@ -210,13 +211,13 @@ def _parse_ip(text: str) -> Union[ipaddress.IPv4Address, ipaddress.IPv6Address, 
 
 def _describe_verify_error(code: int, message: str) -> str:
     if code == _EXPIRED:
-        return "its certificate or the CA certificate has expired: renew it"
+        return "the node's certificate or the CA certificate has expired: renew the expired certificate"
     if code == _NOT_YET_VALID:
-        return "its certificate is not valid yet: check the clocks of this host and of the issuer"
+        return "the node's certificate is not valid yet: check the clocks of this host and of the issuer"
     if code in _UNKNOWN_ISSUER:
         return (
-            f"its certificate is not signed by a trusted CA ({message}): set"
-            " driver_config.tls.ca_cert to the certificate of its CA"
+            f"the node's certificate is not signed by a trusted CA ({message}): set driver_config.tls.ca_cert "
+            "to the certificate of the CA that signed it"
         )
     return f"its certificate cannot be trusted: {message}"
 

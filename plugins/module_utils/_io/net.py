@@ -65,7 +65,7 @@ async def resolve_host(host: str, deadline: float, error: Callable[[str], Unreac
     except DeadlinePassed:
         raise error(f"host {host!r}: DNS resolution timed out") from None
     except OSError as failure:
-        raise error(f"host {host!r} has no address: {failure.strerror or failure}") from None
+        raise error(f"host {host!r} does not resolve to an IP address: {failure.strerror or failure}") from None
 
 
 def split_deadline_among_addresses(addresses: Sequence[Address], deadline: float) -> Iterator[tuple[Address, float]]:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs one command with a timeout. Its process group is killed if it does not finish, or if this process is killed."""
+"""Runs a command with a timeout. The command's process group is killed on timeout, or if this process is killed."""
 
 from __future__ import annotations
 
@@ -112,7 +112,10 @@ class _OrphanKiller:
 
 
 class _RunningCommand(asyncio.SubprocessProtocol):
-    """A running command. The future ``ended`` resolves when it exits and closes its pipes, or prints too much."""
+    """A running command and its collected output.
+
+    The future ``ended`` resolves when the command has exited and closed its pipes, or has exceeded the output limit.
+    """
 
     def __init__(self, guard: _OrphanKiller, max_output: int) -> None:
         loop = asyncio.get_running_loop()

@@ -35,7 +35,7 @@ def _mask_recursively(value: Any, secrets: Collection[str]) -> Any:
 
 
 def secret_variants(secret: str) -> list[str]:
-    """Return the forms of a secret to try: without surrounding whitespace, and then as given if that differs.
+    """Return the values to try for a secret: first with surrounding whitespace stripped, then unchanged if different.
 
     Editors and ``ansible-vault`` add a trailing newline, which may or may not be part of the cluster's secret.
     """

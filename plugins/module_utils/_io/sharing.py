@@ -10,7 +10,10 @@ from typing import Any, Iterator, Optional, Protocol, TypeVar
 
 
 class ThreadSafeResource(Protocol):
-    """An object that threads can share: it is thread-safe, starts empty, and is created without arguments."""
+    """The protocol for objects that threads share. Such an object is thread-safe and takes no constructor arguments.
+
+    A new instance must be empty.
+    """
 
     def close(self) -> None: ...
 
@@ -27,7 +30,7 @@ _registry = _SharedInstances()
 
 @contextmanager
 def share_instances() -> Iterator[None]:
-    """Let all threads share objects through :func:`get_shared_instance`, and close the objects on exit."""
+    """Enable :func:`get_shared_instance` for all threads within a ``with`` block, then close the shared objects."""
     instances = _registry.shared = {}
     try:
         yield

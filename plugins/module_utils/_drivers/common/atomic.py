@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Delays an interruption until the running part of a change has finished, so that no part is left half done.
+"""Protects the steps of a membership change from interruption, so that no step is left half done.
 
-A run is interrupted by cancelling :meth:`Driver.perform`. Parts that have started then run to completion, and no new
-part starts. A second interruption cancels the running parts immediately.
+A run is interrupted by cancelling :meth:`Driver.perform`. Steps that have started then run to completion, and no new
+step starts. A second interruption cancels the running steps immediately.
 """
 
 from __future__ import annotations

@@ -101,7 +101,7 @@ R = TypeVar("R", bound=MemberReport)
 class ClusterSnapshot(Generic[R]):
     """The data collected in one observation of a cluster, from which the member table is built.
 
-    ``main``: the report whose member list is taken as correct.
+    ``main``: the report that is trusted for the cluster's member list.
     ``reports``: the report of each desired node that is a member, by node name.
     ``others``: the reports of further members, queried at their addresses in the member list, by id.
     ``foreign_nodes``: the reports of desired nodes that are not members.
@@ -133,7 +133,7 @@ class ClusterSnapshot(Generic[R]):
 
     @cached_property
     def member_names_by_id(self) -> Mapping[str, str]:
-        """The name that plans use for each member, by id. A member that matches a desired node gets the node's name."""
+        """Each member's name in plans, by member id. A member that matches a desired node takes the node's name."""
         members = self.main.members
         names = {report.id: name for name, report in sorted(self.reports.items(), reverse=True)}
         unnamed = [one for one in members if one.id not in self.responding_reports and one.id not in self.lost]
@@ -159,7 +159,7 @@ class ClusterSnapshot(Generic[R]):
 
     @cached_property
     def member_names_by_alias(self) -> Mapping[str, str]:
-        """A map from each desired node that is already a member under another name to that member's name.
+        """The desired nodes that are already members under another name, as a map from node name to member name.
 
         Adding such a node would add the same server twice.
         """
@@ -201,7 +201,7 @@ class ClusterSnapshot(Generic[R]):
         entries = tuple(self._table_entry(member, desired) for member in self.main.members)
         leader = next((report.leader for report in self.responding_reports.values() if report.proven), None)
         foreign_nodes = {
-            name: "it is not a member, and it has data or belongs to another cluster"
+            name: "the node is not a member, and it already has data or belongs to another cluster"
             for name, report in self.foreign_nodes.items()
             if not report.blank
         }
@@ -219,7 +219,7 @@ class ClusterSnapshot(Generic[R]):
         )
 
     def peer_lists_from_member_table(self, table: MemberTable) -> dict[str, View]:
-        """Return each responding member's list of peers, for the run's result. Learners are shown as down."""
+        """Return the peer list of each responding member, as shown in the module's result. Learners count as down."""
         learners = {entry.name for entry in table.entries if not entry.voter and not table.shards}
         down = frozenset(entry.name for entry in table.entries if entry.state in (DEAD, UNSTARTED)) | learners
         views = {}
@@ -297,9 +297,10 @@ class ClusterSnapshot(Generic[R]):
     def _is_node_distinct_from_member(self, node: str, member: Member) -> bool:
         """Return True if an unreachable desired node is certainly a different server than this member.
 
-        The node's host must have refused the connection, and discovery must know the member by a name other than the
-        node's. That name is taken from an earlier run. If none is stored, the member's name in the cluster is used,
-        provided that discovery and the cluster agree on the names of all responding members.
+        Two things must be true: the node's host refused the connection, and the member's name in discovery differs from
+        the node's name. The member's name in discovery is stored by an earlier run. If it is not stored, the member's
+        name in the cluster is used instead, but only if all responding members have the same name in discovery and in
+        the cluster.
         """
         if node not in self.refusing:
             return False
@@ -316,7 +317,7 @@ class ClusterSnapshot(Generic[R]):
         )
 
     def _unresponsive_nodes_on_hosts(self, hosts: Iterable[str]) -> list[str]:
-        """Return the desired nodes on the given hosts that did not respond as members of this cluster."""
+        """Return the desired nodes on the given hosts that are unresponsive, or responded but are not members."""
         places = {normalize_host(place) for host in hosts for place in (host, *self.addresses.get(host, ()))}
         return [
             node for node, addresses in self.silent.items() if not places.isdisjoint(map(normalize_host, addresses))
@@ -350,10 +351,10 @@ class ClusterSnapshot(Generic[R]):
 
 
 def authoritative_report(reports: Iterable[R]) -> Optional[R]:
-    """Choose the report whose member list is taken as correct.
+    """Choose which node's report to trust for the cluster's member list.
 
-    The report comes from the cluster with the most voters. A report that a quorum has confirmed is preferred, and then
-    the leader's report.
+    If the nodes belong to several clusters, the cluster with the most voters is chosen. Within that cluster, a report
+    that a quorum has confirmed is preferred, and then the leader's report.
 
     :returns: None if two clusters are equally large, or no member returned a list.
     """

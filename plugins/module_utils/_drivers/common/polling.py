@@ -31,7 +31,7 @@ async def poll_until(holds: Callable[[], Awaitable[bool]], seconds: float, poll:
 async def poll_until_stable(
     holds: Callable[[], Awaitable[bool]], seconds: float, stable_seconds: float, poll: float = _POLL_SECONDS
 ) -> None:
-    """Wait until a condition is true, then keep checking for ``stable_seconds`` seconds or until it turns false.
+    """Wait until a condition is true, then keep polling for ``stable_seconds``, stopping early if it turns false.
 
     Nothing is returned: the function ``holds``, which checks the condition, must store any result that the caller
     needs.
@@ -47,7 +47,7 @@ async def poll_until_stable(
 async def observe_until_done_or_unchanging(
     observe: Callable[[], Awaitable[Observation]], done: Callable[[Observation], bool], poll: float
 ) -> Observation:
-    """Observe the cluster until ``done`` returns True, the views stop changing, or the timeout expires.
+    """Poll the cluster until ``done`` returns True, the members' peer lists stop changing, or the timeout expires.
 
     :returns: the last observation.
     """

@@ -82,7 +82,9 @@ def _load_client_certificate(options: Mapping[str, Any], context: ssl.SSLContext
     try:
         context.load_cert_chain(options["client_cert"], options["client_key"], _reject_passphrase)
     except _EncryptedKeyError:
-        problem = "is encrypted, and a passphrase is not supported: use an unencrypted key that only its owner can read"
+        problem = (
+            "is encrypted, but passphrases are not supported: use an unencrypted key file that only its owner can read"
+        )
     except OSError as error:
         reason = getattr(error, "reason", None) or error.strerror or "no reason given"
         if reason == "KEY_VALUES_MISMATCH":

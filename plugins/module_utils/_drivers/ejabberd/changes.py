@@ -84,8 +84,8 @@ class NodeJoiner:
     async def connect(self, actions: Sequence[Action], desired: Sequence[Node], report: OutcomeCallback) -> None:
         """Join the nodes to the cluster one at a time. If the run is interrupted, the current join finishes first.
 
-        Joins cannot overlap: each is a series of transactions on all members, and the next node must copy the finished
-        result.
+        Joins cannot overlap: each join runs several Mnesia transactions on all members, and the next node must copy the
+        database after they have finished.
         """
         nodes = {node.name: node for node in desired}
         for number, action in enumerate(actions):
@@ -192,7 +192,7 @@ class NodeRemover:
         }
 
     async def _forget_departed_nodes(self, left: frozenset[str], staying: Sequence[Node]) -> None:
-        """Remove the nodes that left from the members' schema. Mnesia refuses until it notices that they halted."""
+        """Remove the nodes that left from the Mnesia schema, retrying until Mnesia notices that they have stopped."""
         names = frozenset(node.name for node in staying)
 
         async def are_all_nodes_forgotten() -> bool:
@@ -220,9 +220,9 @@ class NodeRemover:
 def parse_join_error(answer: Any) -> Optional[str]:
     """Return the error message for the reply to a join call, or None if the reply reports no error."""
     if answer == _NOT_ALONE:
-        return "nothing was done: the node now has other members, has data, or is loading its tables"
+        return "nothing was done: the node has joined other nodes, holds data, or is still loading its Mnesia tables"
     if answer == _LOCKED:
-        return "nothing was done: another run is joining the node"
+        return "nothing was done: another run is already adding this node to a cluster"
     if answer == "ok":
         return None
     return (
@@ -256,7 +256,7 @@ def parse_forget_error(answer: Any) -> Optional[str]:
 
 
 def _summarize_reply_without_user_data(answer: Any) -> str:
-    """Return the first Erlang atoms of a reply, for use in a message. Other terms could contain user data."""
+    """Summarise a reply for a message, using only its first Erlang atoms, as other values could contain user data."""
     words = []
     while isinstance(answer, tuple) and answer:
         words.append(answer[0])

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds the query for an ejabberd member's view of the cluster, and parses the reply. No I/O."""
+"""Builds the query that reads an ejabberd node's list of cluster members, and parses the reply. No I/O."""
 
 from __future__ import annotations
 
@@ -88,7 +88,7 @@ _VIEW_CALL = eval_call(
 
 
 class EjabberdQuery(PeerListQuery):
-    """The query that reads an ejabberd member's list of peers. The query is the same whichever nodes are desired."""
+    """The query that reads an ejabberd member's list of peers. It does not depend on the desired nodes."""
 
     calls = (_VIEW_CALL,)
 
@@ -100,7 +100,7 @@ class EjabberdQuery(PeerListQuery):
 
 
 def parse_view(observer: str, answer: Any) -> View:
-    """Parse an ejabberd member's reply into a view.
+    """Parse an ejabberd member's reply into its list of peers.
 
     :raises UnreachableError: ejabberd is not running on the member, or the reply is malformed.
     """

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Connects Erlang nodes in batches, and makes a node leave and rejoin when that is the only way to repair its links."""
+"""Connects Erlang nodes in batches. If missing connections cannot be added directly, a node leaves and rejoins."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ class ErlangConnector:
         self._connect = connect
 
     async def connect(self, actions: Sequence[Action], desired: Sequence[Node], report: OutcomeCallback) -> None:
-        """Connect nodes to the cluster concurrently, after disconnecting, one at a time, any nodes that must rejoin.
+        """Connect nodes to the cluster concurrently. Nodes that must rejoin are first disconnected, one at a time.
 
         If the run is interrupted during the disconnects, the nodes that are already disconnected are reconnected, and
         the other actions are skipped.
@@ -114,7 +114,7 @@ class ErlangConnector:
         return {action: problem for outcome in outcomes for action, problem in outcome.items()}
 
     async def _unfence_nodes(self, names: Collection[str]) -> Mapping[str, Optional[str]]:
-        """Restore the original cookie on those nodes that are fenced. Return an error message or None for each."""
+        """Restore the original cookie on fenced (locked-out) nodes. Return each node's error message, or None."""
         fencing = self._members.fencing
         if not fencing:
             return {}
@@ -127,12 +127,15 @@ class ErlangConnector:
         except (UnreachableError, BadRpc) as error:
             return error.reason
         if answer != "true":
-            return "the node is fenced and its original cookie is lost: restart the node"
+            return (
+                "the node was fenced (locked out with a changed cookie), and its original cookie is lost: restart "
+                "the node"
+            )
         fencing.fenced.discard(name)
         return None
 
     async def _disconnect_for_rejoin_if_links_missing(self, name: str, desired: Sequence[Node]) -> Optional[str]:
-        """Disconnect a node so that it can rejoin, unless another node's rejoin has already restored its links."""
+        """Disconnect a node so that it can rejoin. Do nothing if its missing connections have since been restored."""
         names = frozenset(node.name for node in desired)
         views = await self._members.read_views(desired, names)
         if name not in missing_links_within_connected_groups(views, names):
@@ -178,7 +181,9 @@ class ErlangConnector:
             return dict.fromkeys(actions, error.reason)
         if not isinstance(answers, list) or len(answers) != len(actions):
             return dict.fromkeys(
-                actions, f"{observer} answered {call.text} with something other than a list of results"
+                actions,
+                f"{observer} returned an unexpected reply to {call.text}: expected a list with one result for each "
+                "node",
             )
         return {
             action: self._why_connect_failed(answer, observer, action.node) for action, answer in zip(actions, answers)
@@ -204,7 +209,7 @@ class ErlangConnector:
             return self._connect.describe_failure(observer, call, error) if self._connect else error.reason
 
     def _why_connect_failed(self, answer: Any, observer: str, name: str) -> Optional[str]:
-        """Return the error message for the return value of a connect function, or None if the value means success.
+        """Convert the result of an Erlang connect call to an error message, or to None if the call succeeded.
 
         As in libcluster, the value is ``true``, ``false`` or ``ignored``. A user's function may also return ``ok``, or
         a tuple that starts with ``ok``.
@@ -212,11 +217,13 @@ class ErlangConnector:
         if answer in ("true", "ok") or (isinstance(answer, tuple) and answer[:1] == ("ok",)):
             return None
         if answer == "ignored":
-            return f"{observer} is not part of a distributed system"
+            return f"{observer} cannot connect to other nodes, because Erlang distribution is not running on it"
         if answer != "false":
             return "the connect function returned neither true nor ok"
         # connect_node returns only false. Our own error for the node usually has the same cause.
         own_error = self._members.unreachable_reason(name)
         if own_error:
-            return f"{observer} could not reach it, and the driver's own attempt failed with: {own_error}"
-        return f"{observer} could not reach it, or the connection was rejected (for example, the cookies differ)"
+            return (
+                f"{observer} could not reach the node, and the driver could not connect to the node either: {own_error}"
+            )
+        return f"{observer} could not reach the node, or the connection was rejected (for example, the cookies differ)"

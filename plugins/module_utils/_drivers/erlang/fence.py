@@ -112,7 +112,7 @@ class Fence:
         return hmac.new(self._cookie, _HMAC_PREFIX + name.encode(), hashlib.sha256).hexdigest()
 
     def build_leave_call(self, name: str, members: Sequence[str]) -> RemoteCall:
-        """Build the remote call that makes a node change the cookies it uses for all other nodes, and then disconnect.
+        """Build the remote call that fences a node: the node changes its cookie for every peer, and then disconnects.
 
         If any cookie cannot be changed, the node restores all cookies and stays connected, because a node that can
         still reach only some members would split the cluster. Repeating the call does not overwrite the saved original
@@ -124,8 +124,10 @@ class Fence:
     @staticmethod
     def describe_leave_failure(answer: Any) -> Optional[str]:
         return (
-            "fencing changes the cookie that the node uses for each other node, and these cookies could not all be "
-            "changed. A partial fence would split the cluster, so the node was neither fenced nor disconnected"
+            (
+                "the node was neither fenced nor disconnected: its cookies (one for each peer) could not all be "
+                "changed, and changing only some of them would split the cluster"
+            )
             if answer == _NOT_FENCED
             else None
         )

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads the peer lists of plain Erlang nodes, where a node is a member if it is connected to the others."""
+"""Reads the peer lists of Erlang nodes in a cluster whose membership is defined only by the nodes' connections."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ After a timeout, the member is read without that service's data, and still count
 
 @dataclass
 class MeshSettings:
-    """The kernel settings seen so far in an Erlang cluster. Each flag is true if it is true on any member.
+    """The Erlang kernel settings that a cluster's members have reported. A flag is true if any member has it set.
 
     ``global_mesh``: nodes automatically connect to the peers of their peers.
     ``exclusive``: nodes also have ``prevent_overlapping_partitions`` set.
@@ -49,7 +49,7 @@ class MeshSettings:
 
 
 class ErlangMembers(BeamMembers):
-    """A client for all members of a plain Erlang cluster.
+    """A client that queries and calls the nodes of an Erlang cluster whose membership is defined by connections.
 
     ``fencing``: builds the calls that keep removed nodes out of the cluster; None if ``policy.fence`` is off.
 

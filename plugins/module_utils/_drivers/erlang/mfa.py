@@ -16,7 +16,7 @@ from ..._model.errors import OptionError
 
 @dataclass(frozen=True)
 class CustomFunction:
-    """A user's Erlang function with its configured arguments. ``option``: the option that sets it, for messages."""
+    """An Erlang function and its arguments, which the user set as ``connect``, ``disconnect`` or ``list_nodes``."""
 
     option: str
     module: str

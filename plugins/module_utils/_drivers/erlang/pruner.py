@@ -38,7 +38,9 @@ _DISCONNECT_TIMEOUT = 5.0
 _FENCE_WATCH_SECONDS = 10.0
 """Seconds to keep checking that a fenced node stays out. Without a fence, a node can reconnect in under a second."""
 _MAX_ATTEMPTS = 3
-_RECONNECTED = "it reconnected by itself: stop the code on this node that opens the connections, or set policy.fence"
+_RECONNECTED = (
+    "the node reconnected by itself: stop the code on the node that opens the connections, or set policy.fence"
+)
 
 _LEAVE = RemoteCall("global", "disconnect", [])
 _NODES = RemoteCall("erlang", "nodes", [])
@@ -71,8 +73,8 @@ class ErlangPruner:
                 partial(self._is_global_name_server_synchronised, all_nodes), _SYNC_TIMEOUT
             ):
                 not_synchronised = (
-                    f"`global` did not synchronise on all members within {_SYNC_TIMEOUT:g} s, so nothing was "
-                    "disconnected"
+                    f"Erlang's `global` name server did not synchronise on all members within {_SYNC_TIMEOUT:g} s, so "
+                    "nothing was disconnected"
                 )
                 report_action_outcomes(dict.fromkeys(pending, not_synchronised), report)
                 return
@@ -123,7 +125,7 @@ class ErlangPruner:
         return await self.make_node_leave_mesh(name) if is_global_disconnect_unsupported(answer) else problem
 
     async def make_node_leave_mesh(self, name: str) -> Optional[str]:
-        """Make a node drop all its links at once. Return an error message, or None on success."""
+        """Make a node disconnect from all its peers at once. Return an error message, or None on success."""
         try:
             await self._members.call_member(name, _LEAVE)
         except UnreachableError as error:
@@ -135,7 +137,7 @@ class ErlangPruner:
         return None
 
     async def _leave_with_global_suspended(self, name: str) -> Optional[str]:
-        """Disconnect a node with its ``global`` server suspended, as OTP before 25.1 lacks ``global:disconnect``."""
+        """Disconnect a node that lacks ``global:disconnect`` (before OTP 25.1), suspending ``global`` meanwhile."""
         try:
             try:
                 await self._members.call_member(name, _SUSPEND)

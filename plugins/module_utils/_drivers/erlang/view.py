@@ -150,7 +150,8 @@ def peer_list_from_reported_connections(
     """Build a member's view (its list of peers) from the connections that it reported.
 
     All visible nodes count as peers. A hidden node counts only if it is desired, which excludes tools such as remote
-    shells. On a member that is itself hidden, Erlang reports every connection as hidden, so there they all count.
+    shells. If the member is itself a hidden node, Erlang reports all its connections as hidden, so all of them count as
+    peers.
     """
     hidden = state.hidden - {own_name} if state.is_hidden else state.hidden & desired
     return View(

@@ -28,7 +28,7 @@ _REMOVAL_TIMEOUT = 5.0
 """Seconds to wait for all members to stop listing a removed node."""
 _WATCH_SECONDS = 1.0
 """Seconds to keep checking the members' lists after a removal, in case the node comes back."""
-_MAY_BE_DESIRED = "it may be a desired node that discovery lists under a different name"
+_MAY_BE_DESIRED = "this member may be a desired node that discovery lists under a different name"
 _NODE_ALIVE_MESSAGE = "nothing was done: the node is alive again"
 _UNRESPONSIVE_MESSAGE = "nothing was done: {} stopped responding"
 
@@ -39,7 +39,7 @@ class ExecConnector:
         self._connect = connect
 
     async def connect(self, actions: Sequence[Action], report: OutcomeCallback) -> None:
-        """Connect the nodes that respond, then the others, and verify the connections in the members' peer lists.
+        """Run the connect command for responsive nodes first, then for the others, and verify the new connections.
 
         Unresponsive nodes come last because some systems, such as Serf, join one node at a time, so a join that hangs
         delays all later joins.
@@ -69,8 +69,8 @@ def _why_connect_failed(action: Action, views: Mapping[str, View]) -> str:
     if action.node in views[observer].down:
         return f"the command succeeded, but {observer} still reports {action.node} unreachable"
     return (
-        f"the command succeeded, but {action.node} is not listed by {observer}: check whether the cluster uses "
-        "another name for it"
+        f"the command succeeded, but {action.node} is not listed by {observer}: check whether the cluster "
+        f"uses another name for {action.node}"
     )
 
 
@@ -88,7 +88,7 @@ class ExecPruner:
         self._only_dead = only_dead
 
     async def prune(self, actions: Sequence[Action], desired: Sequence[Node], report: OutcomeCallback) -> None:
-        """Remove each node by running the disconnect command for one member, then for members that still list it.
+        """Remove nodes with the disconnect command: run it for one member, then for each member still listing the node.
 
         Success is determined from the peer lists of the remaining members, whatever the commands report.
         """
@@ -148,7 +148,7 @@ class ExecPruner:
         await run_then_finish_even_if_interrupted(run_commands, verify_and_report)
 
     async def _watch_removal(self, gone: frozenset[str], observers: set[str]) -> Mapping[str, View]:
-        """Poll the members until none has listed a removed node for a short time, and return the last peer lists.
+        """Poll the members until the removed nodes stay out of all peer lists for a short time. Return the last lists.
 
         Polling also ends if a removed node is still listed after the timeout, or reappears in a list.
         """
@@ -199,9 +199,9 @@ def _why_prune_failed(
     """
     listing = [observer for observer in sorted(views) if action.node in views[observer].peers]
     if listing:
-        return (
-            problem
-            or f"{listing[0]} still lists it: the disconnect command had no effect, or the node is alive and rejoined"
+        return problem or (
+            f"{listing[0]} still lists the node: the disconnect command had no effect, or the node is alive and "
+            "rejoined"
         )
     if action.observer not in views and not (action.observer in gone and views):
         return problem or f"{action.observer} stopped responding, so the removal could not be verified"

@@ -76,10 +76,12 @@ def parse_template(option: str, value: Optional[Sequence[Any]], placeholders: Se
     if not program.strip() or any(placeholder is not None for _literal, placeholder in words[0]):
         raise OptionError(f"{option}[0]", f"{value[0]!r} is not the name or the path of a program")
     if shutil.which(program) is None:
-        hint = "give its full path or correct PATH"
+        hint = "give the program's full path, or add its directory to PATH"
         if any(map(str.isspace, program)):
             hint = "write the command as a list of arguments, such as ['serf', 'members']"
-        raise OptionError(f"{option}[0]", f"no program {program.split()[0]!r} exists where the module runs: {hint}")
+        raise OptionError(
+            f"{option}[0]", f"no program {program.split()[0]!r} was found on the host that runs the module: {hint}"
+        )
     return CommandTemplate(option, program, words)
 
 

@@ -35,14 +35,16 @@ OPTIONS = DriverOptions(
 
 
 class ExecDriver(Driver):
-    """Manages a cluster with the user's commands, which run on the same host as the module."""
+    """A driver that manages a cluster by running the user's commands on the host where the Ansible module runs."""
 
     phases = (
         ConnectionPhase(COMMAND, "run the list_nodes command manually for this member", "exec.rst#the-commands"),
         ConnectionPhase(
             OUTPUT, "check that the output of list_nodes matches driver_config.format and path", "exec.rst#options"
         ),
-        ConnectionPhase("names", "make discovery return the names that the members use", "exec.rst#views"),
+        ConnectionPhase(
+            "names", "configure discovery to return the same node names that the cluster uses", "exec.rst#views"
+        ),
     )
 
     def __init__(self, topology: Topology) -> None:
@@ -64,9 +66,9 @@ class ExecDriver(Driver):
     async def settle(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
     ) -> Observation:
-        """Observe the cluster until ``done`` returns True and all earlier responders respond, or a timeout expires.
+        """Poll the cluster until ``done`` is true and every member that responded before responds again, or a timeout.
 
-        A command may fail once by chance, and a single failure must not make a member count as unreachable.
+        A command can fail transiently, and a single failure must not make a member count as unreachable.
         """
         return await observe_until_done_or_unchanging(
             lambda: self._members.observe(desired, in_scope, retry_unreachable=False),
@@ -81,4 +83,4 @@ class ExecDriver(Driver):
             await self._connector.connect(stage, report)
 
     async def close(self) -> None:
-        """Nothing to close: each call ends or kills the commands that it started."""
+        """Do nothing: this driver holds no connections and leaves no commands running."""

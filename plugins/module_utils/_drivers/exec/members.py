@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the user's commands, and reads each member's peers from the output of ``list_nodes``.
 
-The module also detects when discovery and the cluster use different names for a node, which would make a live member
-look undesired.
+Also detects when discovery and the cluster use different names for the same node. Otherwise a live member would seem to
+be missing from discovery, and could be removed.
 """
 
 from __future__ import annotations
@@ -34,9 +34,10 @@ T = TypeVar("T")
 
 
 class ExecMembers:
-    """Reads the members of a cluster by running the ``list_nodes`` command once for each member.
+    """Runs the user's commands for the exec driver, and reads each member's peers with the ``list_nodes`` command.
 
-    A member that has never responded is skipped unless the caller requests a retry, as each attempt may cost a timeout.
+    If the first query of a member fails, the member is not queried again until the caller passes ``retry_unreachable``,
+    because each attempt may take a full timeout.
     """
 
     def __init__(self, topology: Topology) -> None:
@@ -55,7 +56,7 @@ class ExecMembers:
     async def observe(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], retry_unreachable: bool
     ) -> Observation:
-        """Read the peer lists of the desired nodes concurrently, then of any listed peers that ``in_scope`` accepts.
+        """Read the desired nodes' peer lists concurrently, then query each other peer for which ``in_scope`` is true.
 
         :param retry_unreachable: also query members that never responded.
         """
@@ -103,7 +104,7 @@ class ExecMembers:
         return not self._answered.isdisjoint(seen.unreachable)
 
     def may_be_desired_node(self, name: str) -> bool:
-        """Return True if this undesired name may be the cluster's name for a desired node."""
+        """Return True if a member that discovery does not list may be a desired node under a different name."""
         return name in self._possible_aliases
 
     async def run_command(self, template: CommandTemplate, observer: str, node: Optional[str] = None) -> bytes:
@@ -207,23 +208,23 @@ def _is_ip(host: str) -> bool:
 def no_member_lists_any_desired_node(listings: Mapping[str, ListedNames], desired: frozenset[str]) -> bool:
     """Return True if no member lists any desired node, which suggests that discovery names the nodes differently.
 
-    One list is not enough evidence, because all peers of that member may really be undesired. Two are required.
+    At least two members must have returned a list, because the peers of a single member may really all be undesired.
     """
     listed = [listing.names for listing in listings.values()]
     return len(listed) > 1 and all(listed) and all(names.isdisjoint(desired) for names in listed)
 
 
 def describe_list_without_discovered_names(listing: ListedNames) -> Unreachable:
-    """Explain that a member's list is ignored because the cluster and discovery seem to name all nodes differently."""
+    """Build the error for a member whose peer list is ignored because no peer list has any name from discovery."""
     first = ", ".join(sorted(listing.names)[:3])
     return Unreachable(
-        f"it lists {first}, and no member lists a discovered name: check whether the cluster uses other names than "
-        "the source does"
+        f"the node lists {first}, and no member lists any name that discovery returned: check whether the "
+        "cluster and discovery use different node names"
     )
 
 
 def find_renamed_members(listings: Mapping[str, ListedNames], desired: frozenset[str]) -> dict[str, frozenset[str]]:
-    """Find the members that the cluster seems to know by a different name than discovery does.
+    """Find the members whose name in the cluster seems to differ from their name in discovery.
 
     A member is suspected if its discovered name is missing from its own list, while other members do list themselves.
 
@@ -239,10 +240,11 @@ def find_renamed_members(listings: Mapping[str, ListedNames], desired: frozenset
 
 
 def describe_renamed_member(candidates: frozenset[str]) -> Unreachable:
-    """Explain that a member's list is ignored because the cluster knows the member under another name."""
+    """Build the error for a member whose peer list is ignored because the cluster seems to use another name for it."""
     own = next(iter(candidates)) if len(candidates) == 1 else None
     first = f" ({' or '.join(sorted(candidates)[:3])})" if candidates else ""
     return Unreachable(
-        f"it does not list itself, unlike other members: check whether the cluster uses another name for it{first}",
+        "the node does not list itself, although other members list themselves: check whether the cluster "
+        f"uses another name for it{first}",
         answers_as=own,
     )

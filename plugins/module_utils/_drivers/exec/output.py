@@ -64,7 +64,9 @@ def _read_json(output: bytes, searches: Mapping[str, Any]) -> ListedNames:
     except json.JSONDecodeError as error:
         raise UnreachableError(f"list_nodes printed invalid JSON: {error.msg} in line {error.lineno}") from None
     except (ValueError, RecursionError):
-        raise UnreachableError("list_nodes printed JSON with numbers too long or nested too deeply") from None
+        raise UnreachableError(
+            "list_nodes printed JSON that has numbers too long to parse, or is nested too deeply"
+        ) from None
     names = {option: _extract_names(option, search, document) for option, search in searches.items()}
     down, unsettled = (names.get(option, frozenset()) for option in ("down_path", "unsettled_path"))
     return ListedNames(names["path"] | down | unsettled, down, unsettled)

@@ -39,7 +39,8 @@ def load_cookie(driver_config: Mapping[str, Any]) -> str:
             return cookie
     raise OptionError(
         "driver_config.cookie",
-        f"no cookie: set cookie or cookie_file, or make {_default_cookie_files()[0]!r} readable for this user",
+        f"no Erlang cookie was found: set cookie or cookie_file, or make {_default_cookie_files()[0]!r} "
+        "readable for this user",
     )
 
 

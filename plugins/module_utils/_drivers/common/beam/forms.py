@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builds the remote calls that make a member evaluate Erlang code, given as source text or as syntax trees.
 
-A syntax tree is called a form. Forms follow the Abstract Format of the ERTS User's Guide, with 0 for each line number.
+Erlang calls a syntax tree a "form". The trees follow "The Abstract Format" in the ERTS User's Guide, with every line
+number set to 0.
 """
 
 from __future__ import annotations

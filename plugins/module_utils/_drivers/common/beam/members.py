@@ -28,7 +28,7 @@ WATCH_SECONDS = 1.0
 
 
 class BeamMembers:
-    """A client for all members of a cluster of Erlang nodes, whatever application they run.
+    """A client that queries and calls the Erlang nodes of one cluster. Shared by all Erlang-based drivers.
 
     :param config: the driver's options.
     :param query_for: takes the names of the desired nodes, and builds the query that reads a member's peers.
@@ -55,7 +55,7 @@ class BeamMembers:
     async def observe(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], retry_unreachable: bool
     ) -> Observation:
-        """Read the peer lists of the desired nodes concurrently, then of any listed peers that ``in_scope`` accepts.
+        """Read the desired nodes' peer lists concurrently, then query each other peer for which ``in_scope`` is true.
 
         :param retry_unreachable: also query nodes that were unreachable before.
         """
@@ -98,7 +98,7 @@ class BeamMembers:
             self._connections.pop(name).close()
 
     async def build_query_and_look_up_ports(self, nodes: Sequence[Node], desired: frozenset[str]) -> None:
-        """Build the query and look up the ports of the given nodes, so that they can then be read concurrently."""
+        """Prepare to read the nodes' peer lists concurrently: build the query, and look up the nodes' ports in epmd."""
         if self._query.desired != desired:
             self._query = self._query_for(desired)
         await self._opener.look_up_ports([node for node in nodes if not self.is_responding(node.name)])
@@ -176,7 +176,8 @@ class BeamMembers:
     def _fill_in_node_address_and_port(self, node: Node) -> Node:
         """Fill in the address and port of a node that has only a name.
 
-        A desired node gets the values from discovery. Any other node gets the desired nodes' common port, as a guess.
+        A desired node gets the values from discovery. For any other node the port is guessed: if all desired nodes use
+        the same port, that port is used.
         """
         if node.address or node.port:
             return node
@@ -220,7 +221,7 @@ class RemovalResult(NamedTuple):
 async def watch_removal(
     members: BeamMembers, gone: frozenset[str], staying: Sequence[Node], watch_seconds: float = WATCH_SECONDS
 ) -> RemovalResult:
-    """Poll the remaining members until none lists a removed node, then for ``watch_seconds`` seconds more."""
+    """Poll the remaining members until none lists a removed node, then watch ``watch_seconds`` for a node's return."""
     names = frozenset(node.name for node in staying)
     removal = RemovalResult(gone, False)
 

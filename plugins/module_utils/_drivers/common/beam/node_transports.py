@@ -187,8 +187,8 @@ class PortForwardTransport(Transport):
         namespaces = trace.candidate_namespaces(server.connection.namespaces(self._config)) if trace else []
         if not trace or not namespaces:
             raise PortForwardError(
-                "the node's pod is unknown: discovery does not list it, and its name does not contain the address "
-                "of a pod"
+                "the node's pod is unknown: discovery does not list the node, and its name does not contain the "
+                "address of a pod"
             )
         if trace.pod_name:
             return Pod(namespaces[0], trace.pod_name)
@@ -197,12 +197,14 @@ class PortForwardTransport(Transport):
         try:
             pod = await asyncio.wait_for(search, remaining)
         except asyncio.TimeoutError:
-            raise PortForwardError("discovery does not list it, and the search for its pod timed out") from None
+            raise PortForwardError("discovery does not list the node, and the search for its pod timed out") from None
         except (DiscoveryError, OptionError) as error:
-            raise PortForwardError(f"discovery does not list it, and the search for its pod failed: {error}") from None
+            raise PortForwardError(
+                f"discovery does not list the node, and the search for its pod failed: {error}"
+            ) from None
         if not pod:
             raise PortForwardError(
-                f"discovery does not list it, and no pod in {_format_namespaces(namespaces)} has its address",
+                f"discovery does not list the node, and no pod in {_format_namespaces(namespaces)} has its address",
                 is_down=True,
             )
         return pod

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Opens connections to Erlang nodes with the configured cookie and transport, and lists the steps that can fail."""
+"""Opens connections to Erlang nodes, and defines the advice to show for each connection step that can fail."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ from .cookie import load_cookie
 from .node_transports import PORT_FORWARD, PortForwardTransport, Transport
 
 _QUOTE_COOKIE_HINT = (
-    "driver_config.cookie looks like a number or a boolean, and the node has another cookie: quote it, since YAML "
-    "rewrites such a value, for example by dropping zeros"
+    "the node rejected driver_config.cookie, which looks like a number or a boolean: quote it, since "
+    "YAML can change such a value, for example by dropping zeros"
 )
 _NETWORK_GUIDE = "erlang.rst#what-has-to-be-reachable"
 _FORWARD_PHASE = ConnectionPhase(
@@ -36,7 +36,9 @@ _NODE_PHASES = (
         "check that the node name is correct, and that both sides use TLS or neither does",
         "erlang.rst#names",
     ),
-    ConnectionPhase(COOKIE, "give the topology and the node the same cookie", "erlang.rst#the-cookie"),
+    ConnectionPhase(
+        COOKIE, "set the topology's cookie to the Erlang cookie that the node uses", "erlang.rst#the-cookie"
+    ),
     ConnectionPhase("view", "check the node's log", "troubleshooting.rst#an-erlang-node-is-unreachable"),
 )
 
@@ -63,7 +65,7 @@ class ConnectionOpener:
             )
 
     async def open(self, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
-        """Connect to a node, trying the cookie first without and then with any surrounding whitespace.
+        """Connect to a node. If the cookie has surrounding whitespace, try it stripped first, then as given.
 
         :param calls: the first remote calls, which are sent with the handshake.
         :raises UnreachableError: the node cannot be reached.
@@ -80,7 +82,11 @@ class ConnectionOpener:
             raise
 
     async def _open_with_cookie(self, cookie: str, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
-        """Connect to a node with one cookie. The port comes from the options, else from epmd, else from discovery."""
+        """Connect to a node with the given cookie.
+
+        A configured port is used if there is one. Otherwise epmd is queried, and the port from discovery is the
+        fallback.
+        """
         try:
             return await self._open_at_port(self._config["port"] or node.known_port, cookie, node, calls)
         except EpmdUnreachable as no_epmd:
@@ -111,6 +117,6 @@ class ConnectionOpener:
 
 
 def connection_phases(config: Mapping[str, Any]) -> Sequence[ConnectionPhase]:
-    """Return the steps of connecting to a member. The driver's options decide on the port-forward and epmd steps."""
+    """Return the steps of connecting to a member, including the port-forward and epmd steps only if they are used."""
     forward = (_FORWARD_PHASE,) if config["transport"] == PORT_FORWARD else ()
     return (*forward, *(() if config["port"] else (_EPMD_PHASE,)), *_NODE_PHASES)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The interface through which a driver queries an Erlang node for its view (its list of peers)."""
+"""The base class of the queries with which a driver reads an Erlang node's list of peers."""
 
 from __future__ import annotations
 
