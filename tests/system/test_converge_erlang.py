@@ -236,7 +236,7 @@ def test_failed_connect_to_a_dead_member_is_reported_with_its_cause() -> None:
         events = {event["event"]: event for event in result["events"]}
         assert events.keys() == {"connect_failed", "joined", "verdict_changed"}
         known = result["unreachable_nodes"][nodes[2].name]
-        assert events["connect_failed"]["reason"].endswith(f"failed with: {known}")
+        assert events["connect_failed"]["reason"].endswith(f"either: {known}")
         assert "Connection refused" in result["unreachable_nodes"][nodes[2].name]
 
 

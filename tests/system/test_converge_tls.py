@@ -77,7 +77,7 @@ def test_member_with_a_bad_certificate_is_reported_and_the_others_converge(
         assert is_whole(healthy)
         assert result["changed"]
         assert set(result["unreachable_nodes"]) == {expired.name, untrusted.name}
-        assert "has expired: renew it" in result["unreachable_nodes"][expired.name]
+        assert "has expired: renew" in result["unreachable_nodes"][expired.name]
         assert "driver_config.tls.ca_cert" in result["unreachable_nodes"][untrusted.name]
         assert heal(nodes, driver_config=driver_config)["changed"] is False
         assert is_whole(healthy)

@@ -312,7 +312,7 @@ class TestConnectionErrors:
     @pytest.mark.parametrize(("port", "kind"), [(None, EpmdUnreachable), (1, NodeUnreachable)])
     @pytest.mark.parametrize("host", ["x" * 64 + ".invalid", "a\0b", "1:2:3"])
     def test_invalid_host_is_reported(self, host: str, port: int | None, kind: type[Exception]) -> None:
-        with pytest.raises(kind, match="has no address"):
+        with pytest.raises(kind, match="does not resolve"):
             asyncio.run(NodeConnection.open(f"a@{host}", cookie=COOKIE, port=port, timeout=20))
 
     @pytest.mark.parametrize("name", ["app", "@host", "app@", ""])

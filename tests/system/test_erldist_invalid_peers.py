@@ -194,9 +194,9 @@ class TestTls:
             (b"HTTP/1.1 400 Bad Request\r\n\r\n", "does not use TLS"),
             (b"\x00\x03sok", "does not use TLS"),
             (b"\xff" * 70_000, "does not use TLS"),
-            (ALERT + b"\x46", r"refuses TLS with the driver \(protocol version\)"),
-            (ALERT + b"\x28", r"refuses TLS with the driver \(handshake failure\): .*client_cert"),
-            (ALERT + b"\x30", r"refuses the driver, which has no certificate \(unknown ca\)"),
+            (ALERT + b"\x46", r"refuses the driver's TLS handshake \(protocol version\)"),
+            (ALERT + b"\x28", r"refuses the driver's TLS handshake \(handshake failure\): .*client_cert"),
+            (ALERT + b"\x30", r"the driver has no client certificate \(unknown ca\)"),
             (b"\x16\x03\x03\x00\x04\x0e\x00\x00\x00", "TLS failed"),
         ],
     )

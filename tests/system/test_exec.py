@@ -137,7 +137,7 @@ def test_failed_prune_is_not_reported_as_done(files: FileCluster) -> None:
     result = files.heal(staying, disconnect=one_fails, policy={"prune_live": True})
     assert (result["changed"], result["pruned"]) == (False, [])
     warnings = " ".join(result["warnings"])
-    assert f"{stray} was not pruned: 10.0.0.1 still lists it" in warnings
+    assert f"{stray} was not pruned: 10.0.0.1 still lists the node" in warnings
     assert f"{stray} was not pruned: disconnect (sh) failed with exit code 9: no" in warnings
     assert files.is_whole
 

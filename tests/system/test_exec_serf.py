@@ -137,7 +137,7 @@ def test_live_serf_agent_is_not_pruned() -> None:
 
         result = heal(staying, policy={"prune_live": True})
         assert (result["changed"], result["pruned"]) == (False, [])
-        assert "still lists it" in " ".join(result["warnings"])
+        assert "still lists the node" in " ".join(result["warnings"])
         assert "left" not in statuses(stray.name, nodes)
 
 
@@ -181,7 +181,7 @@ def test_run_fails_without_changes_if_serf_uses_other_names_than_the_source() ->
     with agents(3) as nodes:
         join(nodes)
         by_address: dict[str, Any] = {"config": {"nodes": [node.address for node in nodes]}, "policy": {"scope": ["*"]}}
-        with pytest.raises(RoundError, match="uses other names"):
+        with pytest.raises(RoundError, match="use different node names"):
             heal(nodes, **by_address)
         assert is_whole(nodes)
 

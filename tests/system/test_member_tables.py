@@ -109,7 +109,7 @@ def test_unlisted_rabbitmq_member_is_not_disconnected(two: list[Rabbit], options
         result = heal([one], check=check, **options)
         assert is_unchanged_and_not_converged(result)
         assert refused(result) == {("prune", other.name, "other_membership")}
-        assert any("use driver rabbitmq to remove it" in warning for warning in result["warnings"])
+        assert any("use driver rabbitmq to remove the node" in warning for warning in result["warnings"])
     back = heal(two, **options)
     assert is_unchanged_and_not_converged(back)
     assert refused(back) == set()
@@ -173,8 +173,8 @@ def test_rabbitmq_partition_is_reported(two: list[Rabbit], ansible: Ansible) -> 
 
     def expected_reports() -> set[str]:
         parted = (
-            "RabbitMQ on {} reports that it is partitioned from {}: run rabbitmqctl stop_app and start_app on the side "
-            "whose changes since the partition you can afford to lose"
+            "RabbitMQ on {} reports that it is partitioned from {}: run rabbitmqctl stop_app and start_app on one side "
+            "of the partition: the side whose changes since the partition you can afford to lose"
         )
         return {parted.format(node.name, peer) for node in two for peer in node.partitions()}
 

@@ -69,7 +69,7 @@ def test_node_with_another_cookie_fails_the_cookie_phase(scenario: Scenario) -> 
     lines = _explain(scenario, scenario.wrong_cookie.name)
     assert (lines["port"], lines["handshake"]) == ("ok", "ok")
     assert lines["cookie"].startswith("cookie rejected by")
-    assert "same cookie" in lines["now"]
+    assert "set the topology's cookie" in lines["now"]
     assert lines["see"].endswith("erlang.rst#the-cookie")
 
 

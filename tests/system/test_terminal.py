@@ -225,7 +225,7 @@ def test_ad_hoc_module_takes_its_options_from_the_topology(ansible: Ansible, tmp
         assert ad_hoc("membership")["msg"] == "topology 'chat': max_rounds: 0 is less than 1"
         assert ad_hoc("membership", "-a", "max_rounds=5")["verdict"] == "whole"
         message = ad_hoc("membership_info", "-a", 'driver_config={"timeout":1}')["msg"]
-        assert message.startswith("topology 'chat': driver_config.cookie: no cookie"), (
+        assert message.startswith("topology 'chat': driver_config.cookie: no Erlang cookie"), (
             "an argument replaces the whole variable"
         )
         own = ad_hoc("membership_info", "-a", "strategy=static")["msg"]

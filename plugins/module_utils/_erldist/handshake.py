@@ -108,8 +108,8 @@ class Handshake:
             (self.creation,) = struct.unpack(">I", rest)
         elif status == b"alive":
             raise NameInUse(
-                f"{self._where} is already connected to a node named {self.own_name!r}, which is also the driver's "
-                "name: choose another driver_config.node_name"
+                f"{self._where} is already connected to a node with the driver's name {self.own_name!r}: "
+                "choose another driver_config.node_name"
             )
         elif status in (b"nok", b"not_allowed"):
             raise HandshakeRefused(

@@ -124,10 +124,8 @@ class Fence:
     @staticmethod
     def describe_leave_failure(answer: Any) -> Optional[str]:
         return (
-            (
-                "the node was neither fenced nor disconnected: its cookies (one for each peer) could not all be "
-                "changed, and changing only some of them would split the cluster"
-            )
+            "the node was neither fenced nor disconnected: its cookies (one for each peer) could not all be "
+            "changed, and changing only some of them would split the cluster"
             if answer == _NOT_FENCED
             else None
         )

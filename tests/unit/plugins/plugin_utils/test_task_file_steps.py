@@ -253,7 +253,7 @@ def test_run_stops_at_the_step_limit(monkeypatch: pytest.MonkeyPatch) -> None:
         ({"views": []}, "converge_views is not a dictionary"),
         ({"views": {"a": "b"}}, "converge_views['a'] is not a list of names"),
         ({"views": {"a": [1]}}, "converge_views['a'] is not a list of names"),
-        ({"views": {"a": []}, "down": {"b": []}}, "converge_down['b'] names an observer that"),
+        ({"views": {"a": []}, "down": {"b": []}}, "converge_down['b'] is set, but converge_views"),
         ({"views": {"a": []}, "unreachable": ["b"]}, "converge_unreachable is not a dictionary"),
         ({"views": {"a": []}, "unreachable": {"a": "x"}}, "'a' is in both converge_views and converge_unreachable"),
     ],

@@ -28,7 +28,7 @@ RABBITMQ = SystemWithOwnMemberTable(
 MNESIA = SystemWithOwnMemberTable(
     "Mnesia",
     allows_connects=True,
-    to_leave=("to remove the node, stop Mnesia on it, then run mnesia:del_table_copy(schema, Node) on another member"),
+    to_leave="to remove the node, stop Mnesia on it, then run mnesia:del_table_copy(schema, Node) on another member",
     to_connect="restart the node, because its missing connections can only be restored by leaving and rejoining",
     to_configure=(
         "no node is pruned; if Erlang connections alone define this cluster's membership, set "

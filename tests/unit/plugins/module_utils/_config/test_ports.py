@@ -123,7 +123,7 @@ def test_commands_and_task_files_get_names_and_addresses_as_written() -> None:
         (["a.test:1", "a.test:2"], {"driver_config": {"client_port": 1}}, "remove driver_config.client_port"),
         ([{"name": "a", "address": "a.test:1", "port": 2}], {}, "already has port 1"),
         (["app@a:1", "app@a:2"], {"driver": "erlang"}, "with another port"),
-        ([{"name": "app@a", "address": "http://a:1"}], {"driver": "erlang"}, "cannot have a URL"),
+        ([{"name": "app@a", "address": "http://a:1"}], {"driver": "erlang"}, "cannot be given as a URL"),
     ],
 )
 def test_bad_endpoint_is_refused_without_secrets(nodes: Any, options: dict[str, Any], problem: str) -> None:

@@ -135,7 +135,7 @@ def test_scope_is_not_split_at_a_space():
     ("driver", "node", "fact"),
     [
         ("erlang", "app@10.0.0.300:4371", "not a valid IP address"),
-        ("rabbitmq", {"name": "app@mq3", "peer_port": 25672}, "or a peer_port"),
+        ("rabbitmq", {"name": "app@mq3", "peer_port": 25672}, "or with peer_port"),
         ("etcd", "10.0.0.300", "not a valid IP address"),
         *(("erlang", f"app@{host}", "not a valid") for host in ("10.0.0.3.", "10.0.0.300", "10.0.3", "a..b", "a:b")),
         ("erlang", " ", "is empty"),

@@ -77,7 +77,7 @@ def test_any_literal_argument_can_be_escaped(word) -> None:
         (["echo", "a\0b"], "list_nodes[1]", "NUL"),
         ([""], "list_nodes[0]", "path of a program"),
         (["{observer}"], "list_nodes[0]", "path of a program"),
-        (["no-such-program-here", "x"], "list_nodes[0]", "no program 'no-such-program-here' exists"),
+        (["no-such-program-here", "x"], "list_nodes[0]", "no program 'no-such-program-here' was found"),
         (["serf members -token=x"], "list_nodes[0]", "list of arguments, such as"),
     ],
 )
