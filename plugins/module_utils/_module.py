@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The shared entry point of all modules. It turns each failure into one masked message that names the topology."""
+"""The shared entry point of all modules. It reports each failure with the topology's name and with secrets masked."""
 
 from __future__ import annotations
 
@@ -25,9 +25,11 @@ _ENDPOINT_KEYS = ("config", "nodes", "name", "address", "peer_address", "driver_
 
 
 class CommandRequest(NamedTuple):
-    """The input of a command.
+    """The input of one Ansible module call.
 
-    ``params`` are already validated. ``secrets`` must not appear in any output. ``verbosity`` counts Ansible's ``-v``.
+    ``params``: the validated module arguments.
+    ``secrets``: the values that must not appear in any output.
+    ``verbosity``: the number of ``-v`` options given to Ansible.
     """
 
     params: Mapping[str, Any]
@@ -48,14 +50,14 @@ class CommandRequest(NamedTuple):
 
 
 class Command(NamedTuple):
-    """The definition of a module: its argument spec and the function that implements it. Action plugins run it too."""
+    """An Ansible module's argument spec and implementing function, shared by the module and its action plugin."""
 
     spec: Mapping[str, Any]
     run: Callable[[CommandRequest], ModuleResult]
 
 
 class CommandResult(NamedTuple):
-    """The result of a command, before secrets are masked. ``problem`` is the error message if the command failed."""
+    """The result of a module call, before secrets are masked. ``problem`` is the error message if the call failed."""
 
     returned: ModuleResult
     problem: Optional[str] = None
@@ -63,7 +65,7 @@ class CommandResult(NamedTuple):
 
 
 def execute_command(command: Command, request: CommandRequest) -> CommandResult:
-    """Run the command and return its result. A failure is reported in the result and never raised."""
+    """Run a module's implementing function and return its result. Errors are returned in the result, not raised."""
     if request.verbosity < DEBUG_VERBOSITY:
         return _run_catching_errors(command, request)
     with capture_log(request.topology, request.mask_secrets) as captured:
@@ -122,7 +124,7 @@ class ClusterModule(AnsibleModule):
 
 
 def run_as_module(command: Command) -> NoReturn:
-    """Run the command as a module."""
+    """Run ``command`` as a regular Ansible module: parse the arguments, execute it, and exit with its result."""
     module = ClusterModule(argument_spec=command.spec, supports_check_mode=True)  # type: ignore[no-untyped-call]
     done = execute_command(command, module.request)
     values = module.request.mask_secrets(done.returned.values)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every use of a private ansible-core name. Each function has a fallback for a release that lacks the name."""
+"""Wraps all uses of ansible-core's private API. Each function has a fallback for releases that lack the attribute."""
 
 from __future__ import annotations
 

@@ -76,7 +76,7 @@ class AbortableConnection:
             self._shut_down_socket()
 
     def close(self) -> None:
-        """Close the copy of the socket that is kept for aborting. Call this when no more connections will be opened."""
+        """Close the duplicate socket that :meth:`abort` uses. Call this after the last request."""
         with self._lock:
             self._close_socket()
 

@@ -57,7 +57,7 @@ class _PluginOutput(NamedTuple):
 
 
 def get_plugin_credentials(user_label: str, settings: Any, cluster: Mapping[str, Any]) -> dict[str, str]:
-    """Get credentials from a credential plugin, reusing a token that it gave another topology in this process.
+    """Run a kubeconfig's credential plugin and return its credentials, or reuse its token if one is cached.
 
     :param user_label: describes the kubeconfig user in messages.
     :param settings: the value of ``exec``.
@@ -82,7 +82,7 @@ def get_plugin_credentials(user_label: str, settings: Any, cluster: Mapping[str,
         if refusal := why_plugin_is_not_allowed(argv[0]):
             raise _CredentialPluginError(refusal)
         if get_string(settings, "interactiveMode", what) == "Always":
-            raise _CredentialPluginError("it needs a terminal (interactiveMode: Always), but none is available")
+            raise _CredentialPluginError("the plugin needs a terminal (interactiveMode: Always), but none is available")
         return _run_plugin_or_reuse_token(
             repr((argv, plugin_env, info, cluster.get("server"))), run_and_parse_plugin
         ).user
@@ -148,7 +148,7 @@ def _read_ca_data(cluster: Mapping[str, Any]) -> Optional[str]:
             return base64.b64encode(file.read(_MAX_BYTES)).decode()
     except OSError as error:
         raise MalformedKubeconfigError(
-            f"{path!r}, its certificate-authority, can't be read: {error.strerror}"
+            f"the cluster's certificate-authority {path!r} can't be read: {error.strerror}"
         ) from None
 
 
@@ -160,9 +160,7 @@ def _find_executable(command: str, settings: Mapping[str, Any]) -> str:
     if not executable:
         hint = settings.get("installHint")
         advice = f"; {truncate_to_one_line(hint)}" if isinstance(hint, str) else ""
-        raise _CredentialPluginError(
-            f"{command!r} is not on the PATH, which is {truncate_to_one_line(path)!r} here{advice}"
-        )
+        raise _CredentialPluginError(f"{command!r} is not on the PATH ({truncate_to_one_line(path)!r}){advice}")
     return executable
 
 
@@ -280,7 +278,7 @@ class Credentials(NamedTuple):
 
 
 class _PluginRun(NamedTuple):
-    """One run of a credential plugin. ``began`` is its start on ``time.monotonic``."""
+    """One execution of a credential plugin: its start time (``time.monotonic``) and its future result."""
 
     began: float
     answer: Future[Credentials]

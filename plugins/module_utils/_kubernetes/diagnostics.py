@@ -32,7 +32,7 @@ _CLIENT_CERTIFICATE_ALERT = re.compile(
 
 
 def http_error_advice(connection: ApiConnection, status: int, body: bytes) -> Optional[str]:
-    """Return advice for an HTTP error response, or None if the advice depends on the request."""
+    """Return troubleshooting advice for an HTTP error, or None if the caller must supply request-specific advice."""
     text = body.decode("utf-8", "replace").replace('\\"', '"')
     if status == 401:
         return _unauthorized_advice(connection)
@@ -83,7 +83,9 @@ def _client_certificate_advice(connection: ApiConnection) -> Optional[str]:
 
 
 def read_certificate(path: str) -> tuple[str, datetime, datetime]:
-    """Return the subject, such as ``CN=admin, O=system:masters``, and the validity of a PEM file's first certificate.
+    """Return the subject, start date and expiry date of the first certificate in a PEM file.
+
+    The subject has the form ``CN=admin, O=system:masters``.
 
     :raises ValueError: the file contains no readable certificate.
     """
@@ -104,7 +106,7 @@ def read_certificate(path: str) -> tuple[str, datetime, datetime]:
 
 
 def not_found_advice(connection: ApiConnection) -> str:
-    """Return the advice for a 404."""
+    """Return advice for an HTTP 404 from the API server: check the path in the server's URL."""
     path = urlsplit(connection.host).path
     if path:
         return f"check that {path!r}, the path in {_HOST_OPTION}, is the root of the API"
@@ -126,7 +128,7 @@ def tls_advice(connection: ApiConnection, error: BaseException) -> str:
             _client_certificate_advice(connection)
             or f"the server closed the connection during the handshake: check that {_HOST_OPTION} is the API server"
         )
-    return "check config.ca_cert (or the kubeconfig's certificates) and the name in config.host"
+    return "check config.ca_cert (or the kubeconfig's certificates) and the host name in config.host"
 
 
 def disconnect_advice(connection: ApiConnection, error: BaseException) -> str:
@@ -170,6 +172,6 @@ def sanitize_server_message(connection: ApiConnection, message: Any) -> str:
 
 
 def root_cause(error: BaseException) -> BaseException:
-    """Return the innermost error: urllib3 wraps the useful one in others that repeat the URL."""
+    """Return the innermost exception of a urllib3 error. The outer exceptions only repeat the URL."""
     inner = error.__cause__ or next((arg for arg in error.args if isinstance(arg, BaseException)), None)
     return root_cause(inner) if inner is not None else error

@@ -102,7 +102,9 @@ def _validated_proxy_url(cluster: Mapping[str, Any]) -> str:
     proxy = get_string(cluster, "proxy-url", "its cluster")
     if proxy and not _PROXY_URL.fullmatch(proxy):
         shown = "(not shown)" if "@" in proxy else repr(proxy)
-        raise MalformedKubeconfigError(f"the proxy-url {shown} of its cluster is not an http, https or socks5 URL")
+        raise MalformedKubeconfigError(
+            f"the proxy-url {shown} of the selected cluster is not an http, https or socks5 URL"
+        )
     return re.sub("^socks5:", "socks5h:", proxy)
 
 

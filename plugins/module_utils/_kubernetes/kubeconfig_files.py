@@ -166,14 +166,14 @@ def _entries_by_name(items: Any, kind: str, key: str, base: str) -> Entries:
     if items is None:
         return {}
     if not isinstance(items, list) or not all(isinstance(item, dict) for item in items):
-        raise MalformedKubeconfigError(f"its {kind!r} are not a list of entries with a name")
+        raise MalformedKubeconfigError(f"the key {kind!r} is not a list of named entries")
     entries: dict[str, Optional[Mapping[str, Any]]] = {}
     for item in items:
         name, entry = get_string(item, "name", f"one of the {kind}"), item.get(key) or {}
         if not name:
-            raise MalformedKubeconfigError(f"one of its {kind} has no name")
+            raise MalformedKubeconfigError(f"one of the file's {kind} has no name")
         if name in entries:
-            raise MalformedKubeconfigError(f"two of its {kind} have the name {name!r}")
+            raise MalformedKubeconfigError(f"two of the file's {kind} have the name {name!r}")
         if not isinstance(entry, dict):
             raise MalformedKubeconfigError(f"{key} {name!r} is not a mapping")
         entries[name] = _normalize_entry(entry, base, f"{key} {name!r}") if key in item else None
@@ -219,8 +219,8 @@ def _resolve_context(source: KubeconfigSource, name: str, merged: Mapping[str, E
 
 def _require_entry(merged: Mapping[str, Entries], kind: str, name: str, what: str) -> Mapping[str, Any]:
     if name not in merged[kind]:
-        raise MalformedKubeconfigError(f"{what} names {name!r}, which is not in its {kind}")
+        raise MalformedKubeconfigError(f"{what} refers to {name!r}, which is not among the kubeconfig's {kind}")
     entry = merged[kind][name]
     if entry is None:
-        raise MalformedKubeconfigError(f"{name!r} in its {kind} has no {_KINDS[kind]!r}")
+        raise MalformedKubeconfigError(f"the entry {name!r} under {kind!r} has no key {_KINDS[kind]!r}")
     return entry

@@ -43,7 +43,10 @@ def _why_policy_denies_plugin(command: str, preferences: Mapping[str, Any]) -> O
     entries = preferences.get("credentialPluginAllowlist")
     if policy != "Allowlist":
         if entries is not None:
-            return "it has a credentialPluginAllowlist, which is valid only if its credentialPluginPolicy is Allowlist"
+            return (
+                "the file has a credentialPluginAllowlist, which is valid only if its credentialPluginPolicy is "
+                "Allowlist"
+            )
         return None if policy == "AllowAll" else f"its credentialPluginPolicy is {str(policy)[:40]}"
     program = shutil.which(command)
     for entry in entries if isinstance(entries, list) else ():

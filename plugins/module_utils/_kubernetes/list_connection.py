@@ -51,7 +51,7 @@ class ListConnection:
         return time.monotonic() - self._created_at >= LIFETIME
 
     def bind_api_connection(self, api: ApiConnection) -> ApiConnection:
-        """Return a copy of ``api`` that sends its requests, with its own token and headers, over this connection."""
+        """Return a copy of ``api`` that keeps its token and headers but sends its requests over this connection."""
         return replace(api, pool=self._manager)
 
     def close(self) -> None:
@@ -163,5 +163,5 @@ def borrow_list_connection(api: ApiConnection) -> Iterator[ListConnection]:
 
 
 def _connection_sharing_key(api: ApiConnection) -> tuple[Any, ...]:
-    """Return the key under which a connection may be shared: server, proxy, trusted CAs and client certificate."""
+    """Return the settings that must match for requests to share a connection: server, proxy and TLS certificates."""
     return api.host, getattr(api.pool, "proxy", None), api.configuration.proxy, api.tls_identity

@@ -155,7 +155,9 @@ def _read_pages(
             items, token = read_page(listing, answer, parse_list_page)
             if next_page and token != peeked_token:
                 raise ApiError(
-                    f"{listing.describe()}: a page has two continue tokens; check whether config.host is a proxy", 200
+                    f"{listing.describe()}: a page of the response has two different continue tokens; check that "
+                    "config.host is the API server and not a proxy",
+                    200,
                 )
             results.append(take(items))
             del answer, items  # free them before the next page is read
@@ -164,8 +166,8 @@ def _read_pages(
         else:
             raise ApiError(f"{listing.describe()}: more than {MAX_PAGES} pages; increase config.page_size", 200)
     raise ApiError(
-        f"{listing.describe()}: the list expired {MAX_RESTARTS + 1} times in a row before its last page was read (410 "
-        "Gone); increase config.page_size",
+        f"{listing.describe()}: the continue token expired {MAX_RESTARTS + 1} times in a row before the last page was "
+        "read (410 Gone); increase config.page_size",
         _HTTP_GONE,
     )
 
@@ -193,7 +195,7 @@ def parse_retry_after(headers: Mapping[str, str]) -> float:
 
 
 def retry_delay(status: int, headers: Mapping[str, str]) -> Optional[float]:
-    """Return the seconds after which to repeat a request: for a 429 or a 5xx with ``Retry-After``, otherwise None."""
+    """Return the ``Retry-After`` seconds of a 429 or 5xx response, or None if the request should not be retried."""
     if (status == 429 or status >= 500) and _RETRY_AFTER_SECONDS.fullmatch(headers.get("Retry-After") or ""):
         return parse_retry_after(headers)
     return None

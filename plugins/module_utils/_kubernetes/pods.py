@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds the pod that a node runs in, for nodes that discovery does not list."""
+"""Finds the pod of a cluster member from its node name, for members that the discovery does not list."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ class Pod:
 
 @dataclass(frozen=True)
 class PodNameHints:
-    """The facts about a pod that a node name reveals: the pod's name or IP address, and sometimes its namespace."""
+    """The pod details parsed from a node name: the pod's name or IP address, and sometimes its namespace."""
 
     ip: Optional[str] = None
     pod_name: Optional[str] = None

@@ -298,7 +298,7 @@ class PortForward:
 
 
 class _SocketWithCloseCallback(socket.socket):
-    """A socket that calls back when it is closed."""
+    """A socket that calls ``on_close`` when it is closed."""
 
     def __init__(self, sock: socket.socket, on_close: Callable[[], None]) -> None:
         super().__init__(sock.family, sock.type, sock.proto, sock.detach())

@@ -82,10 +82,10 @@ def peek_continue_token(body: bytes) -> str:
 
 
 def drop_unused_fields(decoded: dict[str, Any]) -> dict[str, Any]:
-    """Delete the large lists that discovery does not use from a decoded JSON object, to save memory.
+    """Delete large unused fields, such as ``managedFields``, from a decoded Kubernetes object to save memory.
 
-    This function is a JSON ``object_hook``, so it sees every nested object. Only lists are deleted, which protects a
-    label with the same key.
+    This function is a JSON ``object_hook``, so it is called for every nested object. A field is deleted only if its
+    value is a list, so that a label with the same name is kept.
     """
     if decoded and not _UNUSED_FIELDS.isdisjoint(decoded):  # managedFields is mostly empty objects
         for key in _UNUSED_FIELDS:

@@ -141,7 +141,7 @@ class _SharedWatch:
 
 
 def _build_combined_label_selectors(labels: Sequence[str], watched: AbstractSet[LabelValues]) -> Iterator[str]:
-    """Yield label selectors that together match every subscriber's labels, and possibly other objects too."""
+    """Combine the topologies' labels into a few ``key in (...)`` selectors, which may also match other objects."""
     ordered = sorted(watched)
     for start in range(0, len(ordered), _MAX_TOPOLOGIES):
         yield from _split_long_selector(labels, ordered[start : start + _MAX_TOPOLOGIES])
@@ -180,7 +180,7 @@ _registry = _WatchRegistry()
 
 @contextmanager
 def share_watches() -> Iterator[None]:
-    """Share watches among all threads in this context, where their selectors allow it."""
+    """Within this context manager, let topologies that select by the same label keys share one Kubernetes watch."""
     began: Future[tuple[asyncio.AbstractEventLoop, asyncio.Event]] = Future()
 
     async def wait_until_stopped() -> None:
@@ -202,7 +202,7 @@ def share_watches() -> Iterator[None]:
 async def watch_list(
     config: Mapping[str, Any], listing: ListRequest, changed: Callback, reporter: ErrorListener
 ) -> None:
-    """Watch one list until cancelled: through a shared watch if possible, otherwise through a watch of its own."""
+    """Watch a Kubernetes resource until cancelled, sharing the watch with other topologies if possible."""
     selected = _parse_equality_selector(listing.label_selector or "")
     if not _registry.loop or not selected or listing.field_selector:
         return await Watch(config, listing, lambda _values: changed(), reporter).run()

@@ -103,7 +103,7 @@ class Backoff:
     """
 
     def __init__(self, random: Callable[[], float]) -> None:
-        """Start at the shortest delay. ``random`` returns a number from 0 to 1."""
+        """Start the backoff at its shortest delay. ``random`` supplies the jitter, as a number from 0 to 1."""
         self._random = random
         self.reset()
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The TLS context, the proxy and the connection pool for an API server, for lists, watches and port-forwards."""
+"""Creates the TLS context, proxy settings and connection pool for all requests to a Kubernetes API server."""
 
 from __future__ import annotations
 
@@ -131,7 +131,7 @@ def create_pool(configuration: Any, tls: Optional[ssl.SSLContext]) -> Any:
 
 
 def _normalize_proxy(configuration: Any) -> None:
-    """Add the scheme where the proxy's URL lacks it, and move its credentials into a header: urllib3 does neither."""
+    """Prepare the proxy URL for urllib3: add ``http://`` if it has no scheme, and put its credentials in a header."""
     import urllib3
 
     if "://" not in configuration.proxy:

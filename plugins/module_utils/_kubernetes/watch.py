@@ -77,9 +77,9 @@ class WatchErrorReporter:
 
 
 class Watch:
-    """A watch on one list that reconnects by itself.
+    """A Kubernetes watch that reconnects automatically.
 
-    The start of the watch is reported as a change, so that the caller discovers the list's current content.
+    ``changed`` is also called when the watch starts, so that the caller reads the objects that already exist.
 
     :param changed: called with the label values of the changed objects, or an empty set if anything may have changed.
     :param labels: the keys of the labels whose values are passed to ``changed``.

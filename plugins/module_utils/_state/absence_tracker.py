@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Tracks across runs which members the source does not list, and since when."""
+"""Tracks, across runs, how long each cluster member has been missing from the discovery source."""
 
 from __future__ import annotations
 
@@ -23,7 +23,10 @@ from .store import StateStore
 
 
 class AbsenceTracker:
-    """Stores the topology's poll history in the state file. ``caches`` detects cached answers from their TTLs."""
+    """Records each poll of the discovery source in the state file, to measure how long members have been missing.
+
+    ``caches`` uses TTLs to detect DNS answers that came from a cache.
+    """
 
     def __init__(self, store: StateStore, topology: Topology) -> None:
         self.caches = CachedDnsAnswerDetector()
@@ -35,7 +38,7 @@ class AbsenceTracker:
         self._last_discovery_counted = False
 
     def record_discovery(self, discovery: Discovery, attempt: int = 0) -> None:
-        """Record a discovery, even a failed one, and update the stored list of nodes that this topology claims.
+        """Record a discovery, even a failed one, and update the nodes that other topologies must not prune.
 
         :param attempt: 0 for a round's first discovery, and higher for the repeated discoveries that confirm a removal.
         """
@@ -62,7 +65,10 @@ class AbsenceTracker:
         self._last_discovery_counted = self._store.state.polls.last == now.seconds
 
     def _record_discovery_as_poll(self, discovery: Discovery, state: State, now: float) -> bool:
-        """Add a discovery to the poll history if it is reliable. Return True if it can show that a node is absent."""
+        """Add a discovery to the poll history if it is reliable.
+
+        :returns: True if the nodes that the discovery omits may be counted as absent.
+        """
         self.caches.record_answers(state.longest.values())
         state.longest = dict(self.caches.longest)
         absences = self._absence_counter(state)
@@ -85,7 +91,7 @@ class AbsenceTracker:
             )
 
     def absence_evidence(self, claimed: Mapping[str, str]) -> AbsenceEvidence:
-        """Return how long each member has been missing from the source, and which nodes other topologies claim."""
+        """Return how long each member has been missing from the source, and which nodes other topologies still list."""
         store, now = self._store, self._store.clock()
         absence = replace(
             self._absence_counter(store.state).build_absence_evidence(now.seconds),
@@ -95,12 +101,13 @@ class AbsenceTracker:
         if store.file:
             return replace(absence, clock=lambda ago: format_utc(now.wall - ago))
         problem = (
-            f"the removal cannot be recorded, so it is postponed until this problem is fixed: {store.file_problem}"
+            "the removal cannot be recorded in the state file, so it is postponed until this problem is fixed: "
+            f"{store.file_problem}"
         )
         return replace(absence, state_problem=problem if store.file_problem else "")
 
     def missing_since(self, observation: Observation) -> dict[str, str]:
-        """Return when each member disappeared from the source, even if the source used another name for it."""
+        """Return the time at which each missing member disappeared from the discovery source, by member name."""
         now, state = self._store.clock(), self._store.state
         absences = {
             name: state.polls.missing.get(observation.name_in_source(name, state.known)) for name in observation.members

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The nodes that each topology claims, so that no other topology in the same state directory prunes them."""
+"""Stops a topology from pruning nodes that another topology in the same state directory still lists.
+
+Each topology stores the nodes that its discovery source lists. These are the nodes that it "claims".
+"""
 
 from __future__ import annotations
 
@@ -29,18 +32,18 @@ _MAX_UNLISTED = 4096
 _INDEX_LIFETIME = 5.0
 _UNREADABLE_STATE_MESSAGE = (
     "the state file in {} (option memory) is damaged or from a newer selfheal.cluster, so nodes that may belong to "
-    "that file's topology are not pruned. This clears after a day, or when a run of that topology rewrites the file. "
-    "If that topology no longer exists, delete the directory"
+    "that file's topology are not pruned. Pruning resumes after a day, or when a run of that topology rewrites the "
+    "file. If that topology no longer exists, delete the directory"
 )
 _TRANSIENT_ERRORS = (errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.EIO, errno.ESTALE)
 """Errors that can appear in the middle of a run, and do not mean that the state directory is absent."""
 
 
 class NodeListedByOtherTopology(NamedTuple):
-    """A node that another topology claims, and that this topology therefore must not prune.
+    """A node that this topology must not prune, because another topology's discovery source lists it.
 
-    ``topology``: the name of the claiming topology, or empty if it is unknown.
-    ``problem``: a warning about that topology's state file.
+    ``topology``: the name of the other topology, or empty if it is unknown.
+    ``problem``: a warning if that topology's state file cannot be read.
     """
 
     node: str
@@ -52,10 +55,9 @@ ReadClaims = Callable[[str, AbstractSet[str], AbstractSet[str], ClockReading], I
 
 
 class OtherTopologyNodeFinder:
-    """Finds out which of the members that this topology would prune are claimed by other topologies.
+    """Checks whether other topologies still list the members that this topology is about to prune.
 
-    ``found``: the topology that claims each node as of the last :meth:`refresh_nodes_listed_by_other_topologies`,
-    or "" if it is unknown.
+    ``found``: the result of the last check. It maps each such node to the name of the other topology ("" if unknown).
     """
 
     def __init__(
@@ -70,7 +72,7 @@ class OtherTopologyNodeFinder:
     def refresh_nodes_listed_by_other_topologies(
         self, names: AbstractSet[str], members: AbstractSet[str], exact: bool
     ) -> None:
-        """Determine which of these nodes other topologies claim.
+        """Check which of these nodes are listed by other topologies, and store the result in ``found``.
 
         :param exact: whether to read all state files instead of a cached index. The index can be a few seconds old, so
             this must be True before a prune.
@@ -86,10 +88,10 @@ class OtherTopologyNodeFinder:
 def record_nodes_listed_by_this_topology(
     state: State, discovery: Discovery, policy: Policy, gap: Optional[float], cross_checked: bool
 ) -> None:
-    """Update the nodes that this topology claims, which other topologies must not prune.
+    """Update this topology's stored node list. Other topologies must not prune the nodes on that list.
 
-    Every node that the source lists is claimed. A node that disappears from the source stays claimed until it has been
-    absent long enough to be pruned.
+    The list has every node that the discovery source lists. A node that disappears from the source stays on the list
+    until it has been absent long enough to be pruned.
 
     :param gap: the seconds since the previous poll, or None if this discovery is too unreliable to show that a node is
         absent.
@@ -115,11 +117,11 @@ def record_nodes_listed_by_this_topology(
 def read_nodes_listed_by_other_topologies(
     folder: str, names: AbstractSet[str], members: AbstractSet[str], now: ClockReading
 ) -> Iterator[NodeListedByOtherTopology]:
-    """Yield the claims of other topologies of the same cluster on these nodes.
+    """Read the other topologies' state files, and yield each of these nodes that they list for the same cluster.
 
     Unrelated clusters may have nodes of the same name. Another topology therefore counts as the same cluster only if it
     knows at least two of this cluster's members, and their addresses do not conflict. An unreadable state file that may
-    mention any of the nodes is assumed to claim them all.
+    mention any of the nodes is assumed to list them all.
 
     :param members: all members of the cluster.
     """
@@ -173,7 +175,7 @@ def _read_own_state(folder: str, now: ClockReading) -> State:
 
 
 def _is_old_state_of_same_topology(own: State, other: State, now: ClockReading) -> bool:
-    """Return True if ``other`` is a leftover of this topology, from before its source, driver or scope was edited.
+    """Return True if ``other`` is this topology's own old state, from before its source, driver or scope was edited.
 
     It must have the same topology name and mostly the same nodes. Its last run must also be more than an hour ago, and
     before this topology's first run. The name alone is not enough, because two inventories may use the same name.
@@ -204,7 +206,7 @@ def _may_other_topology_list_nodes(folder: str, names: AbstractSet[str]) -> bool
 
 
 class _TopologiesByNodeCache:
-    """A cache, shared within one process, that maps each node to the state directories of the topologies claiming it.
+    """A per-process cache that maps each node name to the state directories of the topologies that list the node.
 
     Without the cache, every topology with a member to prune would read the state files of all other topologies.
     """
@@ -225,9 +227,9 @@ class _TopologiesByNodeCache:
 
 
 def _read_topologies_by_listed_node(directory: str) -> Optional[dict[str, set[str]]]:
-    """Map each node to the topologies that claim it, by reading all state files.
+    """Read all state files, and map each node name to the topologies that list the node.
 
-    Return None if the file of an active topology is unreadable, because that topology may claim any node.
+    Return None if the file of an active topology is unreadable, because that topology may list any node.
     """
     now = moment.now()
     claimants: dict[str, set[str]] = {}

@@ -36,17 +36,17 @@ class ClockReading(NamedTuple):
 
 
 def format_utc(wall: float) -> str:
-    """Format seconds since 1970 for a message."""
+    """Format a Unix time as ``YYYY-MM-DD HH:MM UTC``, for messages."""
     return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(wall))
 
 
 def iso_time(wall: float) -> str:
-    """Format seconds since 1970 for a result."""
+    """Format a Unix time as an ISO 8601 timestamp, for module results."""
     return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(wall))
 
 
 def now() -> ClockReading:
-    """Return the current moment, using the event loop's clock if a loop is running."""
+    """Read the monotonic clock and the wall clock. If an event loop is running, its clock is the monotonic one."""
     try:
         seconds = asyncio.get_running_loop().time()
     except RuntimeError:

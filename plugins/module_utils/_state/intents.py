@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Stores the pending membership change and the members' IDs and names, for a cluster with a member table."""
+"""Stores the membership change in progress, and the members' IDs and names, for clusters such as etcd."""
 
 from __future__ import annotations
 
@@ -25,12 +25,12 @@ class MembershipChangeState:
 
     @property
     def added_members(self) -> AbstractSet[str]:
-        """The IDs of the members that a run added and that have not started yet."""
+        """The IDs of the members that this collection added to the cluster and that have not started yet."""
         return self._store.state.added_members
 
     @property
     def source_names_by_member_id(self) -> Mapping[str, str]:
-        """The name under which the source lists or listed each member, by member id."""
+        """A mapping from each member's ID to its current or last known name in the discovery source."""
         return self._store.state.known
 
     @property
@@ -38,10 +38,10 @@ class MembershipChangeState:
         return self._store.state.intent is not None
 
     def record_member_names(self, table: MemberTable, desired: AbstractSet[str]) -> None:
-        """Store the name under which the source lists each member, for use after the source stops listing the member.
+        """Store each member's name in the discovery source, for use after the source stops listing the member.
 
-        The source's name for a member may differ from the member's own. A stored name is discarded once the source uses
-        it for another server.
+        This name may differ from the member's name in the cluster. A stored name is discarded once the source uses it
+        for another server.
         """
         self._ids = {entry.name: entry.id for entry in table.entries}
         before = self.source_names_by_member_id
@@ -57,7 +57,7 @@ class MembershipChangeState:
     def record_added_members(
         self, table: Optional[MemberTable], is_added: Callable[[MemberEntry], bool], clear_pending_change: bool
     ) -> None:
-        """Store the IDs of the members that a run added and that have not started yet.
+        """Store the IDs of the members that this collection added to the cluster and that have not started yet.
 
         :param is_added: returns True for a member that was just added.
         :param clear_pending_change: whether to delete the record of the pending change in the same write. If the run
@@ -92,14 +92,14 @@ class MembershipChangeState:
         if not intent or self._is_overridden or is_request_over(intent.asked_id or intent.asked):
             return None
         return (
-            f"the {intent.verb} of {intent.node}, sent to {intent.asked} at "
+            f"the request to {intent.verb} {intent.node}, sent to {intent.asked} at "
             f"{format_utc(self._store.clock().to_unix_time(intent.at))}, may still take effect. No other change is "
             f"made until {intent.asked} responds or is known to be dead. If you have checked the outcome yourself, "
             f"run the module membership once with memory_settle: true"
         )
 
     def clear_pending_change_if_over(self, is_request_over: IsRequestOver, table: Optional[MemberTable]) -> None:
-        """Delete the record of a pending change once the change is over, and record any member that the change added.
+        """Delete the record of a pending membership change that has finished, and store the ID of any member it added.
 
         The caller must hold the cluster lock. Otherwise the record may belong to a change that another run is about to
         make.
@@ -112,7 +112,10 @@ class MembershipChangeState:
             )
 
     def declare_pending_change_over(self, for_later_runs: bool) -> None:
-        """Accept the operator's statement that the pending change is over (``memory_settle``)."""
+        """Stop waiting for the pending membership change, because the operator confirmed that it has finished.
+
+        The operator confirms this with the option ``memory_settle``.
+        """
         if for_later_runs:
             self.clear_pending_change()
         self._is_overridden = True

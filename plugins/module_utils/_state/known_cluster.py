@@ -32,10 +32,10 @@ class ClusterIdentity:
         if self._allows_new or not known or not table or table.cluster_id is None or _is_same_cluster(known, table):
             return None
         return (
-            f"earlier runs saw the cluster of {abbreviate_names(known.members.values())}, but the source now leads to "
-            f"a new or different cluster, on {abbreviate_names(table.by_name)}. The old members may have the only copy"
-            " of the data. Add an old member that still has its disk to the source, and start that member. To give up"
-            " the old cluster, run once with policy.allow_new_cluster: true"
+            f"earlier runs saw a cluster with the members {abbreviate_names(known.members.values())}, but discovery "
+            f"now finds a new or different cluster, on {abbreviate_names(table.by_name)}. The old members may have "
+            "the only copy of the data. Add an old member that still has its disk to the source, and start that "
+            "member. To give up the old cluster, run once with policy.allow_new_cluster: true"
         )
 
     def record_cluster(self, table: Optional[MemberTable], may_replace: bool) -> None:
@@ -59,7 +59,7 @@ class ClusterIdentity:
             self._store.update(lambda state: setattr(state, "cluster", seen))
 
     def record_removal(self, names: AbstractSet[str]) -> None:
-        """Delete pruned members from the stored identity of the cluster.
+        """Remove pruned members from the member list that is stored to recognise the cluster in later runs.
 
         Without a cluster ID, a one-node cluster is recognised only if its member list equals the stored list. Leftover
         entries would make a cluster that shrank to one node look like a different cluster.

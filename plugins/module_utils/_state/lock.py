@@ -20,13 +20,15 @@ _MAX_BYTES = 4096
 
 
 class ClusterLock:
-    """A file lock that is released when its process exits. The file identifies the holder.
+    """A file lock that lets one run at a time change the cluster. It is released when the process exits.
 
-    ``was_contended``: whether another run held the lock, and so may have changed the cluster, between this run reading
-    the cluster and acquiring the lock.
+    The lock file identifies the process that holds the lock.
+
+    ``was_contended``: True if another run held the lock after this run read the cluster. The cluster may then have
+    changed.
 
     :param folder: the topology's own directory. Without one there is no file, and acquiring always succeeds.
-    :param began: when this run began, as shown to the runs that wait.
+    :param began: this run's start time, which is shown to other runs that wait for the lock.
     """
 
     def __init__(self, folder: Optional[str], began: str) -> None:
@@ -37,9 +39,9 @@ class ClusterLock:
         self.was_contended = False
 
     def note_last_acquired_time(self) -> None:
-        """Note when any run last acquired the lock. Call this before reading the cluster.
+        """Save the time at which the lock was last acquired by any run. Call this before reading the cluster.
 
-        :meth:`acquire` uses the time to detect that another run may have changed the cluster since.
+        If the time differs when :meth:`acquire` gets the lock, another run may have changed the cluster in between.
         """
         self.was_contended = False
         with contextlib.suppress(StateError):  # acquire() reports it

@@ -73,7 +73,7 @@ class MaintenanceRecords:
 
 
 def source_names_in_maintenance(state: State, now: float) -> frozenset[str]:
-    """Return the members that are in maintenance at the given Unix time, named as the source lists them."""
+    """Return the discovery source's names for the members that are in maintenance at the given Unix time."""
     return frozenset(state.known.get(one.id, name) for name, one in state.maintenance.items() if one.until > now)
 
 

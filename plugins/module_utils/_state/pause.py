@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The pause of a topology: set by the option ``paused_until``, or stored by the module ``membership_pause``."""
+"""Pauses membership changes for a topology, through the option ``paused_until`` or the module ``membership_pause``."""
 
 from __future__ import annotations
 
@@ -43,5 +43,8 @@ class PauseSwitch:
         if not self._store.file:
             raise StateError(
                 self._store.file_problem
-                or "this topology has no state directory to store a pause in. Give it a name, or set the option memory"
+                or (
+                    "this topology has no state directory to store a pause in. Give the topology a name, or set the "
+                    "option memory"
+                )
             )

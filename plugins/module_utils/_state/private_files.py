@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Files that only their owner can read: atomic replacement, and locks that end with the holding process."""
+"""Helpers to create, atomically replace and lock files that only their owner can read."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The recent prunes of all runs, which count towards ``policy.max_prune``."""
+"""Counts the nodes that any run has pruned recently, to enforce ``policy.max_prune`` across runs."""
 
 from __future__ import annotations
 

@@ -36,7 +36,7 @@ class Replay:
         self._end: Optional[Exception] = None
 
     def make_later_state_access_fail(self, error: Exception) -> None:
-        """Make all further state reads and writes raise ``error``. Used when the run stops for an Ansible task."""
+        """Make all further state reads and writes raise ``error``, once the run has stopped for an Ansible task."""
         self._end = error
 
     def run_once_and_cache(self, access_once: Callable[[], T]) -> T:

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The history of earlier runs: the last verdict, the nodes that left, and one line per change in ``changes.jsonl``."""
+"""Stores the history of earlier runs: the last verdict, the nodes that left the cluster, and a log of changes.
+
+The log is the file ``changes.jsonl``, with one line per change.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +35,7 @@ class RunLog:
 
     @property
     def verdict(self) -> Optional[str]:
-        """The verdict of the last run that was allowed to change the cluster."""
+        """The cluster's health verdict from the last run that was not read-only."""
         last = self._store.state.verdict
         return last.word if last else None
 
@@ -41,7 +44,7 @@ class RunLog:
         return None if changed is None else iso_time(self._store.clock().to_unix_time(changed))
 
     def departure_times(self, names: AbstractSet[str]) -> dict[str, str]:
-        """Return when each of these nodes left the cluster, if it did and the source has not listed it since."""
+        """Return when each of these nodes left the cluster. Nodes that were discovered again since then are omitted."""
         now = self._store.clock()
         return {name: format_utc(now.to_unix_time(at)) for name, at in self._store.state.left.items() if name in names}
 
@@ -87,7 +90,7 @@ def _read_changes(lines: Sequence[bytes]) -> Iterator[PastChange]:
 
 
 def _append_events(folder: str, events: Sequence[RunEvent]) -> None:
-    """Append the events, each with the time and the process that made them.
+    """Append membership events to ``changes.jsonl``, each with the current time, PID and host name.
 
     :raises OSError: the file cannot be written.
     """

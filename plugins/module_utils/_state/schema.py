@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The state of a topology, and its encoding in the state file (pure).
+"""Defines the state that is stored for a topology, and converts it to and from the state file's JSON. Does no I/O.
 
-The file is a JSON object. ``saved`` is the moment at which it was written. Other times are stored as seconds before
-that moment, so they do not depend on a correct wall clock. A file with a newer ``version`` is rejected.
+The key ``saved`` is the time at which the file was written. Other times are stored as seconds before ``saved``, so they
+do not depend on a correct wall clock. A file with a newer ``version`` is rejected.
 """
 
 from __future__ import annotations
@@ -55,10 +55,11 @@ class MaintenanceRecord(NamedTuple):
 
 
 class PendingChange(NamedTuple):
-    """A change to a member table that was started and may still take effect.
+    """A request to add or remove a member that was sent to the cluster and may still take effect.
 
-    ``node`` and ``address`` identify the node being changed. ``asked`` and ``asked_id`` identify the member that
-    received the request, at the time ``at``.
+    ``node`` and ``address``: the node to add or remove.
+    ``asked`` and ``asked_id``: the name and ID of the member that received the request.
+    ``at``: when the request was sent.
     """
 
     verb: str
@@ -70,14 +71,14 @@ class PendingChange(NamedTuple):
 
 
 class AbsenceCount(NamedTuple):
-    """How many consecutive polls have omitted a node, and the seconds counted towards its absence."""
+    """How long a node has been missing from the discovery source, in consecutive polls and in seconds."""
 
     polls: int = 0
     seconds: float = 0.0
 
 
 class LastVerdict(NamedTuple):
-    """The verdict of the last run that was allowed to change the cluster, and its time."""
+    """The cluster's health verdict from the last run that was not read-only, and the time of that run."""
 
     word: str
     at: float
@@ -132,7 +133,10 @@ class State:
     maintenance: Dict[str, MaintenanceRecord] = field(default_factory=dict)
 
     def reset_polls(self) -> None:
-        """Reset all absence timers, but keep any evidence that the source's answers list only some of its nodes."""
+        """Discard the poll history, which restarts the absence timer of every missing member.
+
+        Evidence that the source returns only a subset of its nodes in each answer is kept.
+        """
         self.polls = PollHistory(sampled_until=self.polls.sampled_until, proof=self.polls.proof)
         self.unlisted = {}
 

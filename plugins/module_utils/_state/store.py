@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The state file of a topology, and the store that keeps the state in memory while the file is unusable."""
+"""Reads and writes a topology's state file, and falls back to in-memory state while the file is unusable."""
 
 from __future__ import annotations
 
@@ -17,7 +17,8 @@ from .schema import DamagedStateError, NewerVersionError, State, decode_state, e
 _FILE_NAME = "state.json"
 _MAX_BYTES = 64 * 1024 * 1024
 _UNUSABLE_CONSEQUENCE = (
-    "Until this is fixed, other runs do not see what this run does, and absence counts restart from zero"
+    "Until this is fixed, this run's state is not shared with other runs, and the absence timers of missing members "
+    "restart from zero"
 )
 _OUTDATED_MTIME = 0
 """The mtime that marks a state file as outdated after a failed write. It can be set even on a full disk."""
@@ -39,7 +40,7 @@ def was_state_file_written_within(seconds: float, folder: str, now: ClockReading
 
 
 class StateFile:
-    """The file ``state.json`` in a topology's directory. ``warn`` receives the problems that are not raised."""
+    """The file ``state.json`` in a topology's directory. Non-fatal problems are reported through ``warn``."""
 
     def __init__(self, folder: str, topology: str, warn: Callable[[str], None]) -> None:
         self.folder = folder
@@ -65,8 +66,8 @@ class StateFile:
             state = decode_state(content, now)
         except DamagedStateError:
             self._warn(
-                f"state file {self._path} (option memory) is damaged. Its content is discarded, and absence counts "
-                "restart from zero"
+                f"state file {self._path} (option memory) is damaged. Its content is discarded, and the absence "
+                "timers of missing members restart from zero"
             )
             return None
         except NewerVersionError as error:
@@ -120,9 +121,9 @@ class StateFile:
 
 
 class StateStore:
-    """The current ``state`` of a topology. Each update goes to the state file if there is a usable one.
+    """Holds a topology's current state, and writes each update to the state file if that file is usable.
 
-    ``file_problem``: why the file could not be used the last time.
+    ``file_problem``: the last error that made the file unusable.
     """
 
     def __init__(
@@ -145,7 +146,7 @@ class StateStore:
         self.file = self._configured_file
 
     def read_latest_state(self) -> Optional[State]:
-        """Return the current content of the state file, if it is readable. Read errors are left for the next update."""
+        """Read the state file again, or return None if that fails. The next update reports the error."""
         try:
             return self._configured_file.read(self.clock()) if self._configured_file else None
         except StateError:

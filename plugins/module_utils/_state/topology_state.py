@@ -30,7 +30,7 @@ log = logging.getLogger(__name__)
 
 
 class StateBackend(NamedTuple):
-    """The functions for all input and output of a topology's state. Tests and replayed runs replace them."""
+    """The clock, file and lock functions that the state uses. Tests and task-file drivers supply their own."""
 
     clock: Callable[[], ClockReading] = now
     file: Callable[[str, str, Callable[[str], None]], StateFile] = StateFile
@@ -72,7 +72,7 @@ class TopologyState:
         return self.store.file.folder if self.store.file else None
 
     def build_state_summary(self, observation: Observation) -> StateSummary:
-        """Return the result key ``memory``."""
+        """Summarize the stored state for the module result's key ``memory``."""
         return {
             "folder": self.folder,
             "missing": self.absence.missing_since(observation),

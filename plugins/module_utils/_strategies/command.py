@@ -61,7 +61,10 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
         raise DiscoveryError(f"{label} {done.failure}" + (f": {message}" if message else ""))
     entries = _parse_output(label, done.stdout)
     # A script that ignores the failure of one of its steps exits with 0, and only that step's message shows it.
-    doubt = f"{label} wrote to standard error, so its list may be incomplete: {message}. Fix or silence the message"
+    doubt = (
+        f"{label} wrote to standard error, so its node list may be incomplete: {message}. Fix the cause, or stop the "
+        "command from writing to standard error"
+    )
     labelled = ((f"entry {number} of the output", entry) for number, entry in enumerate(entries, 1))
     return discovery_from_node_entries(labelled, config, [doubt] if done.stderr.strip() else [])
 
@@ -84,7 +87,7 @@ def _find_program(config: Mapping[str, Any], program: str) -> str:
 
 
 def _parse_output(label: str, output: bytes) -> list[Any]:
-    """Parse the output. Messages do not quote it, since the wrong command may have printed a secret."""
+    """Parse the command's output as a JSON list. Errors never quote the output, because it may contain a secret."""
     if not output.strip():
         raise DiscoveryError(f"{label} printed nothing. It must print a JSON list, which is [] if there are no nodes")
     try:

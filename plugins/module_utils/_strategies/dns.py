@@ -57,7 +57,7 @@ def discovery_from_records(config: Mapping[str, Any], result: QueryResult) -> Di
 def nodes_from_addresses(
     basename: Optional[str], addresses: Iterable[str], prefixes: Prefixes = tuple
 ) -> tuple[list[Node], list[str]]:
-    """Turn addresses into nodes.
+    """Build one node for each usable IP address in a DNS answer.
 
     :param prefixes: a function that looks up the network's NAT64 prefixes. It is called only when needed.
     :returns: the nodes, and the reasons why addresses were skipped. Nodes are sorted by address, IPv4 first. A host

@@ -40,7 +40,10 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
 
 
 def discover_targets(config: Mapping[str, Any], attempt: int, option: str, query: str) -> Discovery:
-    """Query the SRV records of a name and return the discovery. ``option`` is the option to name in messages."""
+    """Query the SRV records of a DNS name, and return a discovery with one node per target host.
+
+    :param option: the option that ``query`` came from, for error messages.
+    """
     result = query_records(config, attempt, option, query, ["SRV"])
     if "SRV" not in result.answers:
         return result.build_discovery([])
@@ -75,8 +78,8 @@ def nodes_from_srv_records(
         records = by_target[target]
         if target == _ROOT:
             left_out.append(
-                "DNS record SRV '.': this target means that there are no nodes, but other SRV records list nodes. "
-                "Remove the record with the target '.'"
+                "DNS record SRV '.': the target '.' means that the service is not available, but other SRV records "
+                "list nodes. Remove the record with the target '.'"
             )
             continue
         host = _choose_letter_case_of_srv_target(records)
@@ -102,7 +105,10 @@ def nodes_from_srv_records(
 
 
 def _choose_letter_case_of_srv_target(records: Sequence[SrvRecord]) -> str:
-    """Choose one spelling of a target, preferring lower case. Case does not distinguish names (RFC 4343)."""
+    """Return the host name that these SRV records point to, preferring lower case if their spellings differ.
+
+    DNS names are case-insensitive (RFC 4343).
+    """
     if len(records) == 1:
         return records[0].target[:-1]
     return min((record.target for record in records), key=str.swapcase)[:-1]

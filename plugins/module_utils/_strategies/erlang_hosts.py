@@ -144,7 +144,7 @@ _DOT = re.compile(r"\.(?=[\x00-\x20%]|\Z)")
 
 
 def parse_hosts_text(text: str) -> list[str]:
-    """Return the distinct hosts in the text of ``.hosts.erlang``. Each is an atom or a string, then a dot.
+    """Parse the text of ``.hosts.erlang`` into distinct host names. Each entry is an Erlang atom or string and a dot.
 
     :raises DiscoveryError: the text is not a list of hosts, or spells one host in two ways, which would duplicate its
         nodes. The message gives the line number but not the content, because a wrong file may contain a secret.

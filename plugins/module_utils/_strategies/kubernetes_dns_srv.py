@@ -1,7 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Strategy ``kubernetes_dns_srv``: the SRV records of a headless service, libcluster's ``Kubernetes.DNSSRV``."""
+"""Strategy ``kubernetes_dns_srv``: discovers nodes from the SRV records of a headless Service.
+
+It corresponds to libcluster's ``Kubernetes.DNSSRV``.
+"""
 
 from __future__ import annotations
 

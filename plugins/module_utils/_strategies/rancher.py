@@ -120,7 +120,7 @@ class _MetadataRequest:
                 return _read_body(response)
 
     def _abort(self) -> None:
-        """Shut down the socket, to unblock the thread if it is still reading."""
+        """Shut down the socket, so that the thread that is reading the HTTP response stops blocking."""
         if self._sock is not None:
             with contextlib.suppress(OSError):
                 self._sock.shutdown(socket.SHUT_RDWR)
@@ -148,7 +148,7 @@ _ATTRIBUTES = ("name", "uuid", "host_uuid", "state", "health_state")
 
 
 def parse_service(basename: Optional[str], service: Any) -> Discovery:
-    """Turn the containers of a service into a discovery.
+    """Build a discovery with one node for each container of a Rancher service that is not stopped.
 
     :param service: the decoded response to ``self/service``.
     :raises DiscoveryError: the response is not a service, or all of its containers are stopped.
@@ -180,7 +180,10 @@ def _deduplicate_nodes(nodes: Sequence[Node]) -> tuple[list[Node], list[str]]:
         same_name.sort(key=lambda node: NODE_STATES.index(node.state))
         not_terminating = sum(node.state != TERMINATING for node in same_name)
         if not_terminating > 1:
-            shared.append(f"{not_terminating} containers have the address of {name!r}, so they would count as one node")
+            shared.append(
+                f"{not_terminating} containers have the same address and node name {name!r}, so they would count as "
+                "one node"
+            )
     return [same_name[0] for same_name in by_name.values()], shared
 
 
@@ -199,7 +202,7 @@ def _service_containers(service: Any) -> list[Mapping[str, Any]]:
     containers = service.get("containers") if isinstance(service, dict) else None
     if not containers:
         # The caller is a container of the service, so a valid list is never empty.
-        raise DiscoveryError("the response is not a service with containers")
+        raise DiscoveryError("the response does not describe a Rancher service with containers")
     if not isinstance(containers, list) or not all(_is_container(container) for container in containers):
         raise DiscoveryError("the response has malformed containers (expected name, state and ips)")
     return containers

@@ -23,7 +23,7 @@ from .kubernetes import strategy as kubernetes
 
 
 class Strategy(Protocol):
-    """The interface of a strategy's module."""
+    """The interface that the Python module of each discovery strategy must provide."""
 
     OPTIONS: StrategyOptions
 

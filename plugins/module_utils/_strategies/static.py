@@ -18,7 +18,7 @@ OPTIONS = StrategyOptions(
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
-    """Parse the listed nodes.
+    """Return the nodes that the option ``config.nodes`` lists.
 
     :raises OptionError: ``nodes`` is not a list, an entry is not a node, or two entries name the same node, even if
         they are spelt differently.
@@ -34,7 +34,9 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
         if place != option:
             first_name = first.name
             again = (
-                "is already" if first_name == node.name else f"is another spelling of {first_name!r}, which is already"
+                "is already listed in"
+                if first_name == node.name
+                else f"is another spelling of {first_name!r}, which is already listed in"
             )
             port = "" if first.port == node.port else ", with another port: list each node once"
             raise OptionError(option, f"{node.name!r} {again} {place}{port}")

@@ -66,7 +66,7 @@ async def query_epmds(hosts: Sequence[str], epmd_port: int, timeout: float) -> l
 def _resolve_node_names(
     nodes: Sequence[Node], pattern: str, answers: Mapping[str, EpmdAnswer]
 ) -> tuple[list[Node], list[str]]:
-    """Complete each node's name with the names in its host's epmd that match the pattern.
+    """Replace each node's placeholder name with the names on its host's epmd that match ``pattern``.
 
     :returns: the named nodes, and a message for each node whose name was not found.
     """
@@ -78,7 +78,10 @@ def _resolve_node_names(
             continue
         host, answer = node.name.partition("@")[2], answers[_node_host(node)]
         if isinstance(answer, str):
-            problems.append(f"the name of {pattern}@{host} is unknown: {answer}. Check the host and config.epmd_port")
+            problems.append(
+                f"cannot query epmd for the node that matches {pattern}@{host}: {answer}. Check the host and "
+                "config.epmd_port"
+            )
             continue
         matching = [
             base

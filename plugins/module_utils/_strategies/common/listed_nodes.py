@@ -41,7 +41,7 @@ def discovery_from_node_entries(
             continue
         first, first_label = seen.setdefault(name_comparison_key(node.name), (node, label))
         if first is not node:
-            reasons.append(f"{first_label} and {label} are both the node {node.name}. List each node once")
+            reasons.append(f"{first_label} and {label} both refer to the node {node.name}. List each node once")
     nodes = [node for node, _label in seen.values()]
     if config.get("erlang_names") or (not config["verbatim"] and any("@" in node.name for node in nodes)):
         # A bare address among Erlang node names would make the member at that address look unlisted.
@@ -57,7 +57,7 @@ def discovery_from_node_entries(
 
 
 def _parse_listed_node(label: str, entry: Any, basename: Optional[str], verbatim: bool) -> Node:
-    """Parse one entry, and prefix a name that has no ``@`` with the basename.
+    """Parse a node entry. A name without ``@`` becomes ``<basename>@<host>`` if ``node_basename`` is set.
 
     :raises OptionError: the entry is invalid.
     """

@@ -33,7 +33,7 @@ _UDP_PAYLOAD = 1232
 """The largest UDP payload that is not fragmented on any common network path (DNS flag day 2020)."""
 _EDNS_REFUSALS = ("FORMERR", "SERVFAIL", "NOTIMP", "REFUSED", "BADVERS")
 """The rcodes with which servers and middleboxes reject EDNS. Others drop the query or send an invalid response."""
-_UNRELATED_RESPONSE = "the response does not match the query"
+_UNRELATED_RESPONSE = "the DNS response does not match the query"
 
 
 class NameserverError(Exception):
@@ -59,7 +59,7 @@ def require_dnspython() -> None:
 
 
 def choose_nameservers(config: Mapping[str, Any], attempt: int) -> list[Nameserver]:
-    """Return the nameservers from ``config`` or else from resolv.conf. Each poll starts with the next server.
+    """Return the nameservers from ``config`` or resolv.conf, rotated so that each poll starts at a different server.
 
     :raises OptionError: an entry is not ``ip``, ``ip:port`` or ``[ipv6]:port``.
     :raises DiscoveryError: none is configured, and resolv.conf has none either.
@@ -144,7 +144,7 @@ def query_nameserver(server: Nameserver, name: Name, rdtype: str, deadline: floa
             response, query = _query_with_edns_fallback(_query_over_udp, server, queries, deadline)
         except OSError as error:
             raise NameserverError(
-                f"UDP: {_describe_os_error(error, started)}: check config.nameservers and its port"
+                f"UDP: {_describe_os_error(error, started)}: check the address and port in config.nameservers"
             ) from error
         if not response.flags & dns.flags.TC:
             return response

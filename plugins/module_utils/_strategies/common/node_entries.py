@@ -18,7 +18,7 @@ _FORMAT_ADVICE = "write it as 10.0.0.1:2379, [fd00::1]:2379, https://kv1.example
 
 
 def parse_node(option: str, entry: Any, verbatim: bool) -> Node:
-    """Parse one entry, a name or a dictionary.
+    """Parse one entry of a node list into a Node. The entry is a node name, or a dictionary with a name and details.
 
     :raises OptionError: the entry is not a node.
     """
@@ -50,7 +50,7 @@ def _parse_node_from_name(option: str, text: Any, verbatim: bool) -> Node:
 def _parse_node_from_mapping(option: str, entry: Mapping[str, Any], verbatim: bool) -> Node:
     for key in entry:
         if key not in _KEYS:
-            raise OptionError(f"{option}.{key}", f"is not a key of a node (its keys: {', '.join(_KEYS)})")
+            raise OptionError(f"{option}.{key}", f"is not a valid key in a node entry (valid keys: {', '.join(_KEYS)})")
     given = {key: value for key, value in entry.items() if value is not None}
     if "name" not in given:
         raise OptionError(f"{option}.name", "is required")
@@ -78,7 +78,8 @@ def _peer_address(option: str, given: Mapping[str, Any]) -> Optional[str]:
     texts = value if isinstance(value, (list, tuple)) else [value]
     if not texts or not all(isinstance(text, str) and text.strip() and "@" not in text for text in texts):
         raise OptionError(
-            f"{option}.peer_address", "is not a host, host:port or URL without a user, or a list of these"
+            f"{option}.peer_address",
+            "must be a host, host:port or URL, or a list of these, and must not contain a user name",
         )
     return ",".join(texts)
 
@@ -102,7 +103,10 @@ def _set_node_address(option: str, node: Node, address: Any, verbatim: bool) -> 
 
 def _set_node_port(option: str, node: Node, port: Optional[int]) -> Node:
     if port and node.known_port not in (None, port):
-        raise OptionError(option, f"gives port {port} to {node.name!r}, which already has port {node.port}: keep one")
+        raise OptionError(
+            option,
+            f"sets port {port} for {node.name!r}, which already has port {node.port}: specify the port only once",
+        )
     return node._replace(port=port, port_is_hint=False) if port else node
 
 

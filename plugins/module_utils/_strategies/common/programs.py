@@ -31,7 +31,7 @@ def run_program(
     max_output: int,
     environment: Optional[Mapping[str, str]] = None,
 ) -> process.FinishedCommand:
-    """Run a program until it exits, with any exit code.
+    """Run a program and return its output and exit status. A non-zero exit code does not raise an error.
 
     :param label: the program's name in messages.
     :param environment: variables to add to the environment of this process.
@@ -39,8 +39,8 @@ def run_program(
     """
     if os.environ.get(NESTED_VARIABLE):
         raise DiscoveryError(
-            f"{label} was not started, because this discovery was itself started by a discovery, and the two could "
-            "start each other endlessly"
+            f"{label} was not started, because this discovery is running inside another discovery's program, which "
+            "could cause endless recursion"
         )
     if directory and not os.path.isdir(directory):
         raise DiscoveryError(f"{label} cannot run in {directory}, which is not a directory")
@@ -48,7 +48,7 @@ def run_program(
     try:
         return asyncio.run(process.run_to_exit(label, argv, timeout, directory, variables, max_output))
     except process.CommandTimeoutError as error:
-        raise DiscoveryError(f"{error}. Check the source, or raise config.timeout") from None
+        raise DiscoveryError(f"{error}. Check why the program is slow, or raise config.timeout") from None
     except UnreachableError as error:
         raise DiscoveryError(str(error)) from None
 
@@ -59,7 +59,7 @@ def resolve_config_path(config: Mapping[str, Any], path: str) -> str:
 
 
 def sanitize_program_message(text: str) -> str:
-    """Return a program's message as one short line, without credentials or the secrets of the environment."""
+    """Shorten a program's message to one line, and mask credentials and the values of secret environment variables."""
     secrets = [value for name, value in os.environ.items() if _SECRET_VARIABLE.search(name)]
     # A long path looks like a key to ``masked``, but users need to see which file is meant.
     words = [word for word in re.findall(r"/[\w./-]*\w", text[:4096]) if os.path.exists(word)]

@@ -50,7 +50,7 @@ _MAX_ALIASES = 16
 _ALIAS_LOOP = f"more than {_MAX_ALIASES} CNAMEs in a row: the aliases form a loop"
 _RCODE_ADVICE = {
     "NXDOMAIN": "the name does not exist; check its spelling and that it is fully qualified",
-    "REFUSED": "the server does not serve this name to this machine; check config.nameservers",
+    "REFUSED": "the nameserver refuses this machine's queries for the name; check config.nameservers",
     "SERVFAIL": "the server could not resolve the name; check its log",
 }
 
@@ -177,9 +177,9 @@ class QueryResult:
 
     def _answer_warnings(self) -> tuple[str, ...]:
         return tuple(
-            f"DNS query {self.name} {rdtype}: {len(answer.records)} records are close to a server's limit. By default,"
-            f" BIND keeps serving the old zone when a name has more than {_BIND_RECORD_LIMIT} records of one type, and"
-            " reports this only in its log. Check max-records-per-type on every server of the zone"
+            f"DNS query {self.name} {rdtype}: {len(answer.records)} records may be at or over the nameserver's limit. "
+            f"By default, BIND keeps serving the old zone when a name has more than {_BIND_RECORD_LIMIT} records of "
+            "one type, and reports this only in its log. Check max-records-per-type on every server of the zone"
             for rdtype, answer in self.answers.items()
             if len(answer.records) >= _BIND_RECORD_LIMIT
         )
@@ -247,7 +247,10 @@ def _describe_failure(
 def _query_servers(
     servers: Sequence[Nameserver], name: Name, rdtype: str, deadline: float, tcp: bool
 ) -> Union[DnsAnswerWithServerAndTime, Sequence[NameserverFailure]]:
-    """Try the nameservers in order, each with an equal share of the time; return the first answer or all failures."""
+    """Query the nameservers in turn, and return the first answer, or every server's error if none answers.
+
+    The time until the deadline is divided equally among the servers that have not been tried yet.
+    """
     failures = []
     for index, server in enumerate(servers):
         now = time.monotonic()
@@ -341,7 +344,7 @@ def _select_rrsets(section: Sequence[RRset], rdtype: str, owner: Optional[Name] 
 
 
 def _record_data(rdtype: str, rdata: Any) -> Union[str, SrvRecord]:
-    """Return the data of an SRV record as an :class:`SrvRecord`, and an address or a name as text."""
+    """Convert a dnspython record to an :class:`SrvRecord` if it is an SRV record, and to a string otherwise."""
     if rdtype == "SRV":
         return SrvRecord(rdata.priority, rdata.weight, rdata.port, rdata.target.to_text())
     return str(rdata.to_text())

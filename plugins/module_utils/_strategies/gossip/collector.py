@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Collects gossip heartbeats into a discovery, with limits, because any host can send packets.
+"""Builds a discovery from the gossip heartbeats that were received.
 
-The limits cover packets per sender per second, node names per sender and in total, and the number of senders tracked.
-Exceeding a limit makes the discovery partial.
+Any host can send packets, so there are limits on packets per sender per second, on node names per sender and in total,
+and on the number of senders tracked. Exceeding a limit makes the discovery partial.
 """
 
 from __future__ import annotations
@@ -24,9 +24,13 @@ MAX_SENDERS = 4096
 _MAX_SENDERS_PER_NAME = 8
 _MAX_SENDERS_SHOWN = 3
 
-_RATE_LIMITED = f"ignored, because one sender sent more than {MAX_PACKETS_PER_SECOND} packets per second"
-_TOO_MANY_NAMES_FROM_SENDER = f"ignored, because one sender sent more than {MAX_NAMES_PER_SENDER} names"
-_TOO_MANY_NAMES = f"ignored, because there were more than {MAX_NAMES} names"
+_RATE_LIMITED = (
+    f"the packets were ignored, because one sender sent more than {MAX_PACKETS_PER_SECOND} packets per second"
+)
+_TOO_MANY_NAMES_FROM_SENDER = (
+    f"the packets were ignored, because one sender announced more than {MAX_NAMES_PER_SENDER} node names"
+)
+_TOO_MANY_NAMES = f"the packets were ignored, because more than {MAX_NAMES} node names were announced"
 _NO_PACKETS = (
     "no packet arrived; check config.port, config.multicast_addr and config.multicast_if. Also check the nodes' "
     "multicast_ttl, any firewalls, and that this machine is in the nodes' network"

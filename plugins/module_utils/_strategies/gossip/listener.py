@@ -80,7 +80,7 @@ def parse_channel(config: Mapping[str, Any]) -> GossipChannel:
 
 
 def open_socket(channel: GossipChannel) -> socket.socket:
-    """Open a non-blocking UDP socket that receives the channel's heartbeats.
+    """Open a non-blocking UDP socket that receives heartbeats on the configured multicast or broadcast address.
 
     :raises OptionError: this machine cannot listen on an address.
     :raises DiscoveryError: the system refused to open or bind the socket.

@@ -24,13 +24,16 @@ MAX_BYTES = 2048
 """The maximum packet size: several times the longest heartbeat, whose node name has at most 255 characters."""
 
 WRONG_SECRET = "decryption failed; check config.secret, unless the packets come from another cluster"  # noqa: S105
-ENCRYPTED = "apparently encrypted, but config.secret is not set; set it to the nodes' secret"
+ENCRYPTED = "the packets look encrypted, but config.secret is not set; set it to the nodes' secret"
 UNENCRYPTED = (
-    "unencrypted heartbeats are ignored while config.secret is set; set the secret on the nodes, or unset it here"
+    "unencrypted heartbeats are ignored while config.secret is set; set the secret on the nodes, or unset config.secret"
 )
-UNNAMED_SENDER = "sent by an Erlang VM without a node name; start it with -name or -sname"
+UNNAMED_SENDER = "the sender is an Erlang VM without a node name; start it with -name or -sname"
 INVALID_NAME = "heartbeats without a valid node name"
-NOT_A_HEARTBEAT = "not heartbeats; check config.port and config.multicast_addr, unless other programs also use them"
+NOT_A_HEARTBEAT = (
+    "the packets are not heartbeats; check config.port and config.multicast_addr, unless other programs also send to "
+    "that address"
+)
 
 _HEARTBEAT_PREFIX = b"heartbeat::"
 _UNNAMED_NODE = "nonode@nohost"

@@ -1,9 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Strategy ``gossip``: every sender of libcluster's heartbeat is a node.
+"""Strategy ``gossip``: discovers nodes by listening for the UDP heartbeats of libcluster's Gossip strategy.
 
-A listener cannot know which nodes it missed, so its discovery is not authoritative. This strategy sends no packets.
+A listener cannot know which nodes it missed, so a node that was not heard may still exist: the discovery is not
+authoritative. This strategy sends no packets.
 """
 
 from __future__ import annotations

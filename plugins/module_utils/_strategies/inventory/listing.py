@@ -150,7 +150,7 @@ def _parse_hosts(document: str) -> dict[str, Mapping[str, Any]]:
 
 
 def _problems_from_ansible_warnings(messages: str) -> Iterator[str]:
-    """Yield a problem for each Ansible warning. Only the first line is used, since the rest may quote secrets."""
+    """Yield a message for each Ansible warning. Only a warning's first line is quoted, as the rest may hold secrets."""
     for line in dict.fromkeys(_MESSAGE.findall(messages) or messages.splitlines()[:1]):
         yield f"{_PROGRAM} printed a warning, so hosts may be missing: {sanitize_program_message(line)}"
 
@@ -166,15 +166,21 @@ def _source_file_problems(path: str, plugin: str) -> Iterator[str]:
             content = file.read(_MAX_SCANNED_BYTES) or b""
     except OSError as error:
         if plugin != "script":  # a script needs only to be executable
-            yield f"the source {path} cannot be read again: {error.strerror}"
+            yield f"the inventory source {path} cannot be read to check it for problems: {error.strerror}"
         return
     if plugin in ("ini", "yaml") and content.startswith(b"#!"):
-        advice = "Run it with --list to see why" if os.access(path, os.X_OK) else f"Run: chmod +x {path}"
-        raise DiscoveryError(f"the inventory script {path} failed, and Ansible read its text as hosts. {advice}")
+        advice = "Run the script with --list to see why" if os.access(path, os.X_OK) else f"Run: chmod +x {path}"
+        raise DiscoveryError(
+            f"the inventory script {path} failed, so Ansible parsed the script's source code as a list of hosts. "
+            f"{advice}"
+        )
     if plugin == "ini" and path.endswith((".yml", ".yaml", ".json")):
         raise DiscoveryError(f"{path} is not a valid YAML inventory, and Ansible read it as INI. Correct or rename it")
     if not content.strip():
         yield f"the source {path} is empty, perhaps because it is being written. Remove the file if it is not needed"
     # amazon.aws 10.3 skips a region that denies access without any message.
     if plugin != "script" and _LENIENT_PERMISSIONS.search(content):
-        yield f"{path} turns strict_permissions off, so a region that denies access is skipped silently. Turn it on"
+        yield (
+            f"{path} turns strict_permissions off, so the hosts of an AWS region that denies access are skipped "
+            "silently. Set strict_permissions: true"
+        )

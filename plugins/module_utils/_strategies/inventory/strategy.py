@@ -51,7 +51,7 @@ OPTIONS = StrategyOptions(
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
-    """Read the sources with ``ansible-inventory``.
+    """Run ``ansible-inventory`` on the configured inventory sources, and return the selected hosts as nodes.
 
     :raises DiscoveryError: see :func:`list_hosts`.
     """
@@ -93,7 +93,7 @@ class _Host:
         self._attributes: dict[str, Any] = {_HOST_NAME: name}
 
     def as_static_entry(self, config: Mapping[str, Any], any_has_address: bool) -> dict[str, Any]:
-        """Return the host in the form that the strategy ``static`` takes, without its state.
+        """Convert the inventory host to a node entry as used by the strategy ``static``, leaving out the key ``state``.
 
         :param any_has_address: whether any selected host has ``ansible_host``.
         :raises ValueError: a host variable that the options name is missing or invalid.
@@ -124,7 +124,10 @@ class _Host:
         """
         state = self._variable_as_text(variable) if variable else None
         if state is not None and state not in NODE_STATES:
-            raise ValueError(f"{variable} is not one of {', '.join(NODE_STATES)}. Map its values with compose")
+            raise ValueError(
+                f"{variable} is not one of {', '.join(NODE_STATES)}. Convert it to one of these with the inventory "
+                "plugin's compose option"
+            )
         return state
 
     def _default_address_variable(self, any_has_address: bool) -> str:
@@ -133,8 +136,8 @@ class _Host:
         # Ansible ignores an error in ``compose``, which leaves a host such as i-0abc without its address.
         if any_has_address and not re.search(r"[.:]|^localhost$", self._name):
             raise ValueError(
-                f"it has no {_DEFAULT_ADDRESS}, unlike other hosts, and its name has no domain, so its address is "
-                f"unknown. Set {_DEFAULT_ADDRESS} for this host"
+                f"the host's address is unknown: it has no {_DEFAULT_ADDRESS}, unlike other hosts, and its name has "
+                f"no domain. Set {_DEFAULT_ADDRESS} for this host"
             )
         return _HOST_NAME
 
@@ -145,7 +148,10 @@ class _Host:
         return port
 
     def _variable_as_text(self, variable: str) -> str:
-        """Return a host variable as text, and store it as a node attribute. ``a.b`` means key b of variable a."""
+        """Return the value of a host variable as a string, and also save it as an attribute of the node.
+
+        A dotted name such as ``tags.Name`` selects a key of a dictionary variable.
+        """
         value: Any = self._variables
         for key in [variable] if variable in self._variables else variable.split("."):
             value = value.get(key) if isinstance(value, Mapping) else None
@@ -157,7 +163,9 @@ class _Host:
         if isinstance(value, Mapping):
             value = value.get("__ansible_unsafe", value)
         if value is None or value == "":
-            raise ValueError(f"it has no value for {variable}. Run ansible-inventory --host to list its variables")
+            raise ValueError(
+                f"the host has no value for {variable}. Run ansible-inventory --host to list its variables"
+            )
         if isinstance(value, bool) or not isinstance(value, (str, int)):
             raise ValueError(f"{variable} is not a string or a whole number")
         if _TEMPLATE.search(str(value)):

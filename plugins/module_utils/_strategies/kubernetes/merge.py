@@ -17,15 +17,15 @@ from ..._model.nodes import NOT_READY, READY, TERMINATING, Node
 
 _STATE_RANK = {READY: 0, NOT_READY: 1, TERMINATING: 2}
 FQDN_SLICE_PROBLEM = "an EndpointSlice has host names (addressType FQDN) instead of IP addresses"
-SEVERAL_ADDRESSES = "one pod is listed at several addresses of one family"
-SEVERAL_BASENAMES = "one pod is listed with several basenames (config.node_basename_label)"
+SEVERAL_ADDRESSES = "one pod is listed at several addresses of the same IP family"
+SEVERAL_BASENAMES = "one pod is listed with different values of the label in config.node_basename_label"
 
 
 class Endpoint(NamedTuple):
     """One address listed in an EndpointSlice, Endpoints object or pod.
 
-    ``instance``: the owner of the address, as ``<namespace>/<id>``. The ID identifies the pod or other ``targetRef``
-    object. If there is no such object, the ID is the address.
+    ``instance`` identifies the pod or other ``targetRef`` object that has the address, as ``<namespace>/<uid>``. For an
+    endpoint without a ``targetRef``, it is ``<namespace>/<address>``.
     """
 
     instance: str
@@ -63,10 +63,10 @@ class FqdnSlice(NamedTuple):
 
 @dataclass
 class PageContent:
-    """The endpoints and problems parsed from one page of a list.
+    """The endpoints and problems parsed from one page of a Kubernetes list response.
 
-    ``services`` maps the namespace and name of each owning Service to whether any of its objects has an IP address.
-    ``problems`` maps each problem to the objects in which it occurs.
+    ``services``: for each Service, by namespace and name, whether the page lists any IP address for it.
+    ``problems``: for each error message, the Kubernetes objects to which it applies.
     """
 
     objects: int = 0
@@ -164,15 +164,17 @@ def _merge_same_name_endpoints(endpoints: Sequence[Endpoint], merged: PageConten
     state = winner.node.state
     count = _count_distinct_instances([endpoint for endpoint in endpoints if endpoint.node.state == state])
     if count > 1 and state != TERMINATING:
-        merged.add_problem(f"{count} instances share one name, and only one of them can be listed", winner.node.name)
+        merged.add_problem(
+            f"{count} pods or endpoints share one node name, so only one of them is discovered", winner.node.name
+        )
     return winner
 
 
 def _count_distinct_instances(endpoints: Sequence[Endpoint]) -> int:
     """Count the distinct pods or other servers behind these endpoints.
 
-    An address without a ``targetRef`` is not counted if it belongs to a known pod. Among the rest, an IPv4 and an IPv6
-    address are assumed to be one dual-stack server.
+    Each ``targetRef`` counts once. An endpoint without a ``targetRef`` counts only if no referenced pod has the same
+    address. One IPv4 and one IPv6 endpoint without a ``targetRef`` count together as one dual-stack server.
     """
     targets = {endpoint.instance for endpoint in endpoints if endpoint.has_target_reference}
     known = {endpoint.node.address for endpoint in endpoints if endpoint.has_target_reference}
@@ -219,7 +221,7 @@ def _report_unnamed_endpoints(
 
 
 def _report_fqdn_slices(page_contents: Sequence[PageContent], merged: PageContent) -> None:
-    """Report EndpointSlices of addressType FQDN that may contain instances of this topology."""
+    """Report the topology's EndpointSlices of addressType FQDN, which are not parsed and so may hide nodes."""
     services = merge_services(page_contents)
     for page_content in page_contents:
         for one in page_content.names:

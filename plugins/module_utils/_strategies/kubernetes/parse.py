@@ -53,17 +53,17 @@ class NodeNamingRules:
     port_name: Optional[str] = None
 
     def with_basename_from_labels(self, labels: Mapping[str, Any]) -> NodeNamingRules:
-        """Return the naming rules for one object, with the basename taken from its labels if so configured."""
+        """Return these rules with the basename read from an object's labels, if ``node_basename_label`` is set."""
         if not self.label:
             return self
         value = labels.get(self.label)
         if is_basename(value):
             return replace(self, basename=value)
-        what = f"is {value!r}, which is not a basename" if value else "is missing"
+        what = f"is {value!r}, which is not valid before the @ of a node name" if value else "is missing"
         return replace(self, label_problem=f"label {self.label!r} (config.node_basename_label) {what}"[:200])
 
     def select_port(self, ports: Any, key: str = "port") -> Optional[int]:
-        """Return the number of the TCP port with the configured name, or else of the only TCP port.
+        """Return the number of the TCP port named ``config.port_name``; without that option, of the only TCP port.
 
         :param key: the field of a port entry that holds the port number.
         """
@@ -281,11 +281,11 @@ def _add_address(
     target: Mapping[str, Any],
     port: Optional[int],
 ) -> None:
-    """Validate an address from the payload, and add its endpoint to the page's content."""
+    """Add an endpoint for this IP address to the parsed page, or record a problem if the address is invalid."""
     address = canonical_ip(ip)
     if address is None:
         place = f"{attributes['namespace']}/{attributes['pod_name'] or ip}"[:200]
-        page_content.add_problem("the address is not an IP address", place)
+        page_content.add_problem("an endpoint's address is not an IP address", place)
         return
     _add_endpoint(page_content, naming, address, attributes, target, port)
 
@@ -298,7 +298,7 @@ def _add_endpoint(
     target: Mapping[str, Any],
     port: Optional[int],
 ) -> None:
-    """Name an endpoint and add it to the page's content.
+    """Build the node name of an endpoint, and add the endpoint to the parsed page.
 
     :param address: the IP address; empty for a pod that has none yet.
     :param target: the pod's metadata or ``targetRef``. Its ``uid``, or else ``name``, links the addresses of one pod.
@@ -322,7 +322,7 @@ def _add_endpoint(
 def _check_endpoints_truncated(metadata: Mapping[str, Any], page_content: PageContent) -> None:
     if (metadata.get("annotations") or {}).get(OVER_CAPACITY) == "truncated":
         page_content.add_problem(
-            f"some addresses were left out ({OVER_CAPACITY}: truncated)", describe_object({"metadata": metadata})
+            f"Kubernetes left out some addresses ({OVER_CAPACITY}: truncated)", describe_object({"metadata": metadata})
         )
 
 

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Queries Services and pods, to find running pods missing from EndpointSlices and to suggest a Service in errors.
+"""Lists Services and pods, for two optional features of the strategy ``kubernetes``.
 
-This needs RBAC permission to list Services and pods. Without it both features are skipped; nothing else depends on
-them.
+One finds running pods that are missing from the EndpointSlices. The other suggests a Service name in error messages.
+Both need RBAC permission to list Services and pods, and are skipped without it.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ class Service(NamedTuple):
 
 
 class ApiReader(NamedTuple):
-    """Lists Services and pods with the connection and the options of a topology."""
+    """A Kubernetes API client that lists Services and pods, using a topology's connection and options."""
 
     connection: ApiConnection
     config: Mapping[str, Any]
@@ -78,7 +78,7 @@ class ApiReader(NamedTuple):
 def unlisted_live_pods(
     reader: ApiReader, naming: NodeNamingRules, services: Sequence[tuple[str, str]], listed: Discovery
 ) -> frozenset[str]:
-    """Cross-check a discovery against the pods, and return the node names of live pods that it does not list.
+    """Return the node names of live pods that belong to these Services but are missing from the discovery.
 
     The EndpointSlice controller can remove running pods from the slices, for example when their Node object is gone.
 
@@ -133,7 +133,7 @@ def _live_pod_node_names(naming: NodeNamingRules, service: Service, pods: Iterab
 
 
 def _pod_addresses(status: Mapping[str, Any]) -> list[str]:
-    """Return the pod's IP addresses, IPv4 first, in the same order of preference as for EndpointSlices."""
+    """Return the pod's IP addresses with IPv4 first, because node names from EndpointSlices also prefer IPv4."""
     pod_ips = [one["ip"] for one in status.get("podIPs") or ()] or [status.get("podIP")]
     return sorted(filter(None, map(canonical_ip, pod_ips)), key=_ip_family)
 

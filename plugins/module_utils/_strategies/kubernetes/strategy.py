@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Strategy ``kubernetes``: the pods behind EndpointSlices or Endpoints, or the pods themselves."""
+"""Strategy ``kubernetes``: discovers nodes by listing EndpointSlices, Endpoints or pods on the API server."""
 
 from __future__ import annotations
 
@@ -129,7 +129,9 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     lacking = [node.name for node in nodes if not node.port] if config.get("port_name") else []
     if lacking:
         more = f" and {len(lacking) - 1} more" if len(lacking) > 1 else ""
-        reasons.append(f"config.port_name: no single TCP port is named {config['port_name']!r}: {lacking[0]}{more}")
+        reasons.append(
+            f"config.port_name: expected exactly one TCP port named {config['port_name']!r} on {lacking[0]}{more}"
+        )
     if reasons:
         return Discovery.partial(nodes, reasons)
     discovery = Discovery.complete(nodes)
@@ -146,7 +148,10 @@ def _cross_check_with_pods(reader: ApiReader, discovery: Discovery, page_content
             reader, _naming_rules(reader.config), list(merge_services(page_contents)), discovery
         )
     except DiscoveryError as error:
-        return Discovery.partial(discovery.nodes, [f"could not cross-check the Services' pods before a prune: {error}"])
+        return Discovery.partial(
+            discovery.nodes,
+            [f"could not list the Services' pods to confirm that the members to prune are gone: {error}"],
+        )
     return replace(discovery, still_running=running)
 
 
@@ -171,7 +176,7 @@ def _naming_rules(config: Mapping[str, Any]) -> NodeNamingRules:
 
 
 def _read_namespace(reader: ApiReader, namespace: str) -> list[PageContent]:
-    """Read the selected objects of one namespace.
+    """List and parse the topology's EndpointSlices, Endpoints or pods in one namespace.
 
     :raises DiscoveryError: the namespace cannot be read, or no object in it matches the selection.
     """
