@@ -113,7 +113,7 @@ def test_name_without_addresses_is_a_complete_empty_discovery(ns: Nameserver) ->
 def test_query_for_a_zone_that_is_not_served_fails_the_discovery(ns: Nameserver) -> None:
     found = read({**ns.config, "query": "app.example.org"})
     assert found.status == FAILED
-    assert "REFUSED: the server does not serve" in found.reasons[0]
+    assert "REFUSED: the nameserver refuses" in found.reasons[0]
 
 
 def test_query_is_treated_as_fully_qualified(ns: Nameserver) -> None:
@@ -210,4 +210,4 @@ def test_record_count_at_the_bind_limit_adds_a_note(ns: Nameserver) -> None:
     found = read(ns.config)
     assert hosts(found) == many
     assert [note.partition(":")[0] for note in found.notes] == [f"DNS query {APP} A"]
-    assert "100 records are close to a server's limit" in found.notes[0]
+    assert "100 records may be at or over the nameserver's limit" in found.notes[0]

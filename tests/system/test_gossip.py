@@ -93,7 +93,7 @@ def test_encrypted_heartbeats_need_the_matching_secret(nodes: list[Beam], port: 
         )
         assert "packets from 127.0.0.1: decryption failed; check config.secret" in reason
         assert "another secret" not in reason
-        assert "packets from 127.0.0.1: apparently encrypted, but config.secret is not set" in failure(port)
+        assert "packets from 127.0.0.1: the packets look encrypted, but config.secret is not set" in failure(port)
 
 
 def test_plain_heartbeats_are_ignored_while_a_secret_is_set(nodes: list[Beam], port: int) -> None:

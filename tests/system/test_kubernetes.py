@@ -248,4 +248,4 @@ def test_node_without_the_named_port_makes_the_discovery_partial(api: KubeApi) -
     api.add_slice("chat-1", [api.endpoint("10.1.0.1", "chat-0")], service="chat")
     found = run_discovery(api, service_name="chat", port_name="dist")
     assert (found.status, found.names) == ("partial", {"chat@10.1.0.1"})
-    assert found.reasons == ("config.port_name: no single TCP port is named 'dist': chat@10.1.0.1",)
+    assert found.reasons == ("config.port_name: expected exactly one TCP port named 'dist' on chat@10.1.0.1",)

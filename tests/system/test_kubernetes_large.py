@@ -76,4 +76,4 @@ def test_prefetched_page_request_is_aborted_when_the_listing_fails() -> None:
 def test_page_with_conflicting_continue_tokens_fails_the_discovery() -> None:
     with kube_api() as cluster:
         cluster.answer(b'{"kind": "PodList", "metadata": {"continue": "a"}, "metadata": {}, "items": []}')
-        assert "two continue tokens" in failure_reason(**cluster.auth)
+        assert "two different continue tokens" in failure_reason(**cluster.auth)

@@ -209,7 +209,7 @@ class TestRunningPodCrossCheck:
             fault()
             found = run_discovery(two_of_three, 1, timeout=2)
             assert (found.status, len(found.nodes), found.still_running) == ("partial", 2, frozenset())
-            assert "before a prune: " in found.reasons[0]
+            assert "to prune are gone: " in found.reasons[0]
             assert run_discovery(two_of_three).status == "complete"
             two_of_three.heal()
 

@@ -271,7 +271,7 @@ def test_invalid_host_is_rejected(host: str, problem: str) -> None:
         (
             "current-context: a\ncontexts: [{name: a, context: {cluster: b, user: u}}]\n"
             f"clusters: [{{name: b}}]\nusers: [{{name: u, token: {SECRET}}}]",
-            "is not a kubeconfig: 'b' in its clusters has no 'cluster'",
+            "is not a kubeconfig: the entry 'b' under 'clusters' has no key 'cluster'",
         ),
         (
             "current-context: a\ncontexts: [{name: a, context: {cluster: b}}]\n"

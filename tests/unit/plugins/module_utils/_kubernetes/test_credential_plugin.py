@@ -105,10 +105,10 @@ def test_plugin_receives_arguments_environment_and_cluster_info(directory: Path)
 def test_missing_or_unexecutable_plugin_is_reported(directory: Path) -> None:
     path = f"{directory}:/usr/bin:/bin"
     assert failure_message(directory, "", command="no-such-plugin") == (
-        f"'no-such-plugin' is not on the PATH, which is {path!r} here"
+        f"'no-such-plugin' is not on the PATH ({path!r})"
     )
     error_text = failure_message(directory, "", command="no-such-plugin", installHint="Install it:\n\tapt install it\n")
-    assert error_text.endswith("here; Install it: apt install it")
+    assert error_text.endswith("); Install it: apt install it")
     gone = str(directory / "gone")
     assert failure_message(directory, "", command=gone) == f"{gone!r} can't be run: No such file or directory"
     (directory / "gone").write_text("")
@@ -230,7 +230,7 @@ def test_plugin_and_its_children_are_killed_on_timeout(directory: Path, monkeypa
             {"command": "x", "env": [{"name": "a=b"}]},
             f"'env' of {PLUGIN_LABEL} contains characters that are invalid in an environment variable",
         ),
-        ({"command": "x", "provideClusterInfo": True}, "'/gone', its certificate-authority, can't be read: No such"),
+        ({"command": "x", "provideClusterInfo": True}, "certificate-authority '/gone' can't be read: No such"),
     ],
 )
 def test_malformed_exec_settings_are_rejected(settings: Any, problem: str) -> None:

@@ -103,7 +103,9 @@ def test_packets_are_rate_limited_per_sender(collector: HeartbeatCollector) -> N
     assert found.names == {"app@a", "app@beside", "app@b", "app@c"}
     assert found.status == PARTIAL
     (reason,) = found.reasons
-    assert reason.startswith("6 packets from 10.0.0.9: ignored, because one sender sent more than 1000")
+    assert reason.startswith(
+        "6 packets from 10.0.0.9: the packets were ignored, because one sender sent more than 1000"
+    )
 
 
 def test_names_are_limited_per_sender(collector: HeartbeatCollector) -> None:
@@ -114,7 +116,9 @@ def test_names_are_limited_per_sender(collector: HeartbeatCollector) -> None:
     found = result(collector)
     assert len(found.nodes) == MAX_NAMES_PER_SENDER + 1
     assert "app@a" in found.names
-    assert found.reasons == ("3 packets from 10.0.0.9: ignored, because one sender sent more than 256 names",)
+    assert found.reasons == (
+        "3 packets from 10.0.0.9: the packets were ignored, because one sender announced more than 256 node names",
+    )
 
 
 def test_gossip_limits_the_number_of_node_names_and_senders(collector: HeartbeatCollector) -> None:

@@ -68,7 +68,7 @@ def test_address_may_be_a_url() -> None:
         ({"ansible_host": "10.0.0"}, {}, "valid"),
         ({"ansible_host": "0.0.0.0"}, {}, "unicast"),
         ({"ansible_host": "root:hunter2@10.0.0.2"}, {}, "password"),
-        ({"ansible_host": "10.0.0.1"}, {}, "both the node chat@10.0.0.1"),
+        ({"ansible_host": "10.0.0.1"}, {}, "both refer to the node chat@10.0.0.1"),
         ({"ansible_host": "10.0.0.2"}, {"port_variable": "dist"}, "no value for dist"),
         ({"ansible_host": "10.0.0.2", "dist": 70000}, {"port_variable": "dist"}, "not a port"),
         ({"ansible_host": "10.0.0.2:1", "dist": 2}, {"port_variable": "dist"}, "port"),

@@ -97,25 +97,25 @@ class TestInstancesSharingOneName:
         found, problems = in_each_order(*both, mode="hostname")
         assert [node.name for node in found] == ["app@chat.chat.prod.svc.cluster.local"]
         (message,) = problems
-        assert mentions(message, "2 instances", "one name", "app@chat.chat.prod.svc.cluster.local")
+        assert mentions(message, "2 pods or endpoints", "one node name", "app@chat.chat.prod.svc.cluster.local")
 
     def test_host_network_pods_with_one_address_are_reported(self) -> None:
         found, problems = read("pods", *(pod(name, "10.0.0.1", namespace=NS) for name in "abc"))
         assert len(found) == 1
-        assert problems[0].startswith("3 instances share one name")
+        assert problems[0].startswith("3 pods or endpoints share one node name")
 
     def test_pods_in_two_namespaces_with_one_address_are_reported(self) -> None:
         pods = [pod("a", "10.0.0.1", namespace=namespace) for namespace in ("x", "y")]
-        assert read("pods", *pods)[1][0].startswith("2 instances share one name")
+        assert read("pods", *pods)[1][0].startswith("2 pods or endpoints share one node name")
 
     def test_two_addresses_without_target_ref_are_reported(self) -> None:
         both = [one(f"10.0.0.{n}", hostname="chat") for n in (1, 2)]
-        assert in_each_order(*both, mode="hostname")[1][0].startswith("2 instances share one name")
+        assert in_each_order(*both, mode="hostname")[1][0].startswith("2 pods or endpoints share one node name")
 
     def test_hostnames_that_differ_only_in_case_are_reported(self) -> None:
         """DNS names are case-insensitive (RFC 4343)."""
         both = [one("10.0.0.1", "a", hostname="chat"), one("10.0.0.2", "b", hostname="CHAT")]
-        assert in_each_order(*both, mode="hostname")[1][0].startswith("2 instances share one name")
+        assert in_each_order(*both, mode="hostname")[1][0].startswith("2 pods or endpoints share one node name")
 
     def test_address_listed_with_and_without_target_ref_is_one_instance(self) -> None:
         found, problems = in_each_order(one("10.0.0.1"), one("10.0.0.1", "a"))
@@ -284,7 +284,9 @@ class TestBasenameFromLabel:
         )
         assert [node.name for node in read("endpoints", api_endpoints, **self.LABEL)[0]] == ["api@10.0.0.1"]
 
-    @pytest.mark.parametrize(("value", "why"), [(None, "is missing"), ("a.b", "is 'a.b', which is not a basename")])
+    @pytest.mark.parametrize(
+        ("value", "why"), [(None, "is missing"), ("a.b", "is 'a.b', which is not valid before the @ of a node name")]
+    )
     def test_missing_or_invalid_label_is_reported(self, value: str | None, why: str) -> None:
         labels = {"example.com/role": value} if value else {}
         found, problems = read("pods", pod("a", "10.0.0.1", namespace=NS, labels=labels), **self.LABEL)
@@ -303,7 +305,7 @@ class TestBasenameFromLabel:
         found, problems = read("endpoint_slices", *slices, **self.LABEL)
         assert [node.name for node in found] == ["api@10.0.0.1"]
         (message,) = problems
-        assert mentions(message, "several basenames", "config.node_basename_label", "prod/p1")
+        assert mentions(message, "different values of the label", "config.node_basename_label", "prod/p1")
 
     def _slice(self, service: str, role: str | None, n: int) -> dict[str, Any]:
         labels = {"example.com/role": role} if role else {}

@@ -169,7 +169,7 @@ def test_invalid_address_is_reported_and_the_next_endpoint_is_kept(ip: Any) -> N
     one = endpoint_slice("a", [endpoint(ip, namespace=NS), endpoint("10.0.0.2", namespace=NS)], namespace=NS)
     found, problems = nodes("endpoint_slices", one)
     assert [node.name for node in found] == ["app@10.0.0.2"]
-    assert problems[0].startswith(("the address is not an IP address: prod/", "an endpoint is malformed"))
+    assert problems[0].startswith(("an endpoint's address is not an IP address: prod/", "an endpoint is malformed"))
 
 
 @pytest.mark.parametrize("hostname", ["a b", "{{ 1 }}", "a@b", {"a": 1}, "x" * 250])

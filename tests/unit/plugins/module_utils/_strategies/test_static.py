@@ -68,24 +68,24 @@ def test_empty_static_list_gives_a_complete_discovery() -> None:
         (
             [{"name": "app@a", "adress": "b"}],
             "config.nodes[0].adress",
-            "its keys: name, address, port, peer_port, peer_address, state, attributes",
+            "valid keys: name, address, port, peer_port, peer_address, state, attributes",
         ),
         ([{"name": "app@a", "address": " "}], "config.nodes[0].address", "' ' is not an address"),
         ([{"name": "app@a", "address": 7}], "config.nodes[0].address", "7 is not an address"),
         ([{"name": "app@a", "state": "gone"}], "config.nodes[0].state", "'gone' is not one of ready, not_ready"),
         ([{"name": "app@a", "attributes": "x"}], "config.nodes[0].attributes", "'x' is not a dictionary"),
-        (["app@a", {"name": "app@a"}], "config.nodes[1]", "'app@a' is already config.nodes[0]"),
+        (["app@a", {"name": "app@a"}], "config.nodes[1]", "'app@a' is already listed in config.nodes[0]"),
         # One name for two addresses
         (
             ["app@a", {"name": "app@a", "address": "10.0.0.1"}],
             "config.nodes[1]",
-            "'app@a' is already config.nodes[0]",
+            "'app@a' is already listed in config.nodes[0]",
         ),
         # Two spellings of one host
         (
             ["app@FD00:0:0:0:0:0:0:7", "app@fd00::7"],
             "config.nodes[1]",
-            "'app@fd00::7' is another spelling of 'app@FD00:0:0:0:0:0:0:7', which is already config.nodes[0]",
+            "'app@fd00::7' is another spelling of 'app@FD00:0:0:0:0:0:0:7', which is already listed in config.nodes[0]",
         ),
         (["app@A.test", "app@a.test."], "config.nodes[1]", "'app@a.test.' is another spelling of 'app@A.test'"),
         (["FD00::7", "fd00:0::7"], "config.nodes[1]", "'fd00:0::7' is another spelling of 'FD00::7'"),
