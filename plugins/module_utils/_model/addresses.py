@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Parses, normalises and compares IP addresses.
 
-Addresses are plain numbers here. The objects of ``ipaddress`` are several times slower to create and compare, and their
+Addresses are stored as integers. The objects of ``ipaddress`` are several times slower to create and compare, and their
 treatment of IPv4-mapped addresses depends on the Python release.
 """
 
@@ -91,7 +91,7 @@ def _is_plain_ipv4(text: str) -> bool:
 
 
 def _is_plain_ipv6(text: str) -> bool:
-    """Return True if a quick check shows that the IPv6 address is in canonical form, so slow parsing can be skipped.
+    """Return True if a quick check shows that the IPv6 address is already in canonical form and needs no parsing.
 
     Addresses with a zero group or a leading ``::`` always need full parsing.
     """
@@ -132,7 +132,7 @@ def why_address_is_unusable(ip: IpAddress) -> Optional[str]:
 
 
 def usable_addresses(texts: Sequence[str]) -> Sequence[str]:
-    """Return the addresses at which a host can be reached."""
+    """Return the given addresses, leaving out those at which no host can be reached."""
     if not any(map(_MAY_BE_UNUSABLE, texts)):
         return texts
     return [text for text in texts if why_address_is_unusable(parse_ip(text)) is None]

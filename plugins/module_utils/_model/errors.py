@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The errors that the core raises deliberately. The plugins catch them and prefix the topology's name."""
+"""The collection's exception classes. The plugins catch them, and prefix each message with the topology's name."""
 
 from __future__ import annotations
 
@@ -73,7 +73,7 @@ class PortForwardError(UnreachableError):
 
 
 class ErrorWithModuleResult(ClusterError):
-    """A failure after which the module still returns ``result`` and ``warnings``."""
+    """An error that carries the ``result`` and ``warnings`` which the failing module should still return."""
 
     def __init__(self, problem: str, result: Mapping[str, Any], warnings: Sequence[str] = ()) -> None:
         super().__init__(problem)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Graph algorithms on the links that members report. Results are sorted, so the input order does not matter."""
+"""Graph algorithms on the links between cluster members. Results are sorted, so the input order does not matter."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def _nodes_reachable_from(start: str, views: Mapping[str, View], counted: frozen
 
 
 def missing_links(views: Mapping[str, View], among: Collection[str]) -> dict[str, set[str]]:
-    """Map each responding node to the responding peers to which it lacks a working link.
+    """Return the missing links, as a mapping from each node to its unlinked peers. Only responding nodes count.
 
     A link works if both nodes report it, and neither is still exchanging its initial state over it. A missing link is
     listed under both of its nodes. Fully connected nodes are omitted.

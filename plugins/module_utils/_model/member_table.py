@@ -16,7 +16,7 @@ RUNS, SILENT, DEAD, UNSTARTED = "runs", "silent", "dead", "unstarted"
 
 
 class SystemWithOwnMemberTable(NamedTuple):
-    """A system with its own member table, such as a database, that was detected on the nodes of a mesh.
+    """Software, such as a database, that runs on the nodes of a mesh and tracks its own cluster membership.
 
     ``allows_connects``: whether linking two nodes is harmless to the system.
     The ``to_*`` fields hold advice for messages: how to remove a member, add a node, configure the topology, and end a
@@ -32,7 +32,7 @@ class SystemWithOwnMemberTable(NamedTuple):
 
 
 class TableReport(NamedTuple):
-    """A node's report that it also runs a system with its own member table, such as a database.
+    """The status, on one mesh node, of software that tracks its own cluster membership, such as a database.
 
     ``partitions``: the members from which that system reports the node to be partitioned. None if the query timed out.
     """
@@ -50,11 +50,11 @@ class MemberEntry(NamedTuple):
     majority of voters confirms. SILENT: any other case.
     ``names``: all of the member's names. ``scope`` and ``protect`` match any of them.
     ``voter``: whether the member has a vote.
-    ``may_be``: a node in the source that is unreachable and could be this member under another name.
+    ``may_be``: an unreachable discovered node that could be this member under another name.
     ``start_instructions``: how to start an UNSTARTED or DEAD member.
     ``start``: the environment variables with which to start the member.
     ``added_by_run``: whether an earlier run added the member.
-    ``why``: why a SILENT member is not known to be dead.
+    ``why``: why an unresponsive (SILENT) member is not considered dead.
     ``sole_replicas``: the data that no other member holds, such as ``queue:shop/orders``.
     ``lost``: whether the user has declared that the member's data is gone.
     ``to_remove``: a sentence on how the user can remove the member.

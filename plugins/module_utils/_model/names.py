@@ -67,7 +67,7 @@ def is_basename(text: Any) -> bool:
 
 
 def is_basename_pattern(text: Any) -> bool:
-    """Return True if a basename (the part of a node name before the ``@``) has a wildcard to be resolved by epmd."""
+    """Return True if a basename (the part of a node name before the ``@``) contains a wildcard."""
     return isinstance(text, str) and _WILDCARD.search(text) is not None
 
 

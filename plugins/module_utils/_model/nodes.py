@@ -26,7 +26,7 @@ FAILED = "failed"
 
 
 class Node(NamedTuple):
-    """A desired member, as the source reports it.
+    """A node that the discovery source lists, and that should therefore be a cluster member.
 
     ``name``: the node's name in the cluster.
     ``address``, ``port``: where the controller connects to the node.
@@ -50,7 +50,7 @@ class Node(NamedTuple):
 
     @property
     def known_port(self) -> Optional[int]:
-        """The node's port, or None if the source does not say which protocol the port serves."""
+        """The node's port, or None if the port is unset or may belong to another protocol (``port_is_hint``)."""
         return None if self.port_is_hint else self.port
 
     def as_dict(self) -> dict[str, Any]:
@@ -60,7 +60,7 @@ class Node(NamedTuple):
 
 
 class SourceAnswer(NamedTuple):
-    """One answer from a source that may be cached, such as DNS.
+    """The metadata of one DNS answer, used to detect whether the answer came from a cache.
 
     ``question``, ``server``: the query, and the server that answered it.
     ``asked``: the time of the query, in seconds on the querying host's monotonic clock.
@@ -101,7 +101,7 @@ class Discovery:
 
     @classmethod
     def complete(cls, nodes: Sequence[Node], authoritative: bool = True) -> Discovery:
-        """Build a discovery for a source that was read in full."""
+        """Build the result of a discovery that read the source's whole node list."""
         return cls(_deduplicate_nodes_by_name(nodes), COMPLETE, (), authoritative)
 
     @classmethod
@@ -113,7 +113,7 @@ class Discovery:
 
     @classmethod
     def failed(cls, reasons: Sequence[str], authoritative: bool = True) -> Discovery:
-        """Build a discovery for a source that could not be read. It has no nodes and cannot be planned from."""
+        """Build the result of a failed discovery. The result has no nodes, and the planner rejects it."""
         if not reasons:
             raise ValueError("a failed discovery needs at least one reason")
         return cls((), FAILED, tuple(reasons), authoritative)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the members of a cluster report about themselves and each other."""
+"""Data types for the observed state of a cluster: each member's peers, and the unreachable nodes."""
 
 from __future__ import annotations
 
@@ -85,7 +85,7 @@ class Observation:
         return (member, *(entry.names if entry else ()))
 
     def name_in_source(self, member: str, known: Mapping[str, str]) -> str:
-        """Return the name under which the source lists or last listed a member.
+        """Return a member's current or last known name in the discovery source.
 
         :param known: maps member IDs to their names in the source.
         """
@@ -100,7 +100,7 @@ class Observation:
 
     @cached_property
     def down(self) -> frozenset[str]:
-        """All nodes that a member reports unreachable."""
+        """The nodes that at least one member reports as unreachable."""
         return frozenset().union(*(view.down for view in self.views.values()))
 
     @cached_property
@@ -111,7 +111,7 @@ class Observation:
 
     @cached_property
     def nodes_with_unsynchronised_links(self) -> Mapping[str, str]:
-        """Map each node that is still synchronising with a member to that member (the first by name, if several)."""
+        """The nodes with a link that is still synchronising, each mapped to the first member that reports this."""
         reported_by: dict[str, str] = {}
         for name, view in sorted(self.views.items()):
             if view.synced is not None:
@@ -121,7 +121,7 @@ class Observation:
 
     @cached_property
     def disagreeing_members(self) -> Mapping[str, str]:
-        """Map each member to the first member (by name) that disagrees with it about which members exist and run.
+        """The members whose member lists conflict, each mapped to the first member (by name) that it conflicts with.
 
         This is for systems in which each member lists all others. Members with an empty list are ignored, because they
         are new or have lost the list. Two members that do not list each other have never met, so they are not compared.
@@ -159,5 +159,5 @@ class Observation:
 
     @cached_property
     def member_table_reports_by_node(self) -> Mapping[str, TableReport]:
-        """The reports of the nodes that run a system with its own member table, sorted by node name."""
+        """Each node's status report on software that tracks its own membership, such as a database, sorted by node."""
         return {name: view.table for name, view in sorted(self.views.items()) if view.table}

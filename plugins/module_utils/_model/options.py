@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The types with which strategies and drivers declare their options and capabilities, and the validated topology."""
+"""Data types for the option declarations of strategies and drivers, and for a topology's validated settings."""
 
 from __future__ import annotations
 
@@ -25,12 +25,12 @@ DURATION = "duration"
 
 
 def accept_any_value(option: str, value: Any) -> None:
-    """Accept any value. This is the default check of an option."""
+    """Accept any value. This is the default validator for options that declare none."""
 
 
 @dataclass(frozen=True)
 class Option:
-    """The declaration of one option. Without ``default`` and ``required``, the option may be left unset.
+    """The declaration of one option. An option that has no default and is not required may be left unset.
 
     ``type``, ``elements``, ``no_log`` and ``options`` mean the same as in an argument spec. They must be identical in
     all strategies, or all drivers, that share the option's name. ``check`` receives the option's path and value, and
@@ -101,7 +101,7 @@ class Options:
 
 
 def return_config_unchanged(config: dict[str, Any]) -> dict[str, Any]:
-    """Return the config unchanged. This is the default for a strategy that has no checks across several options."""
+    """Return the config unchanged. This is the default for a strategy's ``check_combination``."""
     return config
 
 
@@ -121,12 +121,13 @@ def overridden_port_warnings(option: str, port: Optional[int], listed: Mapping[s
         return []
     more = f" and {len(names) - 1} more" if len(names) > 1 else ""
     return [
-        f"driver_config.{option} ({port}) overrides the port of {names[0]}{more} in config.nodes: remove one of them"
+        f"driver_config.{option} ({port}) overrides the port of {names[0]}{more} in config.nodes: set the port in "
+        "only one place"
     ]
 
 
 def always_false(config: Mapping[str, Any]) -> bool:
-    """Return False for any config."""
+    """Return False. This is the default for capabilities of a strategy that depend on its config."""
     return False
 
 
@@ -159,7 +160,7 @@ class StrategyOptions(Options):
 
     @property
     def may_omit_live_members(self) -> bool:
-        """Whether the source may omit running members. If so, pruning by default waits for minutes of absence."""
+        """Whether the source may omit running members. If so, the default wait before a prune is several minutes."""
         return self.samples or self.lacks_not_ready
 
 

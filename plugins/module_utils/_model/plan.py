@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Actions and the plan that orders them."""
+"""Data types for a plan of membership changes and for its actions."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ class Action(NamedTuple):
 
     @property
     def operation_name(self) -> Optional[str]:
-        """The operation as a plain string, for results and events."""
+        """The name of the action's member table operation, such as ``promote``, for results and events."""
         return self.operation.value if self.operation else None
 
 

@@ -28,7 +28,7 @@ def format_minutes(seconds: int) -> str:
 
 @dataclass(frozen=True)
 class AbsenceEvidence:
-    """Evidence, from earlier polls and other topologies, about the members that the source no longer lists.
+    """How long each member has been missing from the discovery source, and whether other topologies still list it.
 
     ``missing``: for each unlisted member, the seconds of absence that count towards ``policy.absent_for``.
     ``samples``: a message set if the source returns only some of its nodes, so that an absence proves nothing.
@@ -48,7 +48,7 @@ class AbsenceEvidence:
     state_problem: str = ""
 
     def seconds_absent(self, name: str) -> float:
-        """Return the seconds for which the node counts as absent, or 0 if it is listed."""
+        """Return the node's seconds of absence from the source that count towards ``policy.absent_for``, or 0."""
         return self.missing.get(name, 0.0)
 
 
@@ -88,10 +88,10 @@ class Policy:
     written_scope: tuple[str, ...] = field(default=(), compare=False)
 
     def with_resolved_scope(self, discovery: Discovery) -> Policy:
-        """Return the policy with its scope derived from the discovered nodes, if ``scope_of_nodes`` is set.
+        """Return the policy, with ``scope`` (the names that may be pruned) derived from the discovered nodes.
 
-        The scope then covers each discovered basename (the part of a name before the ``@``). Members with any other
-        basename are not pruned.
+        The scope is derived only if ``scope_of_nodes`` is set. The scope then covers each discovered basename (the part
+        of a name before the ``@``). Members with any other basename are not pruned.
         """
         if not self.scope_of_nodes:
             return self
@@ -99,7 +99,7 @@ class Policy:
         return replace(self, scope=tuple(f"{basename}@*" for basename in sorted(basenames)))
 
     def is_member_in_scope(self, *names: str) -> bool:
-        """Return True if any of a member's names matches the scope."""
+        """Return True if any of a member's names matches a pattern in ``policy.scope``."""
         return any(fnmatchcase(name, pattern) for name in names for pattern in self.scope)
 
     def prune_limit(self, members: int) -> int:

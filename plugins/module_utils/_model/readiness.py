@@ -28,7 +28,7 @@ class ReplicaGroup(NamedTuple):
 
 @dataclass(frozen=True)
 class Readiness:
-    """The current state of a cluster's data, used to decide whether a member may be stopped.
+    """The replica health and leadership of a cluster, used to decide whether a member can be stopped safely.
 
     ``groups``: the replica group of each piece of data, except data that every voter holds.
     ``active``: the members that must hand over work, such as leadership, before they stop.

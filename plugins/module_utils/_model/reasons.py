@@ -81,7 +81,7 @@ class Reason(_StringEnum):
 
 
 class Operation(_StringEnum):
-    """The operation that a connect or prune performs on a member table, named as in the system's own manual."""
+    """A membership operation, such as adding a learner, named as in the clustered system's own manual."""
 
     ADD_LEARNER = "add_learner"
     PROMOTE = "promote"

@@ -16,7 +16,7 @@ class ModuleResult(NamedTuple):
 
 
 class Link(TypedDict):
-    """An entry of the result keys ``connected`` and ``pruned``."""
+    """A connect or prune between two nodes, as listed in the result keys ``connected`` and ``pruned``."""
 
     observer: Optional[str]
     node: str
@@ -81,7 +81,7 @@ class VerdictEvent(RunEvent):
 
 
 class TimedEvent(RunEvent):
-    """An event with a timestamp. An event without a node concerns the topology or the loop."""
+    """An event with a timestamp. Its node is None if it concerns the whole topology or the reconcile loop."""
 
     time: str
 

@@ -87,7 +87,7 @@ class ShardMember(NamedTuple):
 
 
 class Migration(NamedTuple):
-    """A slot migration that an interrupted run left unfinished. Its ``target`` may no longer be a running primary."""
+    """A slot migration that an interrupted run left unfinished. The ``target`` node may have failed since."""
 
     source: str
     target: str
@@ -119,7 +119,7 @@ class ShardMap:
 
     @cached_property
     def slot_counts_by_primary(self) -> Mapping[str, int]:
-        """The number of slots of each primary that has any."""
+        """The number of slots that each primary owns. Primaries without slots are omitted."""
         return {name: slot_count(member.slots) for name, member in self.members.items() if member.slots}
 
     @property

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Tracks how long members have been absent from the discovery source (pure: the caller passes the time).
+"""Tracks how long members have been absent from the discovery source (the caller supplies the current time).
 
 Only reliable discoveries, called polls, are counted: they must be complete, fresh and (by default) not empty. The
 module also detects sources that list only some of their nodes in each answer.
@@ -39,7 +39,7 @@ class ListedNodes(NamedTuple):
 
 
 class MissingMember(NamedTuple):
-    """A member that the source does not list.
+    """The absence record of a member that the discovery source no longer lists.
 
     ``counted_from``: the poll history's running total of counted seconds when the absence began.
     ``since``: the time of the first poll that omitted the member.
@@ -81,7 +81,7 @@ class PollHistory:
 
     @property
     def nodes_in_last_poll(self) -> frozenset[str]:
-        """The nodes that the last poll listed."""
+        """The nodes that the discovery source listed in the most recent poll."""
         return self.lists[-1].names if self.lists else frozenset()
 
 
@@ -110,7 +110,10 @@ class AbsenceCounter:
         self.polls = polls or PollHistory()
 
     def record_poll(self, discovery: Discovery, now: float) -> None:
-        """Add a discovery to the poll history if it is reliable enough. ``now`` must never decrease between calls."""
+        """Add a discovery to the poll history, unless it is incomplete, possibly cached or unexpectedly empty.
+
+        ``now`` must never decrease between calls.
+        """
         if discovery.status != COMPLETE or not (discovery.nodes or self._may_be_empty):
             return
         polls = self.polls
@@ -207,5 +210,5 @@ class AbsenceCounter:
         return self._was_listed_during_absence(one, other.name) and self._was_listed_during_absence(other, one.name)
 
     def _was_listed_during_absence(self, one: OmissionOfRunningMember, other: str) -> bool:
-        """Return True if the source listed the node ``other`` while it omitted the member that ``one`` describes."""
+        """Return True if the source listed the node ``other`` at any time during another member's absence (``one``)."""
         return any(one.since <= listed.at < one.back and other in listed.names for listed in self.polls.lists)

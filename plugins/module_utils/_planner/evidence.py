@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Detects cached and incomplete answers by comparing several discoveries (pure).
+"""Detects cached and incomplete answers from a discovery source, by comparing consecutive results.
 
 Some sources return samples: each answer looks complete but lists only some members (Route 53 multivalue answers, Cloud
 Map, Consul over UDP). A cache may return the same answer twice. Neither case proves that a member is gone.
@@ -42,7 +42,7 @@ class CachedDnsAnswerDetector:
         self.longest: dict[str, SourceAnswer] = {}
 
     def record_answers(self, answers: Iterable[SourceAnswer]) -> None:
-        """Update the longest known TTL of each query from these answers, which may be in any order."""
+        """Record the longest TTL seen so far for each DNS query. The answers may be in any order."""
         for one in answers:
             older, newer = sorted((one, self.longest.get(one.question, one)), key=attrgetter("asked"))
             # A long TTL is dropped after a day, because the zone's TTL may have been lowered.
@@ -52,7 +52,7 @@ class CachedDnsAnswerDetector:
     def may_be_cached_before_earlier_queries(
         self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]
     ) -> bool:
-        """Return True if a ``later`` answer may be a cached copy that predates the ``before`` queries.
+        """Return True if a DNS answer in ``later`` may have been cached before the earlier queries (``before``) ran.
 
         Such an answer is not independent confirmation. Pass both sets of answers to :meth:`record_answers` first.
         """
@@ -118,9 +118,9 @@ def merge_discoveries_if_answers_are_partial(discoveries: Sequence[Discovery]) -
 def _merge_discoveries(discoveries: Sequence[Discovery], first_only: str, then_only: str) -> Discovery:
     newest_first = [node for discovery in reversed(discoveries) for node in discovery.nodes]
     reason = (
-        f"consecutive answers list different nodes ({first_only} only in one, {then_only} only in a later one). "
-        "Either each answer lists only some of the nodes, or the list is changing right now. Pruning waits until "
-        "the answers are consistent"
+        f"consecutive answers list different nodes ({first_only} only in an earlier answer, {then_only} only in a "
+        "later answer). Either each answer lists only some of the nodes, or the list is changing right now. Pruning "
+        "waits until the answers are consistent"
     )
     last = discoveries[-1]
     merged = Discovery.partial(newest_first, [reason], last.authoritative)

@@ -29,9 +29,10 @@ def why_disconnect_is_unsafe(observation: Observation, rules: Rules) -> Optional
 
 
 def refuse_harmful_connects(actions: Iterable[Action], observation: Observation, rules: Rules) -> Iterator[Action]:
-    """Yield the actions, refusing each connect that would harm a system on the nodes that has its own member table.
+    """Yield the actions, replacing each connect with a refusal if it would harm a database on the nodes.
 
-    If the system tolerates new links, only rejoins (a disconnect followed by a connect) are refused.
+    This applies to any software that tracks its own cluster membership. If that software tolerates new links, only
+    rejoins (a disconnect followed by a connect) are refused.
     """
     if not observation.member_table_reports_by_node or "connect" not in rules.by_link:
         yield from actions
@@ -50,10 +51,11 @@ def refuse_harmful_connects(actions: Iterable[Action], observation: Observation,
 
 
 def describe_member_table_faults(observation: Observation, rules: Rules) -> Iterator[str]:
-    """Yield a message for each problem, such as a partition, in a system on the nodes that has its own member table."""
+    """Yield a message for each problem, such as a partition, of a clustered database that runs on the mesh's nodes."""
     if observation.member_table_reports_by_node and "list_nodes" in rules.by_link:
         yield (
-            f"links do not show whether this cluster is whole: {_describe_nodes_with_own_member_table(observation)}; "
+            "the links between nodes do not show whether this cluster is healthy: "
+            f"{_describe_nodes_with_own_member_table(observation)}; "
             f"{_strictest_member_table_system(observation).to_configure}"
         )
     for name, table in observation.member_table_reports_by_node.items():
@@ -72,9 +74,9 @@ def _strictest_member_table_system(observation: Observation) -> SystemWithOwnMem
 
 
 def _describe_nodes_with_own_member_table(observation: Observation) -> str:
-    """Return a phrase that says which nodes run a system with its own member table.
+    """Return a phrase naming the nodes that run software with its own cluster membership, such as a database.
 
-    If there are several such systems, the phrase names the one that allows the fewest changes.
+    If the nodes run several such systems, the phrase names the system that allows the fewest changes.
     """
     system = _strictest_member_table_system(observation)
     names = [name for name, table in observation.member_table_reports_by_node.items() if table.system == system]

@@ -29,7 +29,7 @@ def plan(
     absence: AbsenceEvidence = AbsenceEvidence(),  # noqa: B008 - it is frozen
     gates: ChangeBlockers = ChangeBlockers(),  # noqa: B008 - it is frozen
 ) -> Plan:
-    """Return the plan that would heal this cluster.
+    """Return the actions that would bring the observed membership in line with the discovered nodes.
 
     :param earlier: the preceding discoveries, oldest first, used to confirm that a node has left the source.
     :param recently_pruned: the nodes pruned within PRUNE_WINDOW; they count towards ``max_prune``.
@@ -63,7 +63,7 @@ def plan(
 def _plan_connects(
     discovery: Discovery, observation: Observation, policy: Policy, rules: Rules, staying: frozenset[str]
 ) -> Iterator[Action]:
-    """Decide which nodes belong in the cluster now, and let the rules choose the calls that connect them.
+    """Select the discovered nodes that should be members now, and yield the actions that connect them.
 
     :param staying: the managed nodes that the plan does not prune. Two nodes linked through them count as connected.
     """
@@ -102,7 +102,10 @@ def _find_prune_blockers(discovery: Discovery, observation: Observation, policy:
         advice = "Check the source, or set policy.allow_empty: true if an empty list is expected"
         if discovery.status != COMPLETE:
             advice = "Part of the source could not be read: fix that first"
-        yield f"the discovery is empty: the source lists no nodes, so the cluster is not reported as whole. {advice}"
+        yield (
+            "the discovery is empty: the source lists no nodes, so the cluster is not reported as healthy (verdict "
+            f"whole). {advice}"
+        )
 
 
 def _desired_and_in_scope_nodes(discovery: Discovery, observation: Observation, policy: Policy) -> frozenset[str]:

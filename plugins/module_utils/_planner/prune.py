@@ -18,7 +18,9 @@ from .._model.reasons import Reason
 from .._rules.base import Rules
 from .other_membership import why_disconnect_is_unsafe
 
-_DELETE_DATABASE_ADVICE = ". Delete its database before you start it again, or it will rejoin the cluster by itself"
+_DELETE_DATABASE_ADVICE = (
+    ". Delete the member's database before you start it again, or it will rejoin the cluster by itself"
+)
 _TEMPORARY_REFUSALS = (Reason.NO_ANSWER, Reason.NO_MEMORY, Reason.NOT_YET)
 """A member refused for one of these reasons will be pruned later, so it already counts towards the limits."""
 
@@ -33,7 +35,10 @@ def prune_actions(
     absence: AbsenceEvidence,
     maintenance: Mapping[str, str],
 ) -> Iterator[Action]:
-    """Yield the decision for each undesired member that is linked to a desired node, ordered by name."""
+    """Yield a prune, keep or refuse action for each member that the source does not list, ordered by name.
+
+    Only members that are linked to a listed node are considered.
+    """
     candidates = []
     other_names = _names_reported_by_desired_nodes(discovery, observation)
     unmatched = {spelling_insensitive_key(name): name for name in sorted(discovery.names - observation.members)}
@@ -77,7 +82,9 @@ def prune_actions(
         elif name not in leaving:
             needed = f"the member must be absent from {policy.confirmations} complete discoveries in a row"
             yield _refuse_prune(
-                name, Reason.UNCONFIRMED, f"{needed} (policy.confirmations). A converge run performs these discoveries"
+                name,
+                Reason.UNCONFIRMED,
+                f"{needed} (policy.confirmations). A converge run repeats the discovery to confirm this",
             )
         else:
             yield from rules.plan_removals(name, leaving, observation, why)
@@ -121,7 +128,7 @@ def _keep_member_if_exempt_from_pruning(name: str, observation: Observation, pol
 
 
 def _is_protected(pattern: str, name: str) -> bool:
-    """Return True if a ``protect`` pattern matches any spelling of the name, or just its host."""
+    """Return True if a ``policy.protect`` pattern matches the member's name or host, in any spelling."""
     if fnmatchcase(name, pattern):
         return True
     loose = spelling_insensitive_key(pattern)
@@ -142,7 +149,7 @@ def _refuse_unless_source_proves_member_gone(
         return _refuse_prune(
             name,
             Reason.UNAUTHORITATIVE,
-            "this strategy cannot list every node, so the member may still be wanted. To prune anyway, set "
+            "this discovery strategy cannot list every node, so the member may still be wanted. To prune anyway, set "
             "policy.prune_unauthoritative: true",
         )
     if not policy.scope:
@@ -204,8 +211,8 @@ def _refuse_if_cluster_state_forbids_prune(
         return _refuse_prune(
             name,
             Reason.OTHER_NAME,
-            "a desired node answers under this name, so the member is probably that node. Check "
-            "config.node_basename and config.mode",
+            "a node that the source lists under another name reports this member's name as its own, so they are "
+            "probably the same node. Check config.node_basename and config.mode",
         )
     misspelt = _find_name_spelled_differently_in_source(observation.member_aliases(name), unmatched)
     if misspelt:
@@ -229,9 +236,8 @@ def _refuse_if_cluster_state_forbids_prune(
         return _refuse_prune(
             name,
             Reason.NO_ANSWER,
-            f"the member is unreachable ({why.reason if why else 'it was not queried'}), and disconnecting it from "
-            "the other members' side would break healthy links. This clears when it responds or the other members "
-            "drop it",
+            f"the member is unreachable ({why.reason if why else 'it was not queried'}), and making the other members "
+            "disconnect it would break healthy links. This clears when it responds or the other members drop it",
         )
     return None
 
@@ -255,12 +261,15 @@ def _refuse_until_absent_long_enough(
     missing = absence.seconds_absent(listed_as)
     if missing >= needed:
         return None
-    counted = f"counted as absent for {missing:.0f} s of the {needed:.0f} s that policy.absent_for requires"
+    counted = (
+        f"the member has been counted as absent for {missing:.0f} s of the {needed:.0f} s that policy.absent_for "
+        "requires"
+    )
     if not absence.clock:
         detail = (
-            f"{counted}. Without a state directory, each run counts from zero. Set the option memory, or run a loop "
-            "whose duration covers policy.absent_for and at least four discoveries. If every answer of the source "
-            "lists all nodes, set policy.absent_for: 0"
+            f"{counted}. Without a state directory, the absence timer restarts with each run. Set the option memory, "
+            "or run a loop whose duration covers policy.absent_for and at least four discoveries. If every answer of "
+            "the source lists all nodes, set policy.absent_for: 0"
         )
         return _refuse_prune(name, Reason.NOT_YET, detail)
     since = (
@@ -308,16 +317,17 @@ def _refuse_if_over_prune_limits(
     if len(leaving) > limit:
         within = f" (including {len(recently_pruned)} pruned in the last {format_minutes(PRUNE_WINDOW)})"
         recent = within if recently_pruned else ""
-        wait = "wait for the earlier prunes to expire, or " if recently_pruned else ""
+        wait = "wait until the earlier prunes no longer count towards the limit, or " if recently_pruned else ""
         return Reason.MAX_PRUNE, (
-            f"{len(leaving)} would be pruned{recent}, but policy.max_prune {policy.max_prune} allows {limit}. "
-            f"If the source is correct, {wait}raise policy.max_prune"
+            f"{len(leaving)} of the members would be pruned{recent}, but policy.max_prune {policy.max_prune} allows "
+            f"{limit}. If the source is correct, {wait}raise policy.max_prune"
         )
     left = len(members - frozenset(candidates) - (observation.down - frozenset(observation.views)))
     if left < policy.min_nodes:
         return (
             Reason.MIN_NODES,
-            f"{left} would remain, but policy.min_nodes is {policy.min_nodes}. Add nodes, or lower policy.min_nodes",
+            f"{left} of the members would remain, but policy.min_nodes is {policy.min_nodes}. Add nodes, or lower "
+            "policy.min_nodes",
         )
     return None
 
@@ -377,7 +387,7 @@ def _find_name_spelled_differently_in_source(names: Sequence[str], unmatched: Ma
 
 
 def _have_different_ports(one: str, other: str) -> bool:
-    """Return True if the names have different ports, which makes them two members on one host."""
+    """Return True if two ``host:port`` names have different ports, and so cannot be the same member."""
     return one.count(":") == other.count(":") == 1 and one.partition(":")[2] != other.partition(":")[2]
 
 

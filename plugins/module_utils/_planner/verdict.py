@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Computes the verdict: the one word that summarises a topology in every result and report (pure)."""
+"""Computes the verdict: a one-word summary of a cluster's health, shown in every result and report."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _CLEAR_WITH_TIME = frozenset({Reason.NOT_YET, Reason.UNCONFIRMED})
 def find_verdicts(
     discovery: Optional[Discovery], observation: Observation, plan: Optional[Plan], under_way: bool = False
 ) -> tuple[Verdict, ...]:
-    """Return all verdicts that apply, in the order of ``Verdict``, or none if the cluster was not observed.
+    """Return all health verdicts that apply, highest priority first, or none if the cluster was not observed.
 
     :param plan: the actions still outstanding after the run, or None if no plan was made.
     :param under_way: whether an action of the run is pending or has an unknown outcome.
@@ -59,13 +59,13 @@ def _lacks_quorum(observation: Observation) -> bool:
 
 
 def _has_voter_down(observation: Observation) -> bool:
-    """Return True if a voter is down, even one that the plan keeps because it is protected or not ready."""
+    """Return True if any voting member is down, including a member that is protected from pruning or not ready."""
     table = observation.member_table
     return table is not None and len(table.running_voters) < len(table.voters)
 
 
 def _is_change_in_progress(plan: Plan, observation: Observation) -> bool:
-    """Return True if a membership change is in progress, or the plan waits for one that will happen by itself."""
+    """Return True if a membership change is in progress, or the plan is waiting for a change that needs no operator."""
     if observation.member_table and observation.member_table.in_progress:
         return True
     reasons = {action.reason for action in plan.refusals}

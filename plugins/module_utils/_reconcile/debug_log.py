@@ -55,7 +55,7 @@ _captured: ContextVar[Optional[CapturedLog]] = ContextVar("captured", default=No
 
 
 class _CaptureHandler(logging.Handler):
-    """Passes each record to the run that logged it. Many runs share one process, each in its own thread."""
+    """A logging handler that stores each log record with the run that wrote it, as runs share one process."""
 
     def emit(self, record: logging.LogRecord) -> None:
         captured = _captured.get()
@@ -70,7 +70,7 @@ _core_logger.propagate = False  # the root logger would write unmasked lines to 
 
 @contextmanager
 def capture_log(topology: str, mask: Callable[[str], str]) -> Iterator[CapturedLog]:
-    """Collect what this thread and its asyncio tasks log."""
+    """Capture the debug log lines of the current thread and its asyncio tasks."""
     _core_logger.setLevel(logging.DEBUG)
     captured = CapturedLog(topology, mask)
     token = _captured.set(captured)
@@ -87,7 +87,7 @@ def log_duration(call: str) -> Iterator[None]:
     try:
         yield
     except BaseException as error:
-        log.debug("%s ended with %s after %.3f s", call, type(error).__name__, time.monotonic() - start)
+        log.debug("%s raised exception %s after %.3f s", call, type(error).__name__, time.monotonic() - start)
         raise
     log.debug("%s took %.3f s", call, time.monotonic() - start)
 
@@ -145,7 +145,7 @@ def log_plan(plan: Plan) -> None:
 
 
 def log_outcome(action: Action, outcome: Outcome, seconds: float) -> None:
-    """Log the outcome of a driver operation, and the ``seconds`` that have passed since its stage started."""
+    """Log the outcome of an action, and the ``seconds`` since its stage (batch of actions) started."""
     reason = "" if isinstance(outcome, Done) else f": {outcome.reason}"
     log.debug("%s: %s after %.3f s%s", _describe_action(action), type(outcome).__name__.lower(), seconds, reason)
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Applies a plan, one stage after the other."""
+"""Executes a plan's actions through the driver, one stage (batch of actions) at a time."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class PlanExecutor:
         return Counter(node for _at, node in self._connects)
 
     def trim_connect_history(self, nodes: AbstractSet[str]) -> None:
-        """Reset the count of recent connects for every node except ``nodes``, which still have unresolved actions."""
+        """Keep the history of recent connects only for ``nodes``, the nodes that still have unresolved actions."""
         self._connects = [(at, node) for at, node in self._connects if node in nodes]
 
     async def apply_plan(
@@ -62,16 +62,16 @@ class PlanExecutor:
         return outcomes
 
     def _actions_still_allowed_by_rules(self, stage: Stage, observation: Observation, record: RunRecord) -> Stage:
-        """Return the actions that the rules still allow after the earlier stages."""
+        """Return the stage's actions that are still safe in the newly observed cluster, and warn about the others."""
         held_back = self._driver.rules.find_actions_to_cancel(stage, observation)
         for action, obstacle in held_back.items():
             record.warn(f"{action.kind} of {action.node} was cancelled ({obstacle.reason}): {obstacle.detail}")
         return tuple(action for action in stage if action not in held_back)
 
     def _store_pending_change(self, stage: Stage, record: RunRecord) -> bool:
-        """Store the change that a stage is about to make, and return whether the stage may run.
+        """Save the next membership change to the state directory before making it. Return True if it may proceed.
 
-        If the stage may not run, the next plan reports why.
+        If the change may not proceed, the next plan reports why.
         """
         state = self._state
         leaving = frozenset(action.node for action in stage if action.kind == PRUNE)
@@ -150,5 +150,5 @@ def failed_nodes(outcomes: Outcomes) -> frozenset[str]:
 
 
 def pending_nodes(outcomes: Outcomes) -> frozenset[str]:
-    """Return the nodes whose action may still happen."""
+    """Return the nodes whose action is still in progress or has an unknown outcome."""
     return frozenset(action.node for action, outcome in outcomes.items() if isinstance(outcome, (Pending, Unknown)))

@@ -34,7 +34,7 @@ def run_loop(
     emit: Emit,
     state: Optional[TopologyState] = None,
 ) -> ModuleResult:
-    """Converge repeatedly for ``timing.duration`` seconds.
+    """Reconcile the cluster repeatedly for ``timing.duration`` seconds.
 
     :param emit: receives each event as it happens.
     :returns: the result of ``membership``: the state after the last run, and the events of all runs.
@@ -99,7 +99,7 @@ class ReconcileLoop:
             await asyncio.wait_for(self._run_with_watch(), self._timing.duration + _GRACE_PERIOD)
         except asyncio.TimeoutError:
             raise RoundAborted(
-                f"the last round had not finished {_GRACE_PERIOD:g} s after the duration of "
+                f"the last round had not finished {_GRACE_PERIOD:g} s after the loop's duration of "
                 f"{self._timing.duration:g} s ended"
             ) from None
         except OptionError as error:

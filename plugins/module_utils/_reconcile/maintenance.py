@@ -115,7 +115,7 @@ def run_maintenance(topology: Topology, request: MaintenanceRequest, state: Topo
 
 
 class MaintenanceRun:
-    """One call of the module ``maintenance``.
+    """One invocation of the module ``maintenance``, which begins or ends the maintenance of a member.
 
     :param poll_source: queries the source.
     :param emit: receives the progress of a wait.
@@ -176,7 +176,7 @@ class MaintenanceRun:
         return ModuleResult(values, [f"topology {self._topology.name!r}: {text}" for text in warnings])
 
     async def _begin_maintenance(self) -> None:
-        """Wait until the member may stop, record it, hand over, and verify that it still may stop."""
+        """Wait until the member can stop safely, record the maintenance, hand over its work, and check again."""
         request = self._request
         is_recorded, problem = False, ""
         while True:
@@ -194,7 +194,10 @@ class MaintenanceRun:
                 if is_first and not (problem or request.check_mode):
                     continue
                 if problem or not request.check_mode:
-                    detail = f"{poll.name} has not handed over: {problem or 'the cluster does not show it yet'}"
+                    detail = (
+                        f"{poll.name} has not handed over its work: "
+                        f"{problem or 'the cluster has not confirmed the hand-over yet'}"
+                    )
                     obstacles = self._apply_force_option([ReasonToRefuse(Reason.CHANGING, detail)])
             self._obstacles = obstacles
             if not obstacles:
@@ -227,7 +230,7 @@ class MaintenanceRun:
                 break
             elif not await self._wait_for_next_poll(f"{poll.name} is not back yet"):
                 consequence = (
-                    "It stays in maintenance. Repair the member and run again. To end its maintenance without a "
+                    "The member stays in maintenance. Repair it and run again. To end its maintenance without a "
                     "repair, use the option force"
                 )
                 raise self._timeout_error(f"{poll.name} is not back", consequence if poll.record else "")
@@ -258,7 +261,7 @@ class MaintenanceRun:
         return self._last
 
     async def _get_recent_discovery(self) -> Discovery:
-        """Return a recent discovery. Once one has succeeded, a failure of the source does not end the wait."""
+        """Return a recent discovery result. If the source fails, reuse the last successful result, if any."""
         cause = "the source lists no nodes"
         if _event_loop_time() - self._discovered_at >= _DISCOVERY_INTERVAL:
             found = await self._poll_source()
@@ -308,7 +311,9 @@ class MaintenanceRun:
         if not self._request.force:
             return obstacles
         waived = [one for one in obstacles if one.reason != Reason.MAINTENANCE]
-        self._warnings += [f"force: the stop is not safe: {one.detail}" for one in waived]
+        self._warnings += [
+            f"force: allowing the member to stop although that is not safe: {one.detail}" for one in waived
+        ]
         return [one for one in obstacles if one not in waived]
 
     def _refuse_if_other_play_maintains_member(self, poll: _ClusterPoll) -> list[ReasonToRefuse]:
@@ -323,7 +328,7 @@ class MaintenanceRun:
         return [ReasonToRefuse(Reason.MAINTENANCE, detail)] if pid else []
 
     async def _acquire_lock(self, poll: _ClusterPoll) -> tuple[_ClusterPoll, list[ReasonToRefuse]]:
-        """Acquire the cluster lock, and decide again if another run may have changed the cluster since the poll."""
+        """Acquire the cluster lock and repeat the safety checks, observing again if another run held the lock."""
         holder = await self._state.lock.acquire(_POLL_SECONDS)
         if holder:
             return poll, [ReasonToRefuse(Reason.CHANGING, f"{holder} is changing this cluster")]
@@ -344,7 +349,7 @@ class MaintenanceRun:
     async def _run_uninterrupted_driver_call(
         self, operation: str, change: Callable[[str], Awaitable[None]], name: str
     ) -> str:
-        """Have the driver make a change that an interruption waits for. Return the problem, or an empty string."""
+        """Run a driver call to completion even if interrupted. Return its error message, or an empty string."""
         if operation not in self._operations:
             self._operations.append(operation)
         if self._request.check_mode:
@@ -357,22 +362,22 @@ class MaintenanceRun:
         return ""
 
     async def _roll_back(self, poll: _ClusterPoll) -> str:
-        """Undo what this call has changed, unless an earlier call began the maintenance. Describe what remains."""
+        """Undo this call's changes, unless an earlier call began the maintenance. Return a message on the outcome."""
         if poll.record and "record" not in self._operations and self._state.folder:
-            return "It stays in maintenance"
+            return "The member stays in maintenance"
         if "hand_over" in self._operations:
             problem = await self._run_uninterrupted_driver_call(
                 "undo_hand_over", self._driver.undo_hand_over, poll.name
             )
             if problem:
-                return f"It stays in maintenance, because its hand-over could not be undone: {problem}"
+                return f"The member stays in maintenance, because its hand-over could not be undone: {problem}"
         if "record" in self._operations:
             self._state.maintenance.store_or_delete_record(poll.name, poll.member_id, None)
         self._operations.clear()
         return "Nothing was changed"
 
     async def _return_to_service(self, poll: _ClusterPoll) -> str:
-        """Undo the hand-over, or connect the node of a mesh. Return what the member still lacks."""
+        """Resume a drained member, or reconnect a mesh node. Return why it has not recovered, or an empty string."""
         why = poll.rules.why_member_has_not_recovered(poll.name)
         if poll.name in poll.readiness.drained:
             problem = await self._run_uninterrupted_driver_call(
@@ -384,7 +389,7 @@ class MaintenanceRun:
         return await self._reconnect_mesh_node(poll, why)
 
     async def _reconnect_mesh_node(self, poll: _ClusterPoll, why: str) -> str:
-        """Connect this node to the running nodes, as planned. Return why it is not back yet, if it is not."""
+        """Reconnect a mesh node to the running nodes. Return why it has not recovered, or an empty string."""
         nodes, in_scope = (
             poll.discovery.nodes,
             self._topology.policy.with_resolved_scope(poll.discovery).is_member_in_scope,
@@ -415,7 +420,7 @@ class MaintenanceRun:
         return ": ".join([why or "it lacks links to other nodes", *failures[:1]])
 
     def _plan_link_actions(self, poll: _ClusterPoll, observation: Observation) -> list[Action]:
-        """Return the planned actions, other than prunes, between the member in maintenance and the responding nodes."""
+        """Plan the reconnection of the member in maintenance: return its non-prune actions with responding nodes."""
         gates = ChangeBlockers(
             paused=self._state.pause.pause_message(), recent_connects=self._executor.recent_connects()
         )
@@ -429,7 +434,7 @@ class MaintenanceRun:
         ]
 
     async def _wait_for_next_poll(self, subject: str) -> bool:
-        """Show the obstacles and sleep until the next poll. Return False if the time is over, or in check mode."""
+        """Report the reasons for waiting, and sleep until the next poll. Return False on timeout or in check mode."""
         waited, text = _event_loop_time() - self._start, _format_refusal_details(self._obstacles)
         log.debug("%s: %s", subject, text)
         if self._request.check_mode or waited >= self._request.wait_timeout:

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The reconciler. :meth:`Reconciler._reconcile` is the algorithm; the methods below it are its steps, in order."""
+"""Reconciles a cluster's membership with the nodes that its discovery source lists.
+
+:meth:`Reconciler._reconcile` holds the algorithm. The methods below it are its steps, in order.
+"""
 
 from __future__ import annotations
 
@@ -185,7 +188,11 @@ class Reconciler:
         return discovery
 
     async def _query_source(self, attempt: int, delay: float) -> Discovery:
-        with log_duration(f"confirming discovery {attempt}, with a delay of {delay:g} s," if attempt else "discover"):
+        with log_duration(
+            f"repeat discovery {attempt} to confirm a prune (including a delay of {delay:g} s)"
+            if attempt
+            else "discover"
+        ):
             discovery = await self._poll_source(attempt, delay)
         log_discovery(discovery)
         self._state.absence.record_discovery(discovery, attempt)
@@ -235,7 +242,7 @@ class Reconciler:
     async def _wait_for_mesh_to_complete(
         self, discovery: Discovery, earlier: Sequence[Discovery], until: Callable[[Plan], bool] = lambda _plan: True
     ) -> Observation:
-        """Observe until the mesh has completed itself and ``until`` holds, or the driver's time limit is reached."""
+        """Poll the cluster until its members agree and are fully linked and ``until`` is true, or until a timeout."""
 
         def is_done(observation: Observation) -> bool:
             draft = self._build_plan(discovery, earlier, observation).plan
@@ -260,12 +267,13 @@ class Reconciler:
             )
 
     async def _repeat_discovery_before_pruning(self, first: Discovery) -> tuple[Discovery, Sequence[Discovery]]:
-        """Poll until there are ``policy.confirmations`` complete discoveries in a row.
+        """Query the source until it has returned ``policy.confirmations`` complete node lists in a row.
 
         An answer that may come from a cache does not count, but its nodes still count as listed.
 
-        :returns: the discovery to plan from, and those before it. That is ``first`` alone if a later one is not
-            complete or all came from a cache, and the partial union of all if the source gives partial answers.
+        :returns: the discovery to plan from, and the earlier discoveries. If confirmation fails (an incomplete answer,
+            or only cached answers), only ``first`` is returned. If each answer lists only some nodes, their union is
+            returned, marked as partial.
         """
         discoveries, counted = [first], [first]
         delay, waited, caches = self._confirmation_interval, 0.0, self._state.absence.caches
@@ -290,7 +298,9 @@ class Reconciler:
                     # A loop that follows the TTL starts its next run in time to wait for the cached answer to expire.
                     self.ttl = max(delay, MAX_FRESH_ANSWER_WAIT) - MAX_FRESH_ANSWER_WAIT / 2
                     why = caches.explain_why_answers_may_be_cached(latest.answers)
-                    self.record.warn(f"nothing is pruned, because the discovery is not confirmed: {why}")
+                    self.record.warn(
+                        f"nothing is pruned, because repeating the discovery did not confirm the node list: {why}"
+                    )
                     return first, ()
         union = merge_discoveries_if_answers_are_partial(discoveries)
         return (union, ()) if union else (discoveries[-1], tuple(discoveries[:-1]))
@@ -325,7 +335,7 @@ class Reconciler:
         return final
 
     async def _verify_changes(self, applied: PlanWithInputs, outcomes: Outcomes) -> Plan:
-        """Wait until the members show the changes, except failed and pending ones. Return what remains to be done."""
+        """Wait until the members report the completed changes, and return a plan of the remaining work."""
         discovery, earlier = applied.discovery, applied.earlier
         self._state.cluster.record_removal(pruned_nodes(outcomes))
         pending = pending_nodes(outcomes)
@@ -343,7 +353,7 @@ class Reconciler:
         return self._make_final_plan(discovery, earlier, observation).plan
 
     async def _record_ok_to_stop(self) -> None:
-        """Record for each member of the last observation whether it may stop."""
+        """Record whether each observed member can be stopped safely."""
         discovery, observation, records = self.record.discovery, self.record.observation, self._state.maintenance
         if not discovery:
             return

@@ -104,9 +104,9 @@ def converge(
 
 
 def run_and_apply_fail_on_option(words: Collection[str], run: Callable[[], ModuleResult]) -> ModuleResult:
-    """Call ``run`` and raise an error if its result matches the option ``fail_on``.
+    """Call ``run``, and raise an error if the option ``fail_on`` lists one of the resulting health verdicts.
 
-    :raises OptionError: an entry is neither a verdict nor ``busy``. Nothing was run.
+    :raises OptionError: an entry of ``fail_on`` is neither a verdict nor ``busy``. Nothing was run.
     :raises RoundError: an entry matches. The error carries the full result, with the matches in ``failed_on``.
     """
     words = parse_fail_on(words)
@@ -118,7 +118,7 @@ def run_and_apply_fail_on_option(words: Collection[str], run: Callable[[], Modul
     if matched:
         problem = f"fail_on: the verdict is {returned.values['verdict']}"
         if returned.values["verdict"] not in matched:
-            problem += f", and {' and '.join(matched)} also applies"
+            problem += f", and the verdict {' and '.join(matched)} also applies"
         raise RoundError(problem, {**returned.values, "failed_on": matched}, returned.warnings)
     return returned
 

@@ -21,7 +21,7 @@ _DEBOUNCE_SECONDS = 2.0
 
 
 class _RunsInWorkerThreads:
-    """The runs outside the main thread, and whether a signal has cancelled them."""
+    """A registry of the runs in worker threads, so that the main thread's signal handler can cancel them."""
 
     def __init__(self) -> None:
         self.runs: set[tuple[asyncio.AbstractEventLoop, asyncio.Task[Any]]] = set()

@@ -77,7 +77,9 @@ class Backoff:
 
 
 async def wait_until_due(changed: asyncio.Event, began: float, due: float) -> float:
-    """Wait until the next round is due: if the source changes, MIN_ROUND_GAP seconds after the last round began.
+    """Sleep until the next reconcile round is due.
+
+    If the source changes, the round is due earlier: MIN_ROUND_GAP seconds after the last round began.
 
     :param began: when the last round began. Like ``due``, it is on the event loop's clock.
     :returns: the time at which the round actually became due.
@@ -110,8 +112,8 @@ def _parse_interval(source: Source, text: str) -> Optional[float]:
         if not get_declared_options(source.strategy).has_ttl:
             raise OptionError(
                 "interval",
-                f"'{TTL}' needs DNS records, which strategy {source.strategy!r} does not use. Set a duration such as "
-                "30s",
+                f"the value '{TTL}' needs DNS records, which strategy {source.strategy!r} does not use. Set a "
+                "duration such as 30s",
             )
         return None
     return parse_duration("interval", text, _MIN_INTERVAL, _DAY)

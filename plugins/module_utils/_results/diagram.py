@@ -22,7 +22,7 @@ STATE_WORDS = {RUNS: "running", SILENT: "unresponsive", DEAD: "down", UNSTARTED:
 
 
 def draw_mesh_diagram(topology: str, desired: frozenset[str], observation: Observation) -> list[str]:
-    """Draw a mesh: a heading, then one line per node with its links and problems, grouped by island.
+    """Draw a mesh: a heading, then one line per node with its links and problems, by connected group.
 
     :returns: lines without newlines. ``●``: every end that responded lists the link. ``◐``: only one of the two ends
     lists the link. ``·``: neither end lists the link. ``?``: neither end responded.

@@ -86,7 +86,10 @@ def _parse_strings(listing: Mapping[str, Any], key: str) -> Tuple[str, ...]:
 
 def _parse_source_answer(answer: Any) -> SourceAnswer:
     if not isinstance(answer, Mapping) or {"from_source", *answer} != set(SourceAnswer._fields):
-        raise ValueError(f"{answer!r} is not an answer: expected a dictionary with {', '.join(SourceAnswer._fields)}")
+        raise ValueError(
+            f"{answer!r} is not a valid entry of 'answers': expected a dictionary with "
+            f"{', '.join(SourceAnswer._fields)}"
+        )
     for key in ("question", "server"):
         if not isinstance(answer[key], str):
             raise ValueError(f"answer: {key} {answer[key]!r} is not a string")

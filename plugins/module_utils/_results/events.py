@@ -21,7 +21,7 @@ Emit = Callable[[TimedEvent], None]
 
 
 def build_event(event: str, node: Optional[str], reason: str, action: Optional[Action] = None) -> RunEvent:
-    """Build an event. ``action`` is the step that caused it, if there was one."""
+    """Build an event. ``action`` is the action that caused the event, if any."""
     observer, operation = (action.observer, action.operation_name) if action else (None, None)
     return {"event": event, "node": node, "reason": reason, "observer": observer, "operation": operation}
 
@@ -104,7 +104,8 @@ class EventCollector:
     def _has_node_left(self, node: str, observation: Observation) -> bool:
         """Return True if a pruned node and the remaining members no longer list each other.
 
-        Each member must have either completed the prune or responded since. Any other member may still list the node.
+        A member that has neither completed the prune nor responded since may still list the node, so the result is then
+        False.
         """
         staying = observation.views.keys() - self._pruned.keys()
         own = observation.views.get(node)
@@ -172,7 +173,7 @@ def _actions_by_node(outcomes: Mapping[Action, Outcome]) -> dict[str, dict[Actio
 
 
 def _action_concerns_failed_link(failed: Action, other: Action) -> bool:
-    """Return True if ``other`` is a connect, planned or refused, that repeats the failed one in either direction."""
+    """Return True if ``other`` is a planned or refused connect for the same link as the failed connect."""
     if CONNECT not in (other.kind, other.refused):
         return False
     return other.node == failed.node or (other.node, other.observer) == (failed.observer, failed.node)

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builds the warnings about refused actions and unreachable nodes.
 
-The same facts are in the module's result. The playbooks print their own report of them, and so drop these warnings.
+The module's result holds the same facts. The playbooks print a report from that result, so they suppress the warnings.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ def refusal_causes(plan: Plan) -> list[RefusalCause]:
 
 
 def node_warnings(refusals: Iterable[RefusalCause], unreachable: Mapping[str, str]) -> Iterator[str]:
-    """Yield one warning for each cause, with all nodes that share it."""
+    """Yield warnings about refused actions and unreachable nodes, grouping the nodes that have the same cause."""
     for one in refusals:
         yield f"{one['action']} of {abbreviate_names(one['nodes'])} refused ({one['reason']}): {one['detail']}"
     for names, reason in group_by_cause(unreachable):

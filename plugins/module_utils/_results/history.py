@@ -57,7 +57,7 @@ class LoopHistory:
         self._last_warnings: Sequence[str] = ()
 
     def start_next_run(self) -> RunRecord:
-        """Start recording the next run. Its events are the differences from the end of the previous run."""
+        """Start recording the loop's next run, whose events will describe what changed since the previous run ended."""
         self.record = RunRecord(self._topology, self._full, earlier=self.record.end_state_to_compare_with_next_run)
         return self.record
 
@@ -84,7 +84,7 @@ class LoopHistory:
         self._emit_problem(problem)
 
     def emit_watch_event(self, text: str) -> None:
-        """Emit a message from the source's watch as a ``watch`` event."""
+        """Emit a ``watch`` event with a status message from the watch on the discovery source."""
         self._add_event(build_event("watch", None, text))
 
     def emit_loop_event(self, event: str, text: str) -> None:
@@ -124,7 +124,7 @@ class LoopHistory:
 
     @property
     def warnings(self) -> Sequence[str]:
-        """The warnings for users that belong to the result."""
+        """The warnings to return with the module's result."""
         return self._last_warnings if self._last else self.record.warnings
 
     def _emit_new_events(self, events: Sequence[RunEvent]) -> None:

@@ -42,7 +42,7 @@ Advice = Tuple[str, Optional[str]]
 
 
 class RunSnapshot(NamedTuple):
-    """Everything that one run observed about a topology, and the steps in which its driver connects to a node."""
+    """The inputs for explaining a node: a run's discovery, observation and plan, and the driver's connection steps."""
 
     strategy: str
     phases: Sequence[ConnectionPhase]
@@ -82,7 +82,7 @@ def unknown_node_message(query: str, names: Iterable[str]) -> str:
 
 
 def explain_node(query: str, snapshot: RunSnapshot, resolved: Mapping[str, str]) -> NodeExplanation:
-    """Build the explanation of one node, which is the result key ``story``.
+    """Build the troubleshooting report on one node, which is returned in the result key ``story``.
 
     :param query: the node's name, host, address, basename or an attribute such as the pod name.
     :param resolved: the addresses of each node for which the source gives a host name.
@@ -141,7 +141,7 @@ def _discovery_line(name: str, node: Optional[Node], snapshot: RunSnapshot) -> E
     text = f"{snapshot.strategy} does not list it"
     others = [other for other, why in snapshot.observation.unreachable.items() if why.answers_as == name]
     if others:
-        text += f", but lists {abbreviate_names(others)}, which answers under this name"
+        text += f", but lists {abbreviate_names(others)}, which reports this name as its own"
     if discovery.status != COMPLETE:
         text += f"; the discovery is {discovery.status}: {'; '.join(discovery.reasons[:2])}"
     return _explanation_line("discovery", text, False)
@@ -154,7 +154,7 @@ def _connection_phase_lines(
     why = observed.unreachable.get(name)
     if name not in observed.views and not why:
         is_member = observed.member_table and name in observed.member_table.by_name
-        text = "the member is not responding" if is_member else "not queried, because it is outside policy.scope"
+        text = "the member is not responding" if is_member else "not queried, because the node is outside policy.scope"
         yield _explanation_line(phases[-1].name, text, False if is_member else None)
         return
     failed = _failed_connection_phase(why, phases)
@@ -188,7 +188,7 @@ def _peer_link_lines(name: str, observed: Observation) -> Iterator[ExplanationLi
 
 
 def _describe_plan(name: str, actions: Sequence[Action]) -> str:
-    """Describe the plan's first action on the node. Its other actions have the same reason."""
+    """Describe what is planned for the node. Only the first action's reason is given, as the others share it."""
     if not actions:
         return "nothing to do"
     first = actions[0]
@@ -210,14 +210,14 @@ def _choose_advice(
     failed = _failed_connection_phase(why, phases)
     # If the connect is refused for another reason, that is the real cause, as with a member that must be started.
     if listed and failed and any(action.refused == CONNECT and action.reason != Reason.NO_ANSWER for action in actions):
-        return "see the reason in the plan line", REFUSED
+        return "see the reason on the 'plan' line above", REFUSED
     if listed and failed:
         return failed.advice, failed.guide
     if not actions:
         return ("nothing", None) if listed else ("if the node belongs in the cluster, add it to the source", STRATEGIES)
     belongs = "" if listed else "if the node belongs in the cluster, add it to the source; otherwise "
     if actions[0].kind in (REFUSE, KEEP):
-        return f"{belongs}look up the reason code from the plan line", REFUSED
+        return f"{belongs}look up the reason code shown on the 'plan' line above", REFUSED
     return f"{belongs}run the playbook selfheal.cluster.converge", CONVERGE
 
 

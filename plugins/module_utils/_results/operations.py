@@ -39,11 +39,11 @@ _VERBS: dict[str, VerbForms] = {
 
 
 def event_display_name(event: str, operation: Optional[str]) -> str:
-    """Return an event's label: the past tense of its member table operation if it completed one, else its name."""
+    """Return the label of an event: the completed operation, such as "promoted", or else the event's name."""
     return verb_for_action(event, operation).past if operation and event in ("added", "joined", "left") else event
 
 
 def verb_for_action(action: str, operation: Optional[str] = None) -> VerbForms:
-    """Return the verb of the operation, or of the action if there is no operation."""
+    """Return the verb with which messages describe an action, such as "prune", or its operation, such as "promote"."""
     word = operation or action
     return _VERBS.get(word) or VerbForms(word.replace("_", " "), f"ran {word} on")

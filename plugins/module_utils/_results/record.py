@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The record of what a run saw and did, and the only place that turns it into the result of a module."""
+"""Records a run's observations and actions, and builds the module's result from them."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ log = logging.getLogger(__name__)
 
 
 class RunRecord:
-    """What one run saw and did. The reconciler fills it in, and it is read at the end, even if the run ends early.
+    """The observations and actions of one run, from which its result is built even if the run is aborted.
 
     ``discovery``, ``observation``: the latest results from the source and from the cluster.
     ``lock_holder``: the other run that is changing the cluster.
@@ -152,11 +152,14 @@ class RunRecord:
             self._warnings.append(text)
 
     def record_undesired_members_that_returned(self, names: Mapping[str, str]) -> None:
-        """Record the undesired members that left earlier and are back. ``names`` maps each to the time it left."""
+        """Warn about members that left the cluster earlier and have rejoined, although the source does not list them.
+
+        :param names: maps each such member to the time at which it left.
+        """
         self.events.returned = {
             name: (
-                f"the node left at {when} and is back, so something reconnects it, possibly its own software. To keep "
-                "pruned nodes out, set policy.fence: true"
+                f"the node left at {when} and is back, so something is reconnecting it, possibly the application on "
+                "the node. To keep pruned nodes out, set policy.fence: true"
             )
             for name, when in names.items()
         }
@@ -178,7 +181,7 @@ class RunRecord:
         self._progress, self._has_partial_change = progress, True
 
     def record_outcomes(self, outcomes: Mapping[Action, Outcome]) -> None:
-        """Record the outcomes of the actions of a stage that were started."""
+        """Record the outcome of each action that was started, and warn about those that did not complete."""
         self.events.record_outcomes(outcomes)
         stage = self._steps[-1]["stage"] + 1 if self._steps else 1
         for action, outcome in outcomes.items():
@@ -199,7 +202,7 @@ class RunRecord:
 
     @property
     def end_state_to_compare_with_next_run(self) -> PreviousRunEndState:
-        """The connected groups and the verdict with which the next run compares its own, to detect changes.
+        """The final connected groups and health verdict, which the next run uses as its baseline to detect changes.
 
         If this run did not determine one of them, the value from the previous run is used.
         """
@@ -310,9 +313,9 @@ class RunRecord:
 
     @property
     def _verdict_unless_transient(self) -> Optional[str]:
-        """The verdict, or None if the only outstanding actions are refusals that come and go with the source's answers.
+        """The health verdict, or None if it is caused only by refusals that flap with the discovery source's answers.
 
-        The verdict would otherwise flap, with a ``verdict_changed`` event each time.
+        This avoids a ``verdict_changed`` event on every flap.
         """
         outstanding = [action for action in self._plan.actions if action.kind != KEEP] if self._plan else []
         flaps = outstanding and all(action.reason in FLAPPING_REASONS for action in outstanding)
@@ -404,7 +407,7 @@ class RunRecord:
 
 
 def without_impossible_connects(plan: Plan, observation: Observation) -> Plan:
-    """Return the plan without the connects to nodes that are down.
+    """Return the plan without the actions that would connect nodes which are down.
 
     A real run still tries to connect those nodes, because they may have started since.
     """
@@ -434,7 +437,7 @@ def _step_to_dict(stage: int, action: Action, outcome: Optional[Outcome] = None)
 
 
 def _unfinished_action_warning(action: Action, outcome: Union[Failed, Pending, Unknown]) -> str:
-    """Return the warning for an action that is not done."""
+    """Return the warning for an action that failed, is still pending, or has an unknown outcome."""
     verb = verb_for_action(action.kind, action.operation).infinitive
     if isinstance(outcome, Failed):
         if action.kind == PRUNE:

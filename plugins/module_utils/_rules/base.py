@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The base class of the rules, which define how nodes join and leave one kind of system (pure).
+"""The base class of the membership rules, which define how nodes join and leave each kind of cluster.
 
 Each driver chooses its rules. Only the planner decides which members may leave. The rules decide how, and can only add
 refusals.
@@ -47,7 +47,7 @@ def is_data_loss_accepted(data_name: str, accept_loss: Iterable[str]) -> bool:
 
 
 def unresponsive_member_message(view: View) -> str:
-    """Return the refusal message for a member whose membership process does not respond."""
+    """Return the message that no member is disconnected because a member's clustering process is busy or hung."""
     return f"{view.busy} on {view.observer} is busy or hung. No member is disconnected until it responds"
 
 
@@ -94,7 +94,7 @@ class Rules:
     """Whether the cluster keeps a member table, where a request that got no response may still take effect later."""
 
     def is_unanswered_request_over(self, called_member: str, observation: Observation) -> bool:
-        """Return True if a change request that ``called_member`` never answered can no longer take effect."""
+        """Return True if an unanswered membership change request to ``called_member`` can no longer take effect."""
         return True
 
     def plan_additions(
@@ -112,7 +112,7 @@ class Rules:
         return None
 
     def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
-        """Return an obstacle if another member is still in the middle of adding or dropping this node."""
+        """Return a refusal if another member has not finished connecting to or disconnecting from this node."""
         reported_by = observation.nodes_with_unsynchronised_links.get(name)
         if not reported_by:
             return None
@@ -135,7 +135,7 @@ class Rules:
     def plan_removals(
         self, name: str, leaving: frozenset[str], observation: Observation, detail: str
     ) -> Iterator[Action]:
-        """Yield the calls that remove an undesired member.
+        """Yield the prune actions that remove one member from the cluster.
 
         :param leaving: all members that the plan removes.
         """
@@ -198,7 +198,7 @@ class Rules:
 
 
 def _copy_peer_list_with_links(view: View, linked: AbstractSet[str], gone: frozenset[str]) -> View:
-    """Return a copy of a member's view (its list of peers) with exactly these links, all marked as synchronised."""
+    """Return a copy of a member's peer list in which the peers in ``linked`` are connected and synchronised."""
     peers = frozenset(linked)
     down = view.down - peers - gone
     return replace(view, peers=peers | down, synced=None if view.synced is None else peers, down=down)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Chooses the rules for a system without a built-in driver, from the facts that the user declares about it."""
+"""Chooses the membership rules for a system without a built-in driver, from the user's description of that system."""
 
 from __future__ import annotations
 
@@ -16,7 +16,10 @@ from .links.transitive import AutoConnectMeshRules
 
 @dataclass(frozen=True)
 class UserDeclaredClusterBehaviour:
-    """The keys of the option ``facts``, which the filter ``membership_plan`` documents."""
+    """The user's description of how nodes join and leave a system that has no built-in driver.
+
+    Each field is a key of the option ``facts``. See the documentation of the filter ``membership_plan``.
+    """
 
     reversible: bool = False
     transitive: bool = False

@@ -23,12 +23,17 @@ from .._model.shards import ShardMap
 from .base import ReasonToRefuse
 
 _NEVER_SAFE = (
-    "With so few members or replicas, every stop causes an outage. Add more, or set force: true to accept the outage"
+    "With so few members or replicas, every stop causes an outage. Add members or replicas, or set force: true to "
+    "accept the outage"
 )
 
 
 class StopDecision(NamedTuple):
-    """Whether a member may be stopped: only if there are no ``obstacles``. ``warnings`` list the outages to expect."""
+    """The result of checking whether a member can be stopped safely.
+
+    ``obstacles``: the reasons not to stop the member. Empty if the stop is safe.
+    ``warnings``: the outages to expect.
+    """
 
     obstacles: tuple[ReasonToRefuse, ...] = ()
     warnings: tuple[str, ...] = ()
@@ -67,7 +72,7 @@ class StopRules:
         return self._desired.union(filter(self._policy.is_member_in_scope, self._observation.members - self._desired))
 
     def is_down(self, name: str) -> bool:
-        """Return True if there is evidence that the member takes no part in the cluster."""
+        """Return True if the member is known to be down, not merely unreachable from the controller."""
         observation, table = self._observation, self._table
         entry = table.by_name.get(name) if table else None
         if entry and entry.state in (RUNS, DEAD, UNSTARTED):
@@ -100,25 +105,25 @@ class StopRules:
         return StopDecision(tuple(obstacles), tuple(self._stop_warnings(name, at_risk)))
 
     def why_member_has_not_recovered(self, name: str) -> str:
-        """Return what a member still lacks after a stop, or an empty string if it runs and has caught up."""
+        """Return why a restarted member has not recovered, or an empty string if it is running and has caught up."""
         table = self._table
         entry = table.by_name.get(name) if table else None
         if name not in self._observation.views and not (entry and entry.state == RUNS):
-            return f"it does not respond: {self._why_unresponsive(name)}"
+            return f"the member does not respond: {self._why_unresponsive(name)}"
         if not table:
             return self._why_not_linked(name)
         if not entry:
-            return "it is not a member of the cluster"
+            return "the node is not a member of the cluster"
         if entry.state != RUNS:
-            return "it responds, but has not caught up with the other members"
+            return "the member responds, but has not caught up with the other members"
         if name in self._readiness.drained:
-            return "it is still drained"
+            return "the member is still drained"
         behind = [
             group.name
             for group in self._readiness.groups
             if name in group.replicas and name not in group.current and not group.is_optional
         ]
-        lagging = f"its replicas of {abbreviate_names(behind)} have not caught up" if behind else ""
+        lagging = f"the member's replicas of {abbreviate_names(behind)} have not caught up" if behind else ""
         return table.blocker or self._readiness.problem or lagging
 
     def _why_unresponsive(self, name: str) -> str:
@@ -136,7 +141,7 @@ class StopRules:
         for other in sorted(self._in_maintenance.keys() - {name}):
             yield ReasonToRefuse(Reason.MAINTENANCE, self._in_maintenance[other])
         for other in sorted(self._readiness.drained - self._in_maintenance.keys() - {name}):
-            advice = "To put it back into service, run selfheal.cluster.maintenance for it with state: absent"
+            advice = "To put that member back into service, run selfheal.cluster.maintenance for it with state: absent"
             yield ReasonToRefuse(Reason.MAINTENANCE, f"{other} is drained. {advice}")
 
     def _shard_reasons_not_to_stop(self, name: str, shards: ShardMap) -> Iterator[ReasonToRefuse]:
@@ -190,7 +195,7 @@ class StopRules:
 
     @cached_property
     def _fully_linked_nodes(self) -> frozenset[str]:
-        """The serving nodes that are linked to all other serving nodes.
+        """The in-service nodes that are linked to every other in-service node.
 
         The mesh stays connected as long as one of these nodes keeps running.
         """
@@ -228,12 +233,15 @@ class StopRules:
     def _why_not_linked(self, name: str) -> str:
         views = self._observation.views
         if views[name].stopping:
-            return "it is stopping"
+            return "the node is stopping"
         others = self._serving_nodes - {name}
         if others and not any(name in views[other].connected_peers for other in others):
-            return "it is not connected to the other nodes"
+            return "the node is not connected to the other nodes"
         if name in self._observation.nodes_with_unsynchronised_links:
-            return f"{self._observation.nodes_with_unsynchronised_links[name]} has not finished synchronising with it"
+            return (
+                f"{self._observation.nodes_with_unsynchronised_links[name]} has not finished synchronising with the "
+                "node"
+            )
         return ""
 
     def _stop_warnings(self, name: str, at_risk: Sequence[ReplicaGroup]) -> Iterator[str]:
@@ -242,7 +250,10 @@ class StopRules:
             yield f"{abbreviate_names(optional)} will be unavailable while {name} is stopped"
         report = self._observation.views[name].table if name in self._observation.views else None
         if report and not self._table:
-            yield f"{name} runs {report.system.name}, whose quorum and replicas this topology's driver does not check"
+            yield (
+                f"{name} runs {report.system.name}, but this topology's driver does not check that system's quorum "
+                "and replicas"
+            )
 
 
 def _min_replicas_to_stay_available(group: ReplicaGroup) -> int:
@@ -257,13 +268,15 @@ def _replica_reasons_not_to_stop(at_risk: Sequence[ReplicaGroup], name: str) -> 
     too_small = [group.name for group in at_risk if len(group.replicas) <= _min_replicas_to_stay_available(group)]
     if too_small:
         yield ReasonToRefuse(
-            Reason.LAST_COPY, f"without {name}, too few replicas of {abbreviate_names(too_small)} exist. {_NEVER_SAFE}"
+            Reason.LAST_COPY,
+            f"stopping {name} would leave too few replicas of {abbreviate_names(too_small)}. {_NEVER_SAFE}",
         )
     degraded = [group for group in at_risk if len(group.replicas) > _min_replicas_to_stay_available(group)]
     if degraded:
         behind = {member for group in degraded for member in group.replicas - group.current} - {name}
         yield ReasonToRefuse(
             Reason.NO_QUORUM,
-            f"without {name}, too few replicas of {abbreviate_names(group.name for group in degraded)} would be "
-            f"current. Down or behind: the replicas on {abbreviate_names(behind)}",
+            f"stopping {name} would leave too few up-to-date replicas of "
+            f"{abbreviate_names(group.name for group in degraded)}. Down or behind: the replicas on "
+            f"{abbreviate_names(behind)}",
         )

@@ -22,7 +22,7 @@ from .transitive import AutoConnectMeshRules, ConnectedNodeGroup, connect_separa
 
 class DropPartlyLinkedNodeRules(AutoConnectMeshRules):
     def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
-        """Return None: a half-established link to a node never blocks the node's removal in this kind of mesh.
+        """Allow every removal, even of a node with a link that is still synchronising.
 
         These rules treat such a link as missing, and repair it by making the member leave and rejoin.
         """
@@ -45,7 +45,8 @@ class DropPartlyLinkedNodeRules(AutoConnectMeshRules):
                     yield refuse_connect(node, Reason.UNSTEADY, obstacle)
                 else:
                     detail = (
-                        "the node lacks links, and this mesh cannot add a single link, so the node leaves and rejoins"
+                        "the node lacks links to some peers, and this mesh cannot restore links individually, so the "
+                        "node leaves and rejoins"
                     )
                     yield Action(CONNECT, node, Reason.REJOIN, hub, detail=detail, rejoin=True)
 
@@ -67,13 +68,13 @@ def _why_rejoin_is_unsafe(island: ConnectedNodeGroup, views: Mapping[str, View])
     if busy_members:
         return unresponsive_member_message(views[busy_members[0]])
     if len(island.rejoining) * 2 > len(island.names):
-        lacking = f"{len(island.rejoining)} of the {len(island.names)} members of the node's island lack links"
+        lacking = f"{len(island.rejoining)} of the {len(island.names)} members of the node's connected group lack links"
         return f"{lacking}, too many to rejoin safely. If this persists, check the network between the members"
     recently_rejoined = [name for name in island.lacking if views[name].rejoined]
     if recently_rejoined:
         return (
             f"{min(recently_rejoined)} left and rejoined within the last {format_minutes(REJOIN_WINDOW)}, and links "
             "are missing again, so some members probably reject each other. Check that cookies or keys match on all "
-            "members. The next attempt follows when that period is over"
+            "members. The rejoin is retried after that period"
         )
     return None

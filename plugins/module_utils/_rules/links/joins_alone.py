@@ -56,7 +56,7 @@ class SingleNodeJoinRules(Rules):
     def plan_removals(
         self, name: str, leaving: frozenset[str], observation: Observation, detail: str
     ) -> Iterator[Action]:
-        """Yield the calls that remove a member, or a refusal if the plan would remove all replicas of some data."""
+        """Yield the actions that prune a member, or a refusal if the plan would remove all replicas of some data."""
         obstacle = self._why_removing_members_would_lose_data(name, leaving, observation)
         if obstacle:
             yield Action(REFUSE, name, obstacle.reason, refused=PRUNE, detail=obstacle.detail)
@@ -66,7 +66,7 @@ class SingleNodeJoinRules(Rules):
     def _why_removing_members_would_lose_data(
         self, name: str, leaving: frozenset[str], observation: Observation
     ) -> Optional[ReasonToRefuse]:
-        """Return an obstacle if removing this member together with ``leaving`` would lose data."""
+        """Return a refusal if removing this member and the members in ``leaving`` would lose data."""
         rare = frozenset().union(*(view.partly_replicated for view in observation.views.values()))
         staying = observation.responding_or_linked_nodes - leaving - {name}
         kept = {data for owner, data in rare if owner in staying}
@@ -148,8 +148,8 @@ class _JoinPlanner:
             yield refuse_connect(
                 node,
                 Reason.UNSTEADY,
-                f"the link between this node and {min(missing[node])} is not listed by both ends. This clears when "
-                "their member lists agree",
+                f"this node and {min(missing[node])} do not both report the link between them. This clears when their "
+                "member lists agree",
             )
 
     def _join_empty_nodes(self, main: IslandNodes) -> Iterator[Action]:
@@ -160,15 +160,15 @@ class _JoinPlanner:
                 if obstacle:
                     yield refuse_connect(node, *obstacle)
                 else:
-                    yield Action(CONNECT, node, Reason.MISSING, hub, detail=f"{hub} does not list it as running")
+                    yield Action(CONNECT, node, Reason.MISSING, hub, detail=f"{hub} does not list the node as running")
 
     def _why_no_node_may_join(self, main: IslandNodes, hub: Optional[str]) -> Optional[tuple[Reason, str]]:
-        """Return the reason code and message if no node may join the main cluster now."""
+        """Return a reason code and a message if joining the largest cluster is currently unsafe."""
         if not hub:
             return (
                 Reason.NO_ANSWER,
-                f"no member of the cluster of {main[0]} is ready and reachable. This clears when a member is ready "
-                "and responds",
+                f"no member of the cluster that contains {main[0]} is ready and reachable. This clears when a member "
+                "is ready and responds",
             )
         if not self._clusters:
             unseen = [n.name for n in self._discovery.nodes if n.state != TERMINATING and n.name not in self._views]
@@ -211,8 +211,8 @@ class _JoinPlanner:
         return refuse_connect(
             node,
             Reason.SPLIT,
-            f"the clusters of {tied} have the same size, so it is unclear which one to join. List only one of "
-            "them in the source, or merge them by hand",
+            f"{tied} are in separate clusters of the same size, so it is unclear which cluster to join. List only one "
+            "cluster in the source, or merge them by hand",
         )
 
     def _refuse_unreachable_nodes(self, main: Optional[IslandNodes]) -> Iterator[Action]:

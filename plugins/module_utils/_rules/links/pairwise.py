@@ -1,7 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rules for systems in which each link is made separately: custom commands, or members that do not share peers."""
+"""Rules for a mesh in which every pair of nodes must be connected explicitly.
+
+They apply to custom connect commands, and to members that do not connect to their peers' peers.
+"""
 
 from __future__ import annotations
 
@@ -59,7 +62,7 @@ def connect_pairs(answering: Sequence[str], views: Mapping[str, View]) -> Iterat
 def plan_connects_for_unreachable_node(
     node: str, observers: Sequence[str], observation: Observation
 ) -> Iterator[Action]:
-    """Yield actions that make the members connect to a node that the controller cannot reach, as they still might.
+    """Yield connect actions for a node that the controller cannot reach, because the members may still reach it.
 
     If the node seems frozen (it accepted the controller's connection but never responded), yield a refusal instead.
     """
@@ -77,7 +80,7 @@ def _build_connect_action(node: str, observer: str, view: View) -> Action:
 
 
 def _build_connect_actions(nodes: Sequence[str], observer: str, view: View) -> Iterable[Action]:
-    """Build the actions that connect ``observer`` to each of ``nodes``, fast enough for half a million actions."""
+    """Build the actions that connect the member ``observer`` to each node. Optimised for very large meshes."""
     if view.down:
         return [_build_connect_action(node, observer, view) for node in nodes]
     template = _build_connect_action("", observer, view)

@@ -46,10 +46,12 @@ class VotingWithReplicatedDataRules(VotingRules):
                 yield refuse_connect(node, *table.unjoinable[node])
             elif node in table.joinable:
                 obstacle = self._why_node_may_not_join(node, seed, discovery, observation)
-                join = Action(CONNECT, node, Reason.MISSING, seed, detail=f"{seed} does not list it as running")
+                join = Action(CONNECT, node, Reason.MISSING, seed, detail=f"{seed} does not list the node as running")
                 yield refuse_connect(node, *obstacle) if obstacle else join
             elif node not in table.by_name:
-                yield refuse_connect(node, Reason.NO_ANSWER, "it is not a member, and cannot join until it responds")
+                yield refuse_connect(
+                    node, Reason.NO_ANSWER, "the node is not a member, and cannot join until it responds"
+                )
         for node in sorted((table.needs_replicas & wanted).difference(table.unjoinable)):
             obstacle = self.why_all_removals_are_blocked(observation)
             detail = f"some {self.replicated} have no replica on this member"
@@ -75,7 +77,7 @@ class VotingWithReplicatedDataRules(VotingRules):
     def _why_node_may_not_join(
         self, node: str, seed: Optional[str], discovery: Discovery, observation: Observation
     ) -> Optional[ReasonToRefuse]:
-        """Return why an empty node may not join the cluster through the member ``seed`` now, or None if it may."""
+        """Return the reason, if any, why an empty node may not join the cluster through the member ``seed`` now."""
         obstacle = self.why_all_removals_are_blocked(observation) or self._why_removing_member_would_lose_data(
             node, observation
         )
@@ -94,13 +96,14 @@ class VotingWithReplicatedDataRules(VotingRules):
         table = observation.member_table
         if not table or action.observer not in table.running_member_names:
             return ReasonToRefuse(
-                Reason.CHANGING, f"{action.observer}, which was to make the change, no longer responds"
+                Reason.CHANGING, f"{action.observer}, the member chosen to make the change, no longer responds"
             )
         if action.kind != CONNECT:
             return super()._why_action_must_be_cancelled(action, observation)
         if action.node not in table.joinable | table.needs_replicas:
             return ReasonToRefuse(
-                Reason.CHANGING, "it has stopped responding, received data or joined a cluster meanwhile"
+                Reason.CHANGING,
+                "since the plan was made, the node has stopped responding, received data or joined a cluster",
             )
         return self.why_all_removals_are_blocked(observation) or self._why_removing_member_would_lose_data(
             action.node, observation

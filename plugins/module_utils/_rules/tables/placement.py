@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Computes where slots and replicas go. The rules use it to plan, and the driver to carry out the plan."""
+"""Assigns hash slots and replicas to the primaries of a sharded cluster, for both planning and execution."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ def assign_replicas_to_primaries(
 
 
 def has_too_few_slots(count: int, primaries: int) -> bool:
-    """Return True if a primary with ``count`` slots should get more when the cluster is rebalanced."""
+    """Return True if a primary that owns ``count`` slots is far enough below its share to need rebalancing."""
     return count < int(SLOT_COUNT // primaries * (1 - _IMBALANCE))
 
 

@@ -46,7 +46,7 @@ class ShardedRules(VotingRules):
     repair_command: str = "the system's repair tool"
 
     def is_unanswered_request_over(self, called_member: str, observation: Observation) -> bool:
-        """Return True if a command that ``called_member`` never answered can no longer take effect.
+        """Return True if an unanswered command to ``called_member`` can no longer take effect.
 
         Nodes run commands as soon as they read them. Only a frozen node could still have the command waiting.
         """
@@ -109,7 +109,7 @@ class ShardedRules(VotingRules):
         for node in sorted(wanted.intersection(table.foreign_nodes)):
             yield refuse_connect(node, Reason.OTHER_CLUSTER, table.foreign_nodes[node])
         for node in sorted(wanted & table.missing - table.joinable):
-            yield refuse_connect(node, Reason.NO_ANSWER, "it is not a member, and can join only when it responds")
+            yield refuse_connect(node, Reason.NO_ANSWER, "the node is not a member, and can join only when it responds")
         shards, joining = get_shard_map(table), sorted(wanted & table.joinable)
         is_new = not shards.slot_counts_by_primary or (self.create and shards.is_cluster_being_created)
         obstacle = (
@@ -121,7 +121,7 @@ class ShardedRules(VotingRules):
             return
         for node in joining:
             yield _connect_action(
-                Operation.MEET, node, _choose_member_to_call(table, node), "it is empty and is not a member"
+                Operation.MEET, node, _choose_member_to_call(table, node), "the node is empty and is not a member"
             )
         members = {**shards.members, **{node: ShardMember(shards.hosts.get(node, "")) for node in joining}}
         available = wanted & table.running_member_names.union(joining)
@@ -149,12 +149,15 @@ class ShardedRules(VotingRules):
                 Reason.UNSEEN, f"no cluster is formed until {absent[0]} is ready and responds as an empty node"
             )
         if not self.create:
-            detail = "no listed node is in a cluster that has slots. To form one, set driver_config.create: true"
+            detail = (
+                "no listed node is in a cluster that has slots. To form a new cluster, set driver_config.create: true"
+            )
             return ReasonToRefuse(Reason.NO_CLUSTER, detail)
         if discovery.status != COMPLETE:
             return ReasonToRefuse(
                 Reason.PARTIAL,
-                "the source did not list all nodes, so no cluster is formed: a missing node may already be in one",
+                "the source did not list all nodes, so no cluster is formed: a missing node may already be in a "
+                "cluster",
             )
         if not get_shard_map(table).is_cluster_being_created:
             return ReasonToRefuse(
@@ -167,9 +170,9 @@ class ShardedRules(VotingRules):
         if unlisted:
             return ReasonToRefuse(
                 Reason.DATA,
-                f"the members know unlisted nodes, such as {unlisted[0]}, so no cluster is formed. Add those nodes to "
-                "the source. To form a cluster without them, run CLUSTER RESET HARD on each listed node, but only if "
-                "its keys are not needed",
+                f"the members know nodes that the source does not list, such as {unlisted[0]}, so no cluster is "
+                "formed. Add those nodes to the source. To form a cluster without them, run CLUSTER RESET HARD on "
+                "each listed node, but only if its keys are not needed",
             )
         needed = _FEWEST_PRIMARIES * ((self.replicas or 0) + 1)
         if len(wanted) < needed:
@@ -192,7 +195,7 @@ class ShardedRules(VotingRules):
     def _plan_replicas_and_slots(
         self, table: MemberTable, members: Mapping[str, ShardMember], available: AbstractSet[str], is_complete: bool
     ) -> Iterator[Action]:
-        """Yield the steps that give replicas to the primaries that lack them, and then slots to new primaries.
+        """Yield the actions that attach missing replicas to primaries, and then migrate slots to new primaries.
 
         :param members: the cluster's members, including the nodes that join in this plan.
         :param available: the desired nodes that are running members or that join in this plan.
@@ -226,7 +229,9 @@ class ShardedRules(VotingRules):
         total = len({*shards.slot_counts_by_primary, *replicas})
         for name in sorted(replicas) if self.rebalance else ():
             if has_too_few_slots(shards.slot_counts_by_primary.get(name, 0), total):
-                detail = f"it has {shards.slot_counts_by_primary.get(name, 0)} slots, which is less than its share"
+                detail = (
+                    f"the primary has {shards.slot_counts_by_primary.get(name, 0)} slots, which is less than its share"
+                )
                 yield _connect_action(Operation.MIGRATE_SLOTS, name, _choose_member_to_call(table, name), detail)
 
     # Removals.
@@ -254,16 +259,17 @@ class ShardedRules(VotingRules):
         if member.heir:
             return ReasonToRefuse(
                 Reason.OWNS_SLOTS,
-                f"it still owns {describe_slots(member.slots)}, and stays until its replica {member.heir} has taken "
-                f"over. If that does not happen within a minute, run CLUSTER FAILOVER FORCE on the replica",
+                f"the dead primary still owns {describe_slots(member.slots)}, and stays until its replica "
+                f"{member.heir} has taken over. If that does not happen within a minute, run CLUSTER FAILOVER FORCE "
+                "on the replica",
             )
         obstacle = why_removal_would_lose_data(entry.sole_replicas, self.accept_loss)
         shards = get_shard_map(table)
         for name in shards.replicas_of_primary(entry.name):
             if obstacle and (name not in table.running_member_names or shards.members[name].has_keys):
                 advice = (
-                    f"Its replica {name} may have an older copy. To use that copy, run CLUSTER FAILOVER FORCE on the "
-                    "replica"
+                    f"The member's replica {name} may have an older copy of the data. To use that copy, run CLUSTER "
+                    "FAILOVER FORCE on the replica"
                 )
                 return obstacle._replace(detail=f"{obstacle.detail}. {advice}")
         return obstacle
@@ -304,12 +310,15 @@ class ShardedRules(VotingRules):
         primary = shards.members[name].primary
         if primary in shards.slot_counts_by_primary and primary not in table.running_member_names:
             return ReasonToRefuse(
-                Reason.LAST_COPY, f"its primary {primary} is down, so it may have the only copy of the shard"
+                Reason.LAST_COPY,
+                f"this replica's primary {primary} is down, so the replica may have the only copy of the shard",
             )
         if entry.state == DEAD:
             return self._why_dead_primary_must_stay(entry, table)
         if name in shards.slot_counts_by_primary and not self.drain:
-            detail = f"it owns {describe_slots(shards.members[name].slots)}. To move them, set policy.drain: true"
+            detail = (
+                f"the primary owns {describe_slots(shards.members[name].slots)}. To move them, set policy.drain: true"
+            )
             return ReasonToRefuse(Reason.DRAIN, detail)
         if name in shards.slot_counts_by_primary and not primaries_that_may_take_over_slots(table):
             detail = (
@@ -323,8 +332,8 @@ class ShardedRules(VotingRules):
             and shards.members[name].has_keys
         ):
             detail = (
-                f"it has keys but no slots. Run {self.repair_command} to keep the keys, or delete them if they are "
-                "not needed"
+                f"the member has keys but no slots. Run {self.repair_command} to keep the keys, or delete them if "
+                "they are not needed"
             )
             return ReasonToRefuse(Reason.DATA, detail)
         return _refusal_if_slots_are_unserved(table)
@@ -337,11 +346,14 @@ class ShardedRules(VotingRules):
         if table.by_name[name].state == DEAD:
             if name in shards.slot_counts_by_primary and table.joinable:
                 return ReasonToRefuse(
-                    Reason.CHANGING, f"it is removed after {min(table.joinable)} has joined to take its slots"
+                    Reason.CHANGING,
+                    f"this dead primary will be removed after {min(table.joinable)} has joined to take its slots",
                 )
             return None
         if table.missing:
-            return ReasonToRefuse(Reason.CHANGING, f"it is removed after {min(table.missing)} has joined")
+            return ReasonToRefuse(
+                Reason.CHANGING, f"this member will be removed only after the new node {min(table.missing)} has joined"
+            )
         # Primaries go before replicas, so that a shard keeps its replicas for as long as it has data.
         first = min(
             leaving, key=lambda one: (one in table.running_member_names, one not in shards.slot_counts_by_primary, one)
@@ -354,22 +366,25 @@ class ShardedRules(VotingRules):
         tolerance = len(shards.slot_counts_by_primary) - 1 - quorum_size(len(shards.slot_counts_by_primary) - 1)
         if name in shards.slot_counts_by_primary and tolerance < min(self.min_tolerance, table.failure_tolerance):
             detail = (
-                f"without it the cluster would tolerate {tolerance} failures, "
-                f"but policy.min_tolerance requires {self.min_tolerance}"
+                f"without this primary, the cluster would tolerate {tolerance} failures, but policy.min_tolerance "
+                f"requires {self.min_tolerance}"
             )
-            return ReasonToRefuse(Reason.MIN_TOLERANCE, f"{detail}: add a primary first, or lower the option")
+            return ReasonToRefuse(Reason.MIN_TOLERANCE, f"{detail}: add a primary first, or lower policy.min_tolerance")
         return None
 
     def _why_replica_must_stay(self, name: str, primary: str, shards: ShardMap) -> Optional[ReasonToRefuse]:
         others = [one for one in shards.replicas_of_primary(primary) if one != name]
         for one in others:
             if one in shards.desired and not shards.members[one].is_synced:
-                return ReasonToRefuse(Reason.CHANGING, f"it is removed after {one} has copied the data of {primary}")
+                return ReasonToRefuse(
+                    Reason.CHANGING,
+                    f"this replica will be removed after replica {one} has copied the data of {primary}",
+                )
         needed = max(self.replicas or 0, self.min_tolerance)
         if shards.members[name].is_synced and sum(shards.members[one].is_synced for one in others) < needed:
             option = "driver_config.replicas" if needed == self.replicas else "policy.min_tolerance"
-            detail = f"without it {primary} would have too few replicas, because {option} is {needed}"
-            return ReasonToRefuse(Reason.MIN_TOLERANCE, f"{detail}: add a node first, or lower the option")
+            detail = f"without this replica, {primary} would have too few replicas, because {option} is {needed}"
+            return ReasonToRefuse(Reason.MIN_TOLERANCE, f"{detail}: add a node first, or lower {option}")
         return None
 
 
@@ -399,7 +414,7 @@ def _plan_most_urgent_repair(table: MemberTable) -> list[Action]:
     shards = get_shard_map(table)
     cut_off = [name for name in shards.cut_off if name in shards.desired]
     if cut_off:
-        detail = f"some members do not reach {', '.join(cut_off)}"
+        detail = f"some members cannot reach {', '.join(cut_off)}"
         return [
             _connect_action(
                 Operation.MEET, cut_off[0], _choose_member_to_call(table, cut_off[0]), detail, Reason.REPAIR
@@ -448,7 +463,9 @@ def _why_only_repairs_are_allowed(table: MemberTable) -> Optional[ReasonToRefuse
 def _refusal_if_member_is_unresponsive(table: MemberTable) -> Optional[ReasonToRefuse]:
     for entry in table.entries:
         if entry.state == SILENT:
-            return ReasonToRefuse(Reason.NO_ANSWER, f"member {entry.name} does not respond, but {entry.why}")
+            return ReasonToRefuse(
+                Reason.NO_ANSWER, f"member {entry.name} does not respond, but is not considered dead: {entry.why}"
+            )
     return None
 
 
@@ -467,7 +484,7 @@ def _refusal_because_shard_changed(name: str) -> ReasonToRefuse:
 
 
 def _choose_member_to_call(table: MemberTable, node: str) -> str:
-    """Choose the running member through which to change ``node``. Other members are preferred, primaries first."""
+    """Choose the running member that receives the commands about ``node``, preferably another primary."""
     running: Sequence[MemberEntry] = [entry for entry in table.entries if entry.state == RUNS]
     return min(running, key=lambda entry: (entry.name == node, not entry.voter, entry.name)).name
 
@@ -479,4 +496,4 @@ def _connect_action(
 
 
 def _replicate_action(node: str, primary: str) -> Action:
-    return _connect_action(Operation.REPLICATE, node, primary, f"it becomes a replica of {primary}")
+    return _connect_action(Operation.REPLICATE, node, primary, f"the node becomes a replica of {primary}")

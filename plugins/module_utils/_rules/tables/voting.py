@@ -26,7 +26,7 @@ _NO_REQUEST_IN_FLIGHT = frozenset({RUNS, DEAD})
 
 @dataclass(frozen=True)
 class VotingRules(Rules):
-    """The rules of a voting cluster. ``min_tolerance`` and ``drain`` are the policy options of these names."""
+    """The membership rules of a quorum-based cluster. ``min_tolerance`` and ``drain`` come from ``policy``."""
 
     guarded: ClassVar[bool] = True
     keeps_table: ClassVar[bool] = True
@@ -36,7 +36,7 @@ class VotingRules(Rules):
     drain: bool = False
 
     def is_unanswered_request_over(self, called_member: str, observation: Observation) -> bool:
-        """Return True if a change request that ``called_member`` never answered can no longer take effect.
+        """Return True if an unanswered membership change request to ``called_member`` can no longer take effect.
 
         The cluster must have committed a later request. ``called_member`` must also be running, dead or removed,
         because a frozen member could still wake up and forward the change.
@@ -127,23 +127,25 @@ class VotingRules(Rules):
         return obstacle
 
     def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
-        """Return an obstacle if the member might still be running, or might be a node that the source lists."""
+        """Refuse to remove a member that may still be running, or may be a discovered node under another name."""
         entry = _table_entry(name, observation)
         if not entry:
             return None
         if entry.state == UNSTARTED and not (entry.added_by_run and not entry.voter):
-            detail = f"another tool or an operator added it (id {entry.id}) and may be about to start it"
+            detail = f"another tool or an operator added this member (id {entry.id}) and may be about to start it"
             return ReasonToRefuse(Reason.UNSTARTED, _append_removal_advice(detail, entry))
         if entry.may_be:
             detail = (
-                f"it may be the listed node {entry.may_be}, which is unreachable, so the member stays until that "
-                "node responds or is no longer listed"
+                f"this member may be the same as the listed node {entry.may_be}, which is unreachable, so the member "
+                "stays until that node responds or is no longer listed"
             )
             return ReasonToRefuse(
                 Reason.UNIDENTIFIED, detail if entry.state == RUNS else _append_removal_advice(detail, entry)
             )
         if entry.state == SILENT:
-            return ReasonToRefuse(Reason.NO_ANSWER, f"it does not respond, but {entry.why}")
+            return ReasonToRefuse(
+                Reason.NO_ANSWER, f"the member does not respond, but is not considered dead: {entry.why}"
+            )
         return None
 
     def plan_removals(
@@ -161,10 +163,10 @@ class VotingRules(Rules):
     def _why_running_member_must_stay(
         self, entry: MemberEntry, leaving: frozenset[str], table: MemberTable
     ) -> Optional[ReasonToRefuse]:
-        """Return why a running member is not removed now."""
+        """Return the reason, if any, why a running member may not be removed yet."""
         if not self.drain:
             return ReasonToRefuse(
-                Reason.DRAIN, "it is running: stop it, or set policy.drain: true to drain and remove it"
+                Reason.DRAIN, "the member is running: stop it, or set policy.drain: true to drain and remove it"
             )
         leaving_entries = [one for one in table.entries if one.name in leaving]
         first = min(leaving_entries, key=lambda one: _removal_sort_key(one, table), default=entry)
@@ -175,23 +177,28 @@ class VotingRules(Rules):
         if not entry.voter:
             return None  # a learner does not count towards the quorum, and it keeps other nodes from being added
         if table.missing:
-            return ReasonToRefuse(Reason.CHANGING, f"it is removed after {min(table.missing)} has been added")
+            return ReasonToRefuse(
+                Reason.CHANGING,
+                f"this member will be removed only after the new node {min(table.missing)} has been added",
+            )
         for other in table.entries:
             if not other.voter:
                 return ReasonToRefuse(Reason.CHANGING, _describe_pending_learner(other.name))
             if other.peer_problem and other.state == RUNS and not entry.peer_problem:
-                return ReasonToRefuse(Reason.CHANGING, f"it is removed once the other members can reach {other.name}")
+                return ReasonToRefuse(
+                    Reason.CHANGING, f"this member will be removed once the other members can reach {other.name}"
+                )
         voters, running = len(table.voters) - 1, len(table.running_voters) - 1
         tolerance = running - quorum_size(voters)
         if tolerance < 0:
-            detail = f"without it only {running} of {voters} voters would run, which is not a quorum"
+            detail = f"without this member, only {running} of {voters} voters would run, which is not a quorum"
             return ReasonToRefuse(Reason.NO_QUORUM, f"{detail}: start or remove the unreachable voters first")
         if tolerance < min(self.min_tolerance, table.failure_tolerance):
             detail = (
-                f"without it the cluster would tolerate {tolerance} failures, "
-                f"but policy.min_tolerance requires {self.min_tolerance}"
+                f"without this member, the cluster would tolerate {tolerance} failures, but policy.min_tolerance "
+                f"requires {self.min_tolerance}"
             )
-            return ReasonToRefuse(Reason.MIN_TOLERANCE, f"{detail}: add a member first, or lower the option")
+            return ReasonToRefuse(Reason.MIN_TOLERANCE, f"{detail}: add a member first, or lower policy.min_tolerance")
         return None
 
     def label_actions_with_operations(self, actions: Iterable[Action], observation: Observation) -> Iterator[Action]:
@@ -218,7 +225,7 @@ class VotingRules(Rules):
         return action.operation != self.next_operation_for_node(action.kind, action.node, table)
 
     def group_into_stages(self, actions: Sequence[Action]) -> tuple[Stage, ...]:
-        """Return one stage for each change, with the removals first."""
+        """Put each action into a stage of its own, so that changes run one at a time, removals first."""
         prunes = [(action,) for action in actions if action.kind == PRUNE]
         return (*prunes, *((action,) for action in actions if action.kind == CONNECT))
 
@@ -235,7 +242,7 @@ class VotingRules(Rules):
         entry = _table_entry(action.node, observation)
         # A running member is only ever removed in the first stage, so this one was dead when the plan was made.
         if entry and entry.state == RUNS:
-            return ReasonToRefuse(Reason.PRUNE_LIVE, "it is responding again")
+            return ReasonToRefuse(Reason.PRUNE_LIVE, "the member is responding again")
         return self.why_all_removals_are_blocked(observation) or self.why_member_may_not_be_removed(
             action.node, observation
         )
