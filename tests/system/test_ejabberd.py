@@ -180,8 +180,8 @@ def test_dead_member_is_kept_while_discovered_and_then_removed_from_all_members(
     assert result["pruned"] == predicted["pruned"] == [{"observer": staying[0].name, "node": dead.name}]
     assert whole(staying)
     (left,) = (event for event in result["events"] if event["event"] == "left")
-    assert "Delete its database" in left["reason"]
-    assert any(dead.name in warning and "Delete its database" in warning for warning in result["warnings"])
+    assert "Delete the member's database" in left["reason"]
+    assert any(dead.name in warning and "Delete the member's database" in warning for warning in result["warnings"])
     dead.start()
     wait_until(lambda: whole(three_members), 20, "the member to be back, by itself")
     assert outcome(converge_to(three_members)) == (False, True, {})

@@ -54,7 +54,7 @@ def test_source_reads_a_vault_encrypted_file(tmp_path: Path, monkeypatch: pytest
         ({"topologies": {}}, "topologies: is empty"),
         ({"topologies": {"a": STATIC}, "intervall": 1}, "intervall"),
         ({"topologies": {"a": STATIC}, "interval": "often"}, "topology 'a': interval: 'often'"),
-        ({"topologies": {"a": STATIC}, "interval": "ttl"}, "topology 'a': interval: 'ttl' needs DNS records"),
+        ({"topologies": {"a": STATIC}, "interval": "ttl"}, "topology 'a': interval: the value 'ttl' needs DNS records"),
         ({"topologies": {"a": STATIC}, "pause": -1}, "pause: '-1' is not between 0 and"),
         ({"topologies": {"a b": STATIC}}, "topology 'a b': the name must be"),
         ({"topologies": {"a": {"strategy": "dns", "confg": {}}}}, "topology 'a': confg: is not an option"),

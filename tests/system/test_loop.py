@@ -198,7 +198,7 @@ def test_check_mode_runs_once_instead_of_looping(ansible: Ansible) -> None:
         ({"duration": -1}, "duration: '-1' is not between 0 and 31622400 seconds"),
         ({"interval": "often"}, "interval: 'often' is not a duration"),
         ({"interval": "0"}, "interval: '0' is not between 0.1 and 86400 seconds"),
-        ({"interval": "ttl"}, "interval: 'ttl' needs DNS records, which strategy 'static'"),
+        ({"interval": "ttl"}, "interval: the value 'ttl' needs DNS records, which strategy 'static'"),
         ({"watch": "maybe"}, "watch: 'maybe' is not 'auto', true or false"),
         ({"events_file": "/nowhere/at/all"}, "events_file: '/nowhere/at/all': No such file or directory"),
     ],

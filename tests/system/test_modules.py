@@ -66,7 +66,7 @@ def test_fail_on_fails_the_task_and_keeps_the_result(ansible: Ansible, keywords:
         assert not nodes[0].peers(), "nothing is changed"
 
         info = task(INFO, nodes, "not_whole").of("localhost", INFO)
-        assert info["msg"] == "topology 'chat': fail_on: the verdict is split, and not_whole also applies"
+        assert info["msg"] == "topology 'chat': fail_on: the verdict is split, and the verdict not_whole also applies"
         assert (info["failed_on"], len(info["islands"])) == (["not_whole"], 2)
 
         done = task(MEMBERSHIP, nodes, "split").ok().of("localhost", MEMBERSHIP)

@@ -11,7 +11,7 @@ The planner and the executor use the rules like this::
     rules = driver.rules                                              # such as AutoConnectMeshRules(reversible=True)
     rules.plan_additions(discovery, observation, wanted, staying)     # connects and their refusals
     rules.plan_removals("app@10.0.0.3", leaving, observation, why)    # the calls that remove one member
-    rules.stages(actions)                                             # the actions in execution order
+    rules.group_into_stages(actions)                                  # the actions in execution order
     rules.find_actions_to_cancel(stage, observation)                  # the actions to cancel just before a stage
     rules.predict_observation(plan, observation)                      # the members' links after the plan
 """

@@ -155,7 +155,7 @@ def test_prune_advises_deleting_the_database_if_the_node_could_return() -> None:
     comes_back = dataclasses.replace(JOINS_ALONE, comes_back=True)
     for rules, has_advice in ((JOINS_ALONE, False), (comes_back, True)):
         (prune,) = plan(discovered(1, 2), seen_down(mesh((1, 2, 3)), 3), AT_ONCE, rules).prunes
-        assert ("Delete its database" in prune.detail) is has_advice
+        assert ("Delete the member's database" in prune.detail) is has_advice
 
 
 def test_no_join_is_planned_while_only_one_of_two_nodes_lists_the_other() -> None:

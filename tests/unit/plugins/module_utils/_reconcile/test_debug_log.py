@@ -53,7 +53,7 @@ def test_log_is_returned_on_failure(error):
             raise error
 
     (line,) = logged(work)
-    assert line.startswith(f"chat: observe ended with {type(error).__name__} after ")
+    assert line.startswith(f"chat: observe raised exception {type(error).__name__} after ")
 
 
 def test_concurrent_runs_get_only_their_own_lines():
@@ -99,7 +99,7 @@ def test_debug_log_records_each_discovery_member_report_decision_and_call(tmp_pa
         f"discovered {name(6)}: ready",
         r"observe took [0-9.]+ s",
         f"{name(6)} reports peers: none",
-        r"confirming discovery 1, .* took [0-9.]+ s",
+        r"repeat discovery 1 .* took [0-9.]+ s",
         r"lock took [0-9.]+ s",
         rf"decision: prune {name(5)} on \S+ \(not_desired\): the source does not list the member",
         rf"decision: connect {name(6)} on \S+ \(island\)",

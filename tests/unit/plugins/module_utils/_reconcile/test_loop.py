@@ -328,7 +328,7 @@ def test_stuck_run_is_aborted_after_the_grace_period(loop) -> None:
             await asyncio.Event().wait()
 
     scenario = Scenario(Stuck(Cluster(names(1, 2, 3))), [discovered(1, 2, 3)])
-    with pytest.raises(RoundError, match="not finished 120 s after the duration of 60 s"):
+    with pytest.raises(RoundError, match="not finished 120 s after the loop's duration of 60 s"):
         loop(scenario, LoopTiming(duration=60, interval=5))
 
 

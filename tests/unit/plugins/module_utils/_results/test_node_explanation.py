@@ -114,7 +114,10 @@ def test_unlisted_member_shows_its_plan_and_advice(action: Action, plan: str, no
 
 def test_node_listed_under_another_name_is_pointed_out() -> None:
     observed = Observation({A: View(A, frozenset({"app@db"}))}, {B: Unreachable("answers as", answers_as="app@db")})
-    assert f"lists {B}, which answers under this name" in _explain("app@db", _sight(observation=observed))["discovery"]
+    assert (
+        f"lists {B}, which reports this name as its own"
+        in _explain("app@db", _sight(observation=observed))["discovery"]
+    )
 
 
 @pytest.mark.parametrize(

@@ -45,10 +45,10 @@ def test_prune_of_a_node_that_could_return_warns_about_its_database() -> None:
         record, planned = recorded(discovered(1, 2), seen_down(mesh((1, 2, 3)), 3), rules=rules)
         record.record_outcomes(dict.fromkeys(planned.prunes, Done()))
         result = record.membership_result()
-        left = [event["node"] for event in result["events"] if "its database" in event["reason"]]
+        left = [event["node"] for event in result["events"] if "member's database" in event["reason"]]
         assert left == [name(3)] * comes_back
         warned = [warning for warning in record.warnings if f"{name(3)} was pruned" in warning]
-        assert ["Delete its database" in warning for warning in warned] == [True] * comes_back
+        assert ["Delete the member's database" in warning for warning in warned] == [True] * comes_back
 
 
 def test_added_member_that_has_not_started_counts_as_a_change() -> None:
