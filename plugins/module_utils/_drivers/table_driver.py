@@ -3,13 +3,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The base class of drivers for clusters that keep a member table, such as etcd.
 
-A driver passes its rules to :class:`TableDriver` and implements three methods: ``read_member``, ``apply`` and
-``classify``. The base class guarantees the following:
+A driver passes its rules to :class:`TableDriver` and implements three methods: ``read_member``, ``apply_change`` and
+``classify_change_error``. The base class guarantees the following:
 
 - All members are read concurrently. A member that times out is not read again in the same run.
-- ``common/member_lists.py`` decides which member list is correct, which node is which member, and which members run.
+- ``common/member_lists.py`` decides which member list is correct, matches nodes to members, and determines which
+  members are running.
 - Changes are made one at a time. If the run is interrupted, the current change finishes first.
-- A long change can be split into parts: ``apply`` is called again for as long as it returns ``Pending`` with
+- A long change can be split into parts: ``apply_change`` is called again for as long as it returns ``Pending`` with
   ``is_partial`` set. If the run is interrupted, only the current part finishes.
 - A change is reported as ``Done`` only after the remaining members confirm it.
 """
@@ -46,7 +47,10 @@ from .common.polling import observe_until_done_or_unchanging, poll_until
 _POLL_SECONDS = 0.5
 _RETRY_POLL = 0.25
 _FALLBACK_DELAY = 0.25
-"""Seconds after which an unresponsive member is also queried at its address in the member list, to overlap timeouts."""
+"""Seconds to wait for a member before also querying it at its address in the member list.
+
+The timeouts of the two queries then run in parallel.
+"""
 _ELECTION_TIMEOUT = 8.0
 """Seconds for the election of a leader."""
 _RETRY_TIMEOUT = 8.0
@@ -54,8 +58,8 @@ _RETRY_TIMEOUT = 8.0
 _PROPAGATION_TIMEOUT = 10.0
 """Seconds to wait for a change to appear in the lists of all members."""
 _LISTED_TWICE = (
-    "it has the same member id or address as {}: list each server once (with strategy dns, set config.types to A or "
-    "AAAA)"
+    "the node has the same member id or address as {}: list each server once (with strategy dns, set config.types to "
+    "A or AAAA)"
 )
 
 
@@ -135,7 +139,10 @@ class TableDriver(Driver, Generic[R]):
     # What a driver may override.
 
     def node_connection_id(self, node: Node) -> Hashable:
-        """Return the key of a node's connection, by default host and port. Nodes with the same key are read once."""
+        """Return the value that identifies a node's connection, by default its host and port.
+
+        Nodes with the same value are one server, which is queried only once.
+        """
         return node_host(node), node.port
 
     def choose_authoritative_report(self, reports: Iterable[R]) -> Optional[R]:
@@ -273,7 +280,7 @@ class TableDriver(Driver, Generic[R]):
         return self.node_connection_id(node) in self._timed_out
 
     def last_responding_endpoint(self, name: str) -> Optional[Node]:
-        """Return the node (address and port) at which a member responded in the last observation, or None."""
+        """Return the address and port at which a member responded in the last observation, or None if it did not."""
         return self._responding[name][0] if name in self._responding else None
 
     def store_member_list_and_reports(
@@ -283,14 +290,13 @@ class TableDriver(Driver, Generic[R]):
         self._members, self._responding = members, responding
 
     async def read_nodes_concurrently(self, nodes: Sequence[Node]) -> tuple[dict[str, R], dict[str, Unreachable]]:
-        """Read the nodes concurrently, each address once. Return the reports and the failures, by node name."""
+        """Query the nodes concurrently. Return the reports and the failures, by node name."""
         return _split_reports_and_failures(zip(nodes, await asyncio.gather(*map(self._read_node, nodes))))
 
     async def _observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         """Observe the members, and wait for an election if they have a quorum but no leader.
 
-        If a member seems unreachable for its peers, the observation is repeated once, as they may be about to
-        reconnect.
+        If a member's peers cannot reach it, the observation is repeated once, because they may be about to reconnect.
         """
         now = asyncio.get_running_loop().time
         deadline = now() + _ELECTION_TIMEOUT
@@ -398,7 +404,7 @@ class TableDriver(Driver, Generic[R]):
         entry = self.table.by_name.get(action.node) if self.table else None
         member = next((one for one in self._members if entry and one.id == entry.id), None)
         if action.kind == PRUNE and not member:
-            return Pending("the member list no longer has a member of this name")
+            return Pending("the node is no longer in the member list")
         if self._rules.is_action_outdated(action, self.table):
             return Pending("the member list has changed since the step was planned")
         listed = next((node for node in desired if node.name == action.node), Node(action.node))
@@ -453,7 +459,9 @@ class TableDriver(Driver, Generic[R]):
 
         if await poll_until(do_all_members_show_change, _PROPAGATION_TIMEOUT):
             return None
-        return Unknown(f"some members still {'list it' if is_removal else 'do not list it'}")
+        return Unknown(
+            "some members still list the removed node" if is_removal else "some members do not list the node yet"
+        )
 
 
 def _split_reports_and_failures(
@@ -479,7 +487,7 @@ def _member_hosts(members: Sequence[Member]) -> set[str]:
 def _why_no_authoritative_list(reports: Mapping[str, R]) -> str:
     """Explain why none of the reported member lists can be taken as correct."""
     if all(report.blank for report in reports.values()):
-        return "it is in no cluster, and no member of a cluster responds"
+        return "the node is empty, and no node that belongs to a cluster responds"
     if len({report.cluster for report in reports.values()}) > 1 or any(one.members for one in reports.values()):
-        return "the listed nodes are in different clusters of the same size: list the members of one cluster only"
-    return "it is a learner, and no voting member responds"
+        return "the discovered nodes are in different clusters of the same size: list the members of one cluster only"
+    return "the node is a learner, and no voting member responds"

@@ -25,7 +25,7 @@ _UNSAFE_IN_FILE_NAME = re.compile(r"[^A-Za-z0-9_.-]+")
 
 
 class BackupOptions(NamedTuple):
-    """The backup options: the directory, how many snapshots of the topology to keep, and the timeout of a snapshot."""
+    """The backup options: the directory, the number of snapshots to keep, and the timeout for saving a snapshot."""
 
     folder: str
     keep: int
@@ -46,7 +46,10 @@ async def save_snapshot(gateway: Gateway, topology: str, backup: BackupOptions) 
         os.makedirs(backup.folder, 0o700, exist_ok=True)
         free = shutil.disk_usage(backup.folder).free
         if free < 1.2 * size:
-            raise OSError(f"{backup.folder} has {free >> 20} MiB free, and the database has {size >> 20} MiB")
+            raise OSError(
+                f"not enough disk space: {backup.folder} has {free >> 20} MiB free, and the database is {size >> 20} "
+                "MiB"
+            )
         prefix = _UNSAFE_IN_FILE_NAME.sub("_", topology)[:64]
         path = os.path.join(backup.folder, f"{prefix}-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}.db")
         download = _SnapshotDownload(f"{path}.part")
@@ -69,7 +72,7 @@ class _SnapshotDownload:
         self._last = b""
 
     def write_snapshot_chunk(self, line: bytes) -> None:
-        """Append one line of etcd's reply to the file.
+        """Decode one line of etcd's streamed snapshot reply, and append its data to the file.
 
         :raises ValueError: the line is not a part of a snapshot.
         """

@@ -44,7 +44,7 @@ async def add_learner(members: EtcdMembers, step: MembershipChange, layout: Memb
     if not added:
         return Unknown("etcd accepted the request, but its reply does not list the new member")
     advice = format_start_advice(added, layout.startup_environment(added, listed, step.action.node, step.node))
-    return Pending(advice, "it is registered as a learner and has not started", is_change=True)
+    return Pending(advice, "the node is registered as a learner and has not started", is_change=True)
 
 
 async def promote_learner(members: EtcdMembers, step: MembershipChange, learner: Member, seconds: float) -> Outcome:
@@ -70,12 +70,11 @@ async def promote_learner(members: EtcdMembers, step: MembershipChange, learner:
         is_stalled = not has_caught_up and now() - advanced_at > _STALLED
         if is_stalled or (poll == _LAST_POLL and await _is_peer_connected(members, via, learner) is False):
             return Failed(
-                "the learner receives no log entries. Either it is unreachable for its peers at "
-                f"{','.join(learner.peers)}, or it is still loading a snapshot. Check the network and the firewall, "
-                "and run again"
+                f"the learner receives no log entries. Either its peers cannot reach it at {','.join(learner.peers)}, "
+                "or it is still loading a snapshot. Check the network and the firewall, and run again"
             )
         if now() - start >= seconds:
-            return Pending("it is still behind the leader. A later run promotes it once it has caught up")
+            return Pending("the learner is still behind the leader. A later run promotes it once it has caught up")
         await asyncio.sleep(poll)
         poll = min(2 * poll, _LAST_POLL)
 
@@ -128,13 +127,13 @@ async def transfer_leadership(members: EtcdMembers, step: MembershipChange, succ
 
 
 def classify_error(error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
-    """Classify the error of a change as final, temporary or of unknown outcome (for example after a timeout)."""
+    """Decide from an error whether a change has failed, can be retried, or has an unknown outcome."""
     if isinstance(error, (NotConnectedError, NoQuorumError)):
         return Failed(error.reason)
     if not isinstance(error, EtcdRefusedError):
         return Unknown(str(error))
     if error.code not in _NOTHING_DONE_CODES and not any(text in str(error) for text in _NOTHING_DONE_TEXTS):
-        return Unknown(f"etcd did not report the outcome: {error}")
+        return Unknown(f"it is unknown whether etcd made the change: {error}")
     # etcd reports an unhealthy cluster until all members have been connected for 5 s.
     reason = f"etcd refused the change: {error}"
     return RetryableRefusal(reason) if error.code == UNAVAILABLE else Failed(reason)
@@ -159,6 +158,6 @@ async def _try_promote(via: Gateway, learner: Member, seconds: float) -> bool:
 
 
 async def _is_peer_connected(members: EtcdMembers, via: Gateway, member: Member) -> Optional[bool]:
-    """Return whether the member queried through ``via`` is connected to a peer, or None without readable metrics."""
+    """Return whether the member at ``via`` is connected to ``member``, or None if its metrics cannot be read."""
     peers = await members.read_connected_peer_ids(via)
     return None if peers is None else member.id in peers

@@ -22,7 +22,7 @@ from ..._model.errors import UnreachableError
 T = TypeVar("T")
 
 CONNECTION, ANSWER = "connection", "answer"
-"""The phases of a request."""
+"""The phases in which a request can fail: while connecting, or while waiting for the reply."""
 _MAX_BYTES = 16 * 1024 * 1024
 _IDLE_TIMEOUT = 30.0
 """Seconds without any data after which a streamed reply counts as interrupted."""
@@ -108,7 +108,7 @@ class Connection:
             await self._send_and_receive(read_lines, seconds, _IDLE_TIMEOUT)
 
     def close(self) -> None:
-        """Close the connection, and wake and end its thread."""
+        """Close the connection, interrupt any request in progress, and stop the worker thread."""
         client, worker, self._http, self._worker = self._http, self._worker, None, None
         sock = client and client.sock
         if sock:
@@ -192,8 +192,10 @@ class Connection:
                 dict.fromkeys((self.host, *self.names)),
             )
             if not any(matches_host(valid_for, host) for host in hosts):
-                problem = f"it is valid for {', '.join(valid_for[:5]) or 'no host'}, and not for {' or '.join(hosts)}"
-                raise NotConnectedError(f"{self}: its certificate is not accepted: {problem} (driver_config.tls)")
+                raise NotConnectedError(
+                    f"{self}: the server's certificate is not accepted: it is valid for "
+                    f"{', '.join(valid_for[:5]) or 'no host'}, and not for {' or '.join(hosts)} (driver_config.tls)"
+                )
 
     def _call_translating_errors(
         self, work: Callable[[http.client.HTTPConnection], T], client: http.client.HTTPConnection, timeout: float
@@ -210,7 +212,7 @@ class Connection:
             alert = _read_tls_alert(sock)
             if alert or not _is_closed_without_reply(error):
                 raise NoReplyError(f"the request to {self} failed: {_describe_error(alert or error)}") from None
-            tls = "" if self._tls else "If it serves https, set driver_config.tls. "
+            tls = "" if self._tls else "If the member serves https, set driver_config.tls. "
             raise ClosedWithoutReply(
                 f"{self} closed the connection without an HTTP reply. {tls}If etcd runs with "
                 "--listen-client-http-urls, set driver_config.client_port to the port of that URL"
@@ -261,7 +263,7 @@ def _is_closed_without_reply(error: Exception) -> bool:
 
 def _describe_error(error: Exception) -> str:
     if isinstance(error, ssl.SSLCertVerificationError):
-        return f"its certificate is not accepted: {error.verify_message} (driver_config.tls)"
+        return f"the server's certificate is not accepted: {error.verify_message} (driver_config.tls)"
     if isinstance(error, ssl.SSLError):
         return f"TLS failed: {(error.reason or str(error)).lower().replace('_', ' ')} (driver_config.tls)"
     if isinstance(error, http.client.HTTPException):

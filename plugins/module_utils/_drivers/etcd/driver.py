@@ -75,8 +75,10 @@ OPTIONS = DriverOptions(
 class EtcdDriver(TableDriver[MemberStatus]):
     system = "etcd"
     phases = (
-        ConnectionPhase(CONNECTION, "check that etcd runs there and listens on that port", "etcd.rst"),
-        ConnectionPhase(ANSWER, "read etcd's log on that node", "etcd.rst"),
+        ConnectionPhase(
+            CONNECTION, "check that etcd is running on the node and listening on the client port", "etcd.rst"
+        ),
+        ConnectionPhase(ANSWER, "read etcd's log on the node", "etcd.rst"),
     )
 
     def __init__(self, topology: Topology) -> None:
@@ -112,7 +114,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
         if step.action.operation == Operation.UPDATE_PEER_URL:
             urls = self.table.by_name[step.action.node].new_peers if self.table else ()
             if not urls:
-                return Pending("the member has changed since the step was planned")
+                return Pending("the member's peer URLs or state have changed since the update was planned")
             return await update_peer_urls(self._etcd, step, step.member, urls)
         if self.table and self.table.leader == step.action.node:
             await transfer_leadership(self._etcd, step, self.table.by_name[str(step.action.observer)].id)
@@ -127,7 +129,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
     async def desired_ports_and_hosts(
         self, desired: Sequence[Node], snapshot: Snapshot
     ) -> Mapping[str, PortsAndHostsForMatching]:
-        """Return the ports and hosts that each desired node has, or would have, in the member list.
+        """Return the ports and hosts expected in each desired node's URLs, which are used to match it to a member.
 
         The values follow the pattern of the existing members' URLs. That pattern is also stored, for later use in
         advice and in adding members.
@@ -201,4 +203,4 @@ class EtcdDriver(TableDriver[MemberStatus]):
         self._saved_at = now
         before = self.table
         await self.observe(desired, lambda _name: True)
-        return None if before == self.table else Pending("the members changed while the snapshot was saved")
+        return None if before == self.table else Pending("the cluster changed while the snapshot was being saved")

@@ -61,7 +61,8 @@ class NoQuorumError(NoReplyError):
 class AccessSettings:
     """The TLS settings and the credentials for all members.
 
-    ``voters``: the gateways at which a login succeeded. Learners refuse logins, so they are sent a voter's token.
+    ``voters``: the clients of the voting members at which a login succeeded. Learners refuse logins, so requests to a
+        learner use a token from one of these members.
     """
 
     tls: Optional[TlsSettings] = None
@@ -97,7 +98,7 @@ class Gateway:
             return await self._post_json(what, seconds, content)
         except EtcdRefusedError as refused:
             if not self._access.username and _NO_USER in str(refused):
-                advice = "authentication is on, so set driver_config.username and password"
+                advice = "etcd has authentication enabled, so set driver_config.username and password"
                 raise EtcdRefusedError(refused.code, f"{refused}: {advice}") from None
             if not self._access.username or not any(text in str(refused) for text in _NEEDS_TOKEN):
                 raise
@@ -155,7 +156,9 @@ class Gateway:
         except NoReplyError as error:
             if not error.silent:
                 raise
-        raise NoQuorumError("it runs but cannot reach a quorum, which etcd needs for a login: bring back enough voters")
+        raise NoQuorumError(
+            "the login failed, because the member is running but cannot reach a quorum: bring back enough voters"
+        )
 
     async def _log_in_at_voter(self, seconds: float) -> None:
         """Log in at a voter to get a token for a learner. A learner refuses logins, but accepts the voters' tokens."""
@@ -183,7 +186,10 @@ class Gateway:
             if await poll_until(accepts_token, min(seconds, _REPLICATION), _POLL):
                 return
         self._token = None
-        raise NoReplyError("it is a learner, which refuses logins, and it accepts no login token from any listed voter")
+        raise NoReplyError(
+            "the login failed: the member is a learner, which refuses logins, and no discovered voter issued a token "
+            "that it accepts"
+        )
 
     @property
     def _headers(self) -> dict[str, str]:
@@ -210,7 +216,8 @@ class Gateway:
     def _describe_non_json_reply(self, status: int, body: bytes) -> str:
         """Build the error message for a reply that is not JSON.
 
-        The reply is quoted only if it is one of etcd's own errors, because another server might echo the request.
+        The reply is quoted only if it is a known etcd error. A server other than etcd might echo the request, including
+        the password.
         """
         text = " ".join(body[:4096].decode("utf-8", "replace").split())
         advice = next((advice for part, advice in _ADVICE.items() if part in text), None)

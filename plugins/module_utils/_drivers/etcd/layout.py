@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Derives the URLs and the start options of a new or moved member from those of the other members. No I/O."""
+"""Derives the URLs and etcd flags for a new or moved member from the existing members' URLs. No I/O."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from ..common.member_lists import (
 )
 from .ports import CLIENT_PORT, PEER_PORT, node_peer_addresses
 
-_SET_PEER_PORT = "give its peer address with a port in driver_config.peer_addresses, or set the node's peer_port"
+_SET_PEER_PORT = "set the node's peer_port, or give its peer address with a port in driver_config.peer_addresses"
 
 
 class GrpcAndHttpPorts(NamedTuple):
@@ -57,7 +57,7 @@ class MemberUrlGuesser:
     http_port: Optional[GrpcAndHttpPorts] = None
 
     def ports_and_hosts_of_node(self, node: Node, queried: int) -> PortsAndHostsForMatching:
-        """Return the ports and hosts that a node has, or would have, in the member list.
+        """Return the ports and hosts expected in a node's URLs, which are used to match the node to a member.
 
         :param queried: the port on which the node is queried.
         """
@@ -83,21 +83,23 @@ class MemberUrlGuesser:
                 pair for pair in self.examples if not self._urls_point_to_node(pair[0], pair[1].peers)
             )
             raise ValueError(
-                f"its peer address is unknown, because the members' peer URLs are not at their listed addresses "
-                f"({example.name} is listed at {node_host(example)} and has {','.join(member.peers)}). Set its peer "
-                "address in driver_config.peer_addresses, or as the node's peer_address. If that peer URL is outdated, "
-                "correct it with etcdctl member update"
+                "the node's peer address is unknown, because the members' peer URLs differ from their discovered "
+                f"addresses ({example.name} was discovered at {node_host(example)} and has the peer URL "
+                f"{','.join(member.peers)}). Set the new node's peer address in driver_config.peer_addresses, or as "
+                "its peer_address. If the member's peer URL is outdated, correct it with etcdctl member update"
             )
         # A mix of schemes means that the cluster is migrating to https.
         is_encrypted = any(url.startswith("https:") for one in self.members if one.started for url in one.peers)
         port = self._new_member_peer_port(node)
         endpoints = given or [Endpoint(self._choose_url_host(node, _member_peer_urls))]
         if not port and not all(one.port for one in endpoints):
-            raise ValueError(f"its peer port cannot be derived from the ports of the members: {_SET_PEER_PORT}")
+            raise ValueError(f"the node's peer port cannot be derived from the ports of the members: {_SET_PEER_PORT}")
         urls = _build_sorted_urls(endpoints, HTTPS if is_encrypted else HTTP, port)
         taken = self._first_url_taken_by_a_member(urls, self.members)
         if taken and (given or self._new_member_client_port(node)):
-            raise ValueError(f"its peer URL would be {taken}, but a member uses that host and port: {_SET_PEER_PORT}")
+            raise ValueError(
+                f"the node's peer URL would be {taken}, but a member already uses that host and port: {_SET_PEER_PORT}"
+            )
         return urls
 
     def guess_new_peer_urls(self, node: Node, member: Member) -> GuessedPeerUrls:
@@ -241,18 +243,18 @@ class MemberUrlGuesser:
         return {normalize_host(place) for place in (host, *self.addresses.get(host, ()))}
 
     def _first_url_taken_by_a_member(self, urls: Iterable[str], members: Sequence[Member]) -> Optional[str]:
-        """Return the first of the URLs whose host and port are already used by a member."""
+        """Return the first URL whose host and port are already used by a member, or None."""
         used = hosts_and_ports_in_urls(url for member in members for url in (*member.peers, *member.clients))
         return next((url for url in urls if hosts_and_ports_in_urls([url]) & used), None)
 
 
 def node_host_name(node: Node) -> Optional[str]:
-    """Return the node's name as a host name, or None if it is an IP address or not a host at all."""
+    """Return the host name in a node's name, or None if the name holds an IP address or no host."""
     return next(iter(_host_names_in_urls([node.name.rpartition("@")[2]])), None)
 
 
 def format_start_advice(member: Member, options: Mapping[str, str]) -> str:
-    """Format a new member's environment variables as advice on how to start etcd with command line options."""
+    """Return instructions for starting a new member, with its ``ETCD_*`` variables written as command line flags."""
     flags = (f"--{key[len('ETCD_') :].lower().replace('_', '-')} {value}" for key, value in options.items())
     return f"start etcd for member {member.id} with an empty data directory and {' '.join(flags)}"
 

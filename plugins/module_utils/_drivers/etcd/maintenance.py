@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Prepares etcd members for maintenance: the leader transfers leadership before it stops, to avoid an election.
 
-Replication lag is not queried separately. A voter counts as running only if it has just applied a request through the
-Raft log, which proves that it has also applied all earlier entries.
+No separate check of replication lag is needed. A voter counts as running only if it has just applied a request through
+the Raft log, which proves that it has also applied all earlier entries.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ from .replies import id_to_decimal
 
 
 def readiness_from_table(table: Optional[MemberTable]) -> Readiness:
-    """Return the maintenance status, in which the leader is marked as having to transfer leadership before it stops.
+    """Return the cluster's readiness for maintenance: the leader must transfer leadership before it stops.
 
-    The leader is not marked if no other voter is running.
+    No transfer is required if no other voter is running.
     """
     return (
         Readiness(active=frozenset({table.leader})) if table and table.leader and _next_leader(table) else Readiness()

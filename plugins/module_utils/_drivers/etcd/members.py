@@ -64,7 +64,7 @@ class EtcdMembers:
         return MemberEndpoint(node_host(node), port, is_https, node.port if has_hint else None, (name,) if name else ())
 
     def gateway_for_node(self, node: Node) -> Gateway:
-        """Return the client for the port on which a node last responded, or else for the first port to try."""
+        """Return the gateway client for a node. It uses the port on which the node last responded, if there is one."""
         place = self.node_connection_id(node)
         return self._get_or_create_gateway(place, self._hinted_ports.get(place, place.port))
 
@@ -169,7 +169,7 @@ class EtcdMembers:
                 alarms = await self._read_alarms(gateway) if status.leader else None
                 members = parse_member_list(await gateway.call("cluster/member/list", self.seconds))
         except (ValueError, KeyError) as error:
-            raise NoReplyError(f"the reply from {gateway} is not from etcd: {error}") from None
+            raise NoReplyError(f"the reply from {gateway} is not a valid etcd reply: {error}") from None
         if alarms is not None:
             # Older releases need a token only for changes. Check mode has to report a wrong password too.
             await gateway.log_in(self.seconds)
@@ -200,9 +200,9 @@ class EtcdMembers:
 
 
 def _should_read_peer_metrics(status: Status, members: Sequence[Member]) -> bool:
-    """Return True if this member is one of the first two voters, whose metrics show which peers are unreachable.
+    """Return True if this member's metrics should be read to find out which peers are unreachable.
 
-    Metrics are expensive, so only two voters are read. If one of the two is cut off, the other reports that.
+    Metrics are expensive, so only the first two voters are read. If one of the two is cut off, the other reports that.
     """
     return len(members) > 1 and status.member in [member.id for member in members if member.voter][:2]
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Parses and checks the ports and peer addresses that a topology gives for etcd nodes. No I/O.
+"""Parses and checks the ports and peer addresses that are configured for etcd nodes. No I/O.
 
 A value in ``driver_config`` takes precedence over the node's own value, and etcd's default applies if neither is set.
 """
@@ -20,7 +20,7 @@ from ..._model.options import overridden_port_warnings
 from ..common.member_lists import node_host
 
 CLIENT_PORT, PEER_PORT = 2379, 2380
-_PEER_FORMS = "write it as 10.0.1.4, [fd00::4]:2380 or https://kv4.example.net:2380, or as a list of these"
+_PEER_FORMS = "write a peer address as 10.0.1.4, [fd00::4]:2380 or https://kv4.example.net:2380, or as a list of these"
 
 
 def node_client_port(node: Node, config: Mapping[str, Any]) -> int:
@@ -29,7 +29,7 @@ def node_client_port(node: Node, config: Mapping[str, Any]) -> int:
 
 
 def node_peer_addresses(node: Node, config: Mapping[str, Any]) -> list[Endpoint]:
-    """Return the peer addresses that the topology gives for a node, if any."""
+    """Return the peer addresses that are configured for a node, if any."""
     by_name = {str(name): value for name, value in (config["peer_addresses"] or {}).items()}
     given = by_name.get(node.name) or node.peer_address
     return _parse_peer_endpoints("peer_address", given) if given else []
@@ -44,18 +44,20 @@ def check_peer_addresses(option: str, value: Mapping[Any, Any]) -> None:
 def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
     """Check the nodes of a static list against ``driver_config``, and return warnings.
 
-    :raises OptionError: an HTTP URL contradicts ``tls``, two entries with ports lead to the same endpoint, or a peer
-        address is malformed.
+    :raises OptionError: a node has an ``http://`` URL although ``tls`` is set, two nodes have the same host and port,
+        or a peer address is malformed.
     """
     seen: dict[tuple[str, int], Node] = {}
     for index, node in enumerate(nodes):
         option = f"config.nodes[{index}]"
         if node.scheme == HTTP and config["tls"] is not None:
-            raise OptionError(option, "is an http URL, but driver_config.tls is set: write https, or remove tls")
+            raise OptionError(
+                option, "the node has an http URL, but driver_config.tls is set: write https, or remove tls"
+            )
         if node.peer_address:
             ports = {one.port for one in _parse_peer_endpoints(f"{option}.peer_address", node.peer_address)}
             if node.peer_port and not ports & {None, node.peer_port}:
-                raise OptionError(option, "has different ports in peer_address and peer_port: keep one")
+                raise OptionError(option, "peer_address and peer_port give different ports: keep one")
         port = node_client_port(node, config)
         first = seen.setdefault((normalize_host(node_host(node)), port), node)
         if first is not node and (first.known_port or node.known_port):
@@ -84,5 +86,5 @@ def _parse_peer_endpoints(option: str, given: Any) -> list[Endpoint]:
         raise OptionError(option, f"is empty: {_PEER_FORMS}")
     for host, _port, _scheme in endpoints:
         if "%" in host or why_host_is_invalid(host) or (canonical_ip(host) and not usable_addresses([host])):
-            raise OptionError(option, f"has no host that other members can connect to: {_PEER_FORMS}")
+            raise OptionError(option, f"the address has no host that other members can connect to: {_PEER_FORMS}")
     return endpoints

@@ -29,7 +29,7 @@ class Status(NamedTuple):
 
 
 class Alarm(NamedTuple):
-    """An alarm, such as NOSPACE or CORRUPT. ``member``: the id of the affected member, 0 if etcd does not know it."""
+    """An alarm, such as NOSPACE or CORRUPT. ``member``: the affected member's id, or 0 if it is unknown."""
 
     kind: str
     member: str
@@ -88,7 +88,7 @@ def parse_connected_peers(metrics: str) -> frozenset[str]:
 
 def _parse_member(member: Any) -> Member:
     if not isinstance(member, dict):
-        raise ValueError("a member is not an object")
+        raise ValueError("an entry of the member list is not a JSON object")
     return Member(
         _parse_id(member.get("ID")),
         str(member.get("name", "")),

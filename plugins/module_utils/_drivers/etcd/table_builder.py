@@ -37,7 +37,7 @@ Snapshot = ClusterSnapshot[MemberStatus]
 def annotate_table(
     table: MemberTable, snapshot: Snapshot, layout: MemberUrlGuesser, nodes: Mapping[str, Node]
 ) -> MemberTable:
-    """Return the member table with etcd's reasons to block changes, its warnings, and advice for the operator.
+    """Add etcd-specific facts to the member table: reasons to block changes, warnings, and operator advice.
 
     :param nodes: the desired nodes, by name.
     """
@@ -68,18 +68,22 @@ def _add_member_advice(
 ) -> MemberEntry:
     command = f"run: etcdctl member remove {member.id}"
     if member.id in snapshot.responding_reports:
-        entry = entry._replace(to_remove=f"To remove it by hand, {command}")
+        entry = entry._replace(to_remove=f"To remove the member by hand, {command}")
     else:
-        entry = entry._replace(to_remove=f"If it is gone for good, add {member.id} to driver_config.lost, or {command}")
+        entry = entry._replace(
+            to_remove=f"If the member is gone for good, add {member.id} to driver_config.lost, or {command}"
+        )
     if entry.state == DEAD:
-        todo = f"No other member reaches member {member.id} either: start it again. {_lost_data_advice(member.id)}"
+        todo = (
+            f"The other members cannot reach member {member.id} either: start it again. {_lost_data_advice(member.id)}"
+        )
         return entry._replace(start_instructions=todo)
     if entry.state == UNSTARTED and member.peers:
         options = layout.startup_environment(member, snapshot.main.members, entry.name, node)
         todo = format_start_advice(member, options)
         given = {one.host for one in node_peer_addresses(node, layout.config)} if node else set()
         if given - set(member.hosts):
-            todo += f". To add it again with its configured peer address, add {member.id} to driver_config.lost"
+            todo += f". To add the member again with its configured peer address, add {member.id} to driver_config.lost"
         return entry._replace(start_instructions=todo, start=tuple(options.items()))
     if entry.peer_problem:
         move = layout.guess_new_peer_urls(node, member) if node else GuessedPeerUrls()
@@ -93,24 +97,29 @@ def _add_member_advice(
 
 
 def _lost_data_advice(member_id: str) -> str:
-    return f"If its data is gone, add {member_id} to driver_config.lost, and the node is added again as a new member"
+    return (
+        f"If the member's data is gone, add {member_id} to driver_config.lost, and the node is added again as a new "
+        "member"
+    )
 
 
 def _describe_peer_problem(member: Member, move: GuessedPeerUrls) -> str:
     """Explain why the other members cannot reach a member that responds, and how to fix it."""
     role = "member" if member.voter else "learner"
-    problem = f"{role} {member.id} runs, but is unreachable for its peers at {','.join(member.peers)}"
+    problem = f"{role} {member.id} is running, but its peers cannot reach it at {','.join(member.peers)}"
     check = "check the network, the firewall, DNS and the peer certificates"
     if not member.voter:
         # An update would turn the learner into a voter in the member list, but not in Raft.
         return (
-            f"{problem}, so it is not promoted: {check}. If it has moved, stop it and add {member.id} to "
-            "driver_config.lost"
+            f"{problem}, so the learner is not promoted: {check}. If its address has changed, stop it and add "
+            f"{member.id} to driver_config.lost"
         )
     command = f"etcdctl member update {member.id} --peer-urls={','.join(move.urls) or 'URL'}"
     if move.is_certain:
-        return f"{problem}. Its address has changed: set driver_config.update_peer_urls: true, or run: {command}"
-    return f"{problem}: {check}. If it has moved, run: {command}"
+        return (
+            f"{problem}. The member's address has changed: set driver_config.update_peer_urls: true, or run: {command}"
+        )
+    return f"{problem}: {check}. If the member's address has changed, run: {command}"
 
 
 def _nodes_without_peer_url(missing: list[Node], layout: MemberUrlGuesser) -> Iterator[tuple[str, tuple[Reason, str]]]:
@@ -128,12 +137,14 @@ def _foreign_node_advice(report: MemberStatus, main: MemberStatus, entry: Option
     :param entry: the member that is registered at the node's address, if there is one.
     """
     if report.cluster == main.cluster:
-        problem = "it was removed from this cluster and is still running"
+        problem = "the node was removed from this cluster and is still running"
     else:
-        problem = f"it belongs to another cluster (id {report.cluster}; this cluster is {main.cluster})"
-    advice = f"{problem}. To make it join, stop it and move its data directory away"
+        problem = f"the node belongs to another cluster (id {report.cluster}; this cluster is {main.cluster})"
+    advice = f"{problem}. To add the node to this cluster, stop it and move its data directory away"
     if entry and entry.state != UNSTARTED:
-        return f"{advice}. This cluster still has member {entry.id} at its address. {_lost_data_advice(entry.id)}"
+        return (
+            f"{advice}. This cluster still lists member {entry.id} at the node's address. {_lost_data_advice(entry.id)}"
+        )
     return f"{advice}. The next run prints the options to start etcd with"
 
 
@@ -169,12 +180,12 @@ def _unused_option_notes(snapshot: Snapshot, layout: MemberUrlGuesser, nodes: Ma
         )
     unlisted = sorted(set(map(str, layout.config["peer_addresses"] or ())) - nodes.keys())
     if unlisted:
-        yield f"driver_config.peer_addresses: the source lists no node named {', '.join(unlisted)}"
+        yield f"driver_config.peer_addresses: discovery found no node named {', '.join(unlisted)}"
 
 
 def _no_space_warning(snapshot: Snapshot) -> str:
     full = _members_with_alarm("NOSPACE", snapshot)
-    remedy = "compact and defragment it, and then run: etcdctl alarm disarm"
+    remedy = "compact and defragment the database, and then run: etcdctl alarm disarm"
     problem = f"etcd refuses all writes, because the database of {full} has reached its quota (NOSPACE)"
     return f"{problem}: {remedy}" if full else ""
 

@@ -17,28 +17,28 @@ Problem = Union[Failed, Unknown]
 _MOST_ATOMS = 12
 _RETRY = "The next run tries again"
 _COUNTED = {
-    "clients": f"{{}} of its clients could not be disconnected, so nothing was changed. {_RETRY}",
-    "copies_left": f"{{}} quorum queues or streams still list a replica on it. {_RETRY}",
+    "clients": f"{{}} of the node's clients could not be disconnected, so nothing was changed. {_RETRY}",
+    "copies_left": f"{{}} quorum queues or streams still list a replica on the node. {_RETRY}",
     "critical": (
-        "{} queues or streams would have no quorum without it. Add replicas on other members with "
+        "{} queues or streams would have no quorum without the node. Add replicas on other members with "
         "driver_config.grow: true, or bring back the members that are down"
     ),
 }
 _KNOWN = {
     # The results of the scripts.
     "aborted": f"another run is changing this cluster, so nothing was changed. {_RETRY}",
-    "runs": "it is running again, so nothing was changed",
-    "not_alone": "it has joined a cluster or received data since it was read, so it was not reset",
-    "no_leader": f"a quorum queue that had a replica on it has no leader, so nothing was changed. {_RETRY}",
-    "still_a_member": f"Khepri could not remove its old membership, which needs a quorum of the members. {_RETRY}",
-    "not_stopped": "RabbitMQ did not stop on it. Its log has the reason",
+    "runs": "the node is running again, so nothing was changed",
+    "not_alone": "the node has joined a cluster or received data since it was checked, so it was not reset",
+    "no_leader": f"a quorum queue that had a replica on the node has no leader, so nothing was changed. {_RETRY}",
+    "still_a_member": f"Khepri could not remove the node's old member entry, which needs a quorum. {_RETRY}",
+    "not_stopped": "RabbitMQ did not stop on the node. See the node's log for the reason",
     # The errors of RabbitMQ.
-    "rabbit_still_running": "RabbitMQ is running on it again",
-    "active": "Mnesia is running on it again",
+    "rabbit_still_running": "RabbitMQ is running on the node again",
+    "active": "Mnesia is running on the node again",
     "inconsistent_cluster": f"the node and the cluster disagree on whether the node is a member. {_RETRY}",
     "incompatible_feature_flags": (
-        "it does not support all feature flags of the cluster. Compare the versions, the plugins and the output of "
-        "rabbitmqctl list_feature_flags"
+        "the node does not support all feature flags of the cluster. Compare the versions, the plugins and the output "
+        "of rabbitmqctl list_feature_flags"
     ),
     **dict.fromkeys(
         ("nodedown", "noconnection", "cannot_discover_cluster", "no_running_cluster_nodes"),
@@ -78,12 +78,16 @@ def is_already_forgotten(result: Any) -> bool:
 
 def data_loss_failure(queues: Sequence[str]) -> Failed:
     return Failed(
-        f"{abbreviate_names(queues)} would now be lost with the node, and policy.accept_loss does not allow that"
+        f"{abbreviate_names(queues)} would be lost if the node were removed now, and policy.accept_loss does not "
+        "allow that"
     )
 
 
 def _summarize_result_without_user_data(result: Any) -> list[str]:
-    """Return the first atoms of a script's result, for use in a message. Other terms could contain user data."""
+    """Return the first few Erlang atoms in a script's result, for logging and for identifying the error.
+
+    All other Erlang terms are left out, because they could contain user data.
+    """
     found: list[str] = []
     rest: list[Any] = [result]
     while rest and len(found) < _MOST_ATOMS:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Joins nodes to a RabbitMQ cluster, adds queue replicas on them, and removes (forgets) members.
+"""Adds nodes to a RabbitMQ cluster, adds queue replicas on them, and removes (forgets) members.
 
 Each step is one Erlang script in ``scripts/``. The broker finishes a script even if the run that sent it is killed.
 """
@@ -82,7 +82,7 @@ class MembershipChanger:
 
         if await poll_until(has_replicas, _REPLICAS):
             return Done()
-        return Pending("some queues or streams have no working replica on it yet", "replicating", is_change=joins)
+        return Pending("some queues or streams have no working replica on the node yet", "replicating", is_change=joins)
 
     async def _join_cluster(
         self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster
@@ -124,7 +124,9 @@ class MembershipChanger:
             problem = await self._forget_wiped_member(other, member, layout)
             if problem:
                 return replace(
-                    problem, reason=f"{other} lost its disk and must be forgotten first, but {problem.reason}"
+                    problem,
+                    reason=f"{other} lost its disk and must be removed from the cluster first, which did not succeed: "
+                    f"{problem.reason}",
                 )
         return None
 
@@ -133,10 +135,10 @@ class MembershipChanger:
     ) -> Optional[Problem]:
         view = await self._read_view(node)
         if view.state != RUNNING or view.peers:
-            return Failed("it has stopped or joined a cluster since it was read")
+            return Failed("the node has stopped or joined a cluster since it was checked")
         if view.data:
             return Failed(
-                "it has received messages since the step was planned. Consume them or move them to the cluster"
+                "the node has received messages since the step was planned. Consume them or move them to the cluster"
             )
         problem = self._check_for_data_loss(
             await self._queries.find_queues_at_risk(member, layout.running_member_names, node, is_emptied=True)

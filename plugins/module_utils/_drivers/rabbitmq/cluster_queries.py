@@ -59,14 +59,18 @@ class ClusterQueries:
         :param is_emptied: whether the node has already lost its replicas and will rejoin.
         """
         call = build_script_call(
-            AT_RISK, "the query for queues at risk", node=Atom(node), members=running, is_emptied=is_emptied
+            AT_RISK,
+            "the query for queues that depend on the node",
+            node=Atom(node),
+            members=running,
+            is_emptied=is_emptied,
         )
         return parse_queue_names(await self._call_member(member, call, LISTING_TIME))
 
     async def replica_status(
         self, member: RabbitNodeStatus, running: AbstractSet[str], nodes: AbstractSet[str]
     ) -> ReplicaStatus:
-        """Return which of ``nodes`` need replicas, and which replicas cannot vote."""
+        """Return which of ``nodes`` lack queue replicas, and which existing replicas cannot vote."""
         inputs = {"nodes": nodes, "members": running, "store": Atom(member.store), "grow": self._config["grow"]}
         call = build_script_call(REPLICA_STATUS, "the query for replicas", **inputs)
         return parse_replica_status(await self._call_member(member, call, LISTING_TIME))

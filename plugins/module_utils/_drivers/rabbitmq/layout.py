@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Groups RabbitMQ nodes into clusters by their member lists, and decides which cluster is the managed one. No I/O."""
+"""Groups RabbitMQ nodes into clusters by their member lists, and chooses the cluster to manage. No I/O."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ class NodesGroupedByCluster:
 
     @cached_property
     def status_of_main_cluster_representative(self) -> RabbitNodeStatus:
-        """The status and member list of the node that represents the managed (main) cluster.
+        """The status of the reference node, whose member list defines the managed (main) cluster.
 
         If all nodes are standalone, the others will join this node and lose their contents. A node with data is
         therefore preferred, and then the node with the most definitions (users, policies and so on).
@@ -69,9 +69,9 @@ class NodesGroupedByCluster:
 
     @cached_property
     def statuses_of_confirmed_members(self) -> Views:
-        """The status and member list of each confirmed member.
+        """The status of each running node whose membership of the managed cluster is confirmed.
 
-        A member is confirmed if it and the node that represents the managed cluster list each other.
+        Membership is confirmed if the node and the cluster's reference node list each other as members.
         """
         main = self.status_of_main_cluster_representative
         return {
@@ -109,10 +109,10 @@ class NodesGroupedByCluster:
 
     @cached_property
     def status_of_node_in_rival_cluster(self) -> Optional[RabbitNodeStatus]:
-        """The status of a node whose cluster ties with the managed cluster, or None if there is no tie.
+        """The status of a node in a second cluster that could equally be the one to keep, or None.
 
-        Two clusters tie if they have the same size, and both or neither hold data. A standalone node that could join
-        without losing data or definitions is ignored.
+        The driver cannot choose between two clusters if they have the same size and either both or neither hold data. A
+        standalone node that could join without losing data or definitions is ignored.
         """
         equal = (
             view
@@ -133,9 +133,9 @@ class NodesGroupedByCluster:
 def is_same_cluster(one: RabbitNodeStatus, other: RabbitNodeStatus) -> bool:
     """Return True if two nodes belong to the same cluster.
 
-    Nodes that list each other always do, even if their cluster IDs differ, as happens when Khepri takes back a node
-    with an empty disk. Otherwise they need a common member and the same cluster ID, if both have one. A common member
-    is not enough, because a node that lost its disk starts a new cluster under its old name.
+    Nodes that list each other are in the same cluster even if their cluster IDs differ, as happens when a node rejoins
+    a Khepri cluster with an empty disk. Other nodes must list a common member, and must not have different cluster IDs.
+    A common member alone is not enough, because a node that lost its disk starts a new cluster under its old name.
     """
     if one.observer in other.peers and other.observer in one.peers:
         return True
@@ -153,7 +153,7 @@ def peers_that_list_each_other(view: RabbitNodeStatus, views: Views) -> frozense
 
 
 def is_majority(view: RabbitNodeStatus, peers: frozenset[str]) -> bool:
-    """Return True if a node and these peers are more than half of the node's member list."""
+    """Return True if a node and ``peers`` together form a majority of the members that the node lists."""
     return 2 * (len(peers) + 1) > len(view.members)
 
 

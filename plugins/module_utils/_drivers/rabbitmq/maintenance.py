@@ -72,10 +72,10 @@ def _parse_readiness(answer: Any) -> tuple[tuple[ReplicaGroup, ...], frozenset[s
     try:
         rows, suspended = answer
         return tuple(_parse_replica_group(*row) for row in rows), parse_node_names(
-            suspended, "its list of drained nodes"
+            suspended, "the query for drained nodes"
         )
     except (TypeError, ValueError, AttributeError):
-        raise UnreachableError("its list of replicas is malformed") from None
+        raise UnreachableError("the node returned a malformed list of queue replicas") from None
 
 
 def _parse_replica_group(kind: bytes, host: bytes, name: bytes, replicas: Any, current: Any) -> ReplicaGroup:
@@ -83,8 +83,8 @@ def _parse_replica_group(kind: bytes, host: bytes, name: bytes, replicas: Any, c
     is_classic = kind_text == "classic"
     return ReplicaGroup(
         _SERVICES.get(kind_text) or f"{'queue' if is_classic else kind_text}:{path}",
-        parse_node_names(replicas, "its list of replicas"),
-        parse_node_names(current, "its list of current replicas"),
+        parse_node_names(replicas, "the query for replicas"),
+        parse_node_names(current, "the query for current replicas"),
         needs_majority=not is_classic,
         is_optional=is_classic,
     )

@@ -17,15 +17,16 @@ from .replies import Definition, RabbitNodeStatus, ReplicaProblem
 GUIDE = "docs/docsite/rst/rabbitmq.rst"
 
 RUNS_OUTSIDE = (
-    "a node of this name runs outside the cluster, as after the loss of its disk. Shut that node down to have the "
-    "member removed. To have the node joined again instead, list it in the source"
+    "a node with this member's name is running outside the cluster, for example because it lost its disk. To remove "
+    "the member, shut the node down. To rejoin the node instead, list it in the discovery source"
 )
-FORGOTTEN = "the cluster has forgotten it, and it still has its old member list"
+FORGOTTEN = "the cluster has forgotten the node, but the node still considers itself a member"
 REJOIN_FORGOTTEN = (
-    "its member list is stale, so it cannot rejoin as it is. First check that the cluster has your queues: if its "
-    "members were replaced with empty nodes, this node has the only copy. Otherwise the members need no restart. If "
-    "the node serves clients, move its messages to the cluster. Then end its process, rename its data directory and "
-    f'start it, and the next run joins it. See "A forgotten node comes back" in {GUIDE}'
+    "the node's member list is stale, so it cannot rejoin with its current data. First check that the cluster has "
+    "your queues: if its members were replaced with empty nodes, this node has the only copy. If the cluster has "
+    "the queues, its members need no restart. If the node serves clients, move its messages to the cluster. Then "
+    "end the node's process, rename its data directory and start it again. The next run adds it to the cluster. "
+    f'See "A forgotten node comes back" in {GUIDE}'
 )
 
 
@@ -40,16 +41,15 @@ def restore_quorum_advice(absent: frozenset[str], emptied: frozenset[str]) -> st
         return f"Bring back {abbreviate_names(absent)}, or {if_gone}"
     return (
         f"Members cannot boot while {abbreviate_names(emptied)} runs with an empty disk. Run rabbitmqctl stop_app "
-        "there, start "
-        f"{abbreviate_names(absent - emptied)}, and then run rabbitmqctl start_app there. If that is not possible, "
-        f"{if_gone}"
+        f"on {abbreviate_names(emptied)}, start {abbreviate_names(absent - emptied)}, and then run rabbitmqctl "
+        f"start_app on {abbreviate_names(emptied)}. If that is not possible, {if_gone}"
     )
 
 
 def why_rabbitmq_is_not_running(view: RabbitNodeStatus) -> str:
     """Explain why RabbitMQ does not run on an Erlang node that responds."""
     peers = f" ({abbreviate_names(view.peers)})" if view.peers else ""
-    if_gone = f'If they are gone for good, see "Most members are gone" in {GUIDE}'
+    if_gone = f'If those members are gone for good, see "Most members are gone" in {GUIDE}'
     if view.state == "absent":
         return "RabbitMQ does not run on this Erlang node. Check the node's name and port"
     if view.state == "stopped":
@@ -73,8 +73,9 @@ def describe_loss_on_join(
     """Explain which data or definitions a standalone node would lose by joining the cluster."""
     if data:
         return (
-            f"joining would delete its data: {abbreviate_names(data)}. It joins once all its queues run and have no "
-            "messages and no consumers. Consume the messages, or move them to the cluster with a shovel"
+            f"joining would delete the node's data: {abbreviate_names(data)}. The node is added once all its queues "
+            "run and have no messages and no consumers. Consume the messages, or move them to the cluster with a "
+            "shovel"
         )
     defined = {(one.kind, one.name) for one in cluster}
     names = {
@@ -89,20 +90,20 @@ def describe_loss_on_join(
 
 def describe_other_cluster(view: RabbitNodeStatus, main: RabbitNodeStatus, is_empty: bool) -> str:
     """Explain why a node that belongs to another cluster is not added."""
-    start = f"it is in another cluster, with {abbreviate_names(view.peers)}, and clusters are never merged"
+    start = f"the node is in another cluster, with {abbreviate_names(view.peers)}, and clusters are never merged"
     if is_empty:
         return (
-            f"{start}. That cluster has no queues, so the cluster of {main.observer} is the one to keep. Export any "
-            "definitions that you need, then run rabbitmqctl stop_app, reset and start_app on each node of the "
-            "empty cluster"
+            f"{start}. The node's cluster has no queues, so keep the cluster of {main.observer}. Export any "
+            "definitions that you need, then run rabbitmqctl stop_app, reset and start_app on each node of the empty "
+            "cluster"
         )
     return f'{start}. See "Two clusters" in {GUIDE}'
 
 
 def describe_tied_clusters(main: RabbitNodeStatus, rival: RabbitNodeStatus) -> str:
     return (
-        f"{main.observer} and {rival.observer} are in separate clusters of the same size, and each would lose "
-        f'something by joining the other. See "Two clusters" in {GUIDE}'
+        f"{main.observer} and {rival.observer} are in separate clusters of the same size, and each would lose data or "
+        f'definitions by joining the other. See "Two clusters" in {GUIDE}'
     )
 
 
@@ -125,8 +126,8 @@ def describe_replica_faults(problems: Iterable[ReplicaProblem], version: str) ->
             yield from _describe_leftover_replicas(node, queues, version)
         elif problem == "no_quorum":
             yield (
-                f"{abbreviate_names(queues)} cannot work, because most replicas cannot vote. Bring back the nodes "
-                f'with the other replicas, or see "A queue has no quorum" in {GUIDE}'
+                f"{abbreviate_names(queues)} cannot work without a quorum: too few replicas are running and able to "
+                f'vote. Bring back the nodes with the other replicas, or see "A queue has no quorum" in {GUIDE}'
             )
         elif problem == "no_leader":
             yield "the stream coordinator has no leader. It elects one within seconds if most of its members run"
@@ -138,7 +139,7 @@ def describe_replica_faults(problems: Iterable[ReplicaProblem], version: str) ->
         elif problem == "missing":
             yield (
                 f"{node} has lost its replica of {abbreviate_names(queues)}. To have the replica restored, list the "
-                "node in the source. Otherwise remove the node"
+                "node in the discovery source. Otherwise remove the node"
             )
         elif problem == "learner":
             yield f"the new replica of {abbreviate_names(queues)} on {node} has no vote until it has caught up"

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builds RabbitMQ's member table from each node's status and from follow-up queries about the whole cluster.
 
-The follow-up queries go only to members that have already responded, so a frozen member costs only one timeout.
+The follow-up queries go only to members that have already responded, so the run waits for a frozen member only once.
 """
 
 from __future__ import annotations
@@ -27,8 +27,8 @@ from .table_builder import DepartingMember, build_member_table, find_change_bloc
 _WITNESSES = 2
 """The number of members that must confirm that a node is down."""
 _UNCONFIRMED = (
-    "it is not known to be down: {}. If you are sure that the node is down, set policy.silent_is_dead: true, or run "
-    "rabbitmqctl forget_cluster_node"
+    "the node is not confirmed to be down: {}. If you are sure that it is down, set policy.silent_is_dead: true, "
+    "or run rabbitmqctl forget_cluster_node"
 )
 
 
@@ -153,7 +153,7 @@ class ClusterObserver:
                 else await self._queries.find_queues_at_risk(witnesses[0], hosts, name, name in layout.wiped_members)
             )
         except UnreachableError as error:
-            return DepartingMember(f"it is unknown which queues depend on it: {error.reason}", None)
+            return DepartingMember(f"the queues that depend on the node could not be determined: {error.reason}", None)
         if name in layout.responding:
             return DepartingMember(messages.RUNS_OUTSIDE, only)
         return DepartingMember(await self._why_member_may_be_alive(name, unreachable.get(name), witnesses), only)
@@ -177,11 +177,11 @@ class ClusterObserver:
             return _UNCONFIRMED.format(why.reason)
         if len(witnesses) < _WITNESSES:
             return _UNCONFIRMED.format(
-                f"{_WITNESSES} members must probe its host to confirm that, and only {len(witnesses)} runs"
+                f"{_WITNESSES} members must probe the node's host, and only {len(witnesses)} is running"
             )
         for witness in witnesses[:_WITNESSES]:
             if not await self._does_member_confirm_node_is_gone(witness, name):
-                return _UNCONFIRMED.format(f"{witness.observer} probed its host and got no clear response")
+                return _UNCONFIRMED.format(f"{witness.observer} probed the node's host and got no clear response")
         return ""
 
     async def _may_node_be_hanging(self, name: str, why: Unreachable) -> bool:
@@ -218,7 +218,7 @@ def _nodes_reached_by_main_cluster(layout: NodesGroupedByCluster) -> frozenset[s
 
 
 def _mark_non_members_down(layout: NodesGroupedByCluster) -> Views:
-    """Return the member lists, marking as down each listed member that now runs outside the cluster.
+    """Return each node's status, with members that have left the cluster but still run marked as down.
 
     An example is a member that lost its disk and now runs alone under its old name.
     """

@@ -71,7 +71,7 @@ class ReplicaStatus:
 class RabbitNodeStatus(View):
     """The status and member list that one RabbitMQ node reported.
 
-    ``state``: whether RabbitMQ is running, or else why not. A node that is not running reports at most its peers.
+    ``state``: whether RabbitMQ is running, or else why not. If it is not running, only ``peers`` may be known.
     ``version``: the RabbitMQ version, such as 3.10.8.
     ``store``: the metadata store, Mnesia or Khepri.
     ``cluster_id``: the cluster's unique id, empty if the node has none.
@@ -81,7 +81,7 @@ class RabbitNodeStatus(View):
     ``has_leader``: False if the node failed to reach the Khepri leader in the quorum check.
     ``data``: the data that a standalone node holds, such as queues with messages.
     ``definitions``: users, policies and so on, or None if not queried. A standalone node omits RabbitMQ's defaults.
-    ``fingerprints``: hashes that cover all definitions of a standalone node.
+    ``fingerprints``: the hashes of a standalone node's definitions, used to detect changes before it joins.
     """
 
     state: str = RUNNING
@@ -108,18 +108,18 @@ class RabbitNodeStatus(View):
 def parse_node_status(observer: str, answer: Any) -> RabbitNodeStatus:
     """Parse the reply of ``node_status.erl``."""
     if _is_tuple(answer, 2) and answer[0] in INACTIVE_STATES:
-        view = RabbitNodeStatus(observer, parse_node_names(answer[1], "its list of members") - {observer})
+        view = RabbitNodeStatus(observer, parse_node_names(answer[1], "the query for members") - {observer})
         return replace(view, state=str(answer[0]))
     if not _is_tuple(answer, 8):
-        raise UnreachableError("its reply to the status query is malformed")
+        raise UnreachableError("the node's reply to the status query is malformed")
     version, store, cluster_id, members, running, partitioned, alarms, drained = answer
-    peers = parse_node_names(members, "its list of members") - {observer}
+    peers = parse_node_names(members, "the query for members") - {observer}
     # Mnesia also reports a partition from a node that it has forgotten.
-    partitions = None if partitioned == "unknown" else parse_node_names(partitioned, "its list of partitions") & peers
+    partitions = None if partitioned == "unknown" else parse_node_names(partitioned, "the query for partitions") & peers
     return RabbitNodeStatus(
         observer=observer,
         peers=peers,
-        down=peers - parse_node_names(running, "its list of running members"),
+        down=peers - parse_node_names(running, "the query for running members"),
         table=TableReport(RABBITMQ, partitions),
         version=_parse_text(version),
         store=str(store),
@@ -132,9 +132,9 @@ def parse_node_status(observer: str, answer: Any) -> RabbitNodeStatus:
 def add_standalone_node_data_to_status(view: RabbitNodeStatus, answer: Any) -> RabbitNodeStatus:
     """Add a standalone node's data and definitions, as returned by ``lone_node_contents.erl``, to its status."""
     if answer == "joined":
-        raise UnreachableError("it joined a cluster while it was being read")
+        raise UnreachableError("the node joined a cluster while it was being queried")
     if not _is_tuple(answer, 3) or not isinstance(answer[2], list):
-        raise UnreachableError("its report of its contents is malformed")
+        raise UnreachableError("the node returned a malformed list of its data and definitions")
     data = frozenset(
         f"{_parse_text(kind)} {_parse_text(name)}" for kind, name in _require_tuple_list(answer[0], 2, "data")
     )
@@ -144,17 +144,15 @@ def add_standalone_node_data_to_status(view: RabbitNodeStatus, answer: Any) -> R
 def add_reachable_peers_to_status(view: RabbitNodeStatus, answer: Any) -> RabbitNodeStatus:
     """Add the result of the quorum check ``prove_quorum.erl`` to a member's status."""
     if not _is_tuple(answer, 2):
-        raise UnreachableError("its proof of a quorum is malformed")
-    return replace(
-        view, reached=parse_node_names(answer[0], "its list of reached members"), has_leader=answer[1] == "true"
-    )
+        raise UnreachableError("the node's reply to the quorum check is malformed")
+    return replace(view, reached=parse_node_names(answer[0], "the quorum check"), has_leader=answer[1] == "true")
 
 
 def parse_definitions(answer: Any) -> frozenset[Definition]:
     """Parse the reply of ``cluster_definitions.erl``."""
     rows = _require_tuple_list(answer, 3, "definitions")
     if not all(isinstance(value, int) for _kind, _name, value in rows):
-        raise UnreachableError("its list of definitions is malformed")
+        raise UnreachableError("the node's list of definitions (users, policies and so on) is malformed")
     return frozenset(Definition(_parse_text(kind), _parse_text(name), value) for kind, name, value in rows)
 
 
@@ -169,16 +167,16 @@ def parse_queue_names(answer: Any) -> tuple[str, ...]:
 def parse_replica_status(answer: Any) -> ReplicaStatus:
     """Parse the reply of ``replica_status.erl``."""
     if not _is_tuple(answer, 3):
-        raise UnreachableError("its report of its replicas is malformed")
+        raise UnreachableError("the node's report on queue replicas is malformed")
     problems, counts = (
         _require_tuple_list(answer[1], 3, "replicas"),
         _require_tuple_list(answer[2], 3, "replica counts"),
     )
     are_numbers = all(isinstance(number, int) for row in counts for number in row[1:])
     if not are_numbers or not all(problem in REPLICA_PROBLEMS for problem, _node, _queue in problems):
-        raise UnreachableError("its report of its replicas is malformed")
+        raise UnreachableError("the node's report on queue replicas is malformed")
     return ReplicaStatus(
-        parse_node_names(answer[0], "its list of members that lack replicas"),
+        parse_node_names(answer[0], "the query for members that lack replicas"),
         tuple(
             sorted(
                 ReplicaProblem(str(problem), str(node), *parse_queue_names([queue]))
@@ -196,7 +194,7 @@ def _is_tuple(term: Any, size: int) -> bool:
 def _require_tuple_list(term: Any, size: int, what: str) -> list[Any]:
     """Check that an Erlang term is a list of tuples of the given size."""
     if not isinstance(term, list) or not all(_is_tuple(row, size) for row in term):
-        raise UnreachableError(f"its list of {what} is malformed")
+        raise UnreachableError(f"the node's list of {what} is malformed")
     return term
 
 
@@ -207,4 +205,4 @@ def _parse_text(term: Any) -> str:
             return bytes(term).decode("utf-8", "replace")
     except (TypeError, ValueError):
         pass
-    raise UnreachableError("its reply has a value of the wrong type where text was expected")
+    raise UnreachableError("the node's reply has a value of the wrong type where text was expected")

@@ -48,7 +48,7 @@ def describe_script_failure(error: BadRpc) -> str:
     call = error.reason.rpartition(": ")[0] or "a call failed"
     if error.missing:
         return f"{call}, because this release of RabbitMQ has no function {error.missing}"
-    return f"{call}, as happens while RabbitMQ starts or stops. If it fails again, see the debug log"
+    return f"{call}. Calls can fail while RabbitMQ starts or stops. If the call fails again, see the debug log"
 
 
 def seconds_to_milliseconds(seconds: float) -> int:

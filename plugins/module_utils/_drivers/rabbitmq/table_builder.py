@@ -23,7 +23,7 @@ _IF_SLOW = "If the query keeps timing out, raise driver_config.timeout"
 
 
 class DepartingMember(NamedTuple):
-    """A member that is due for removal because it is undesired or has lost its disk.
+    """A member that is due for removal because discovery no longer lists it or because it has lost its disk.
 
     ``alive``: the reason to think that the member may still be running; empty if it is known to be down.
     ``sole_replicas``: the queues and streams that would be lost with the member, or None if the query failed.
@@ -93,7 +93,8 @@ def find_change_blocker(layout: NodesGroupedByCluster) -> ChangeBlocker:
         return ChangeBlocker(f"only {len(inside)} of {count} members run, and a quorum is {quorum}. {advice}")
     if not any(map(has_quorum, inside)):
         return ChangeBlocker(
-            f"no member can prove a quorum: {next(_describe_network_faults(layout), 'the member lists differ')}"
+            "no member can confirm that it has a quorum: "
+            f"{next(_describe_network_faults(layout), 'the member lists differ')}"
         )
     for view in layout.statuses_of_self_declared_members.values():
         if view.members != main.members:
@@ -118,7 +119,10 @@ def _describe_network_faults(layout: NodesGroupedByCluster) -> Iterator[str]:
             yield f"{view.observer} cannot reach {peer_names}. Repair the network between them"
     for view in probed:
         if not view.has_leader:
-            yield f"{view.observer} cannot reach a leader of the metadata store. If no election follows, see its log"
+            yield (
+                f"{view.observer} cannot reach a leader of the metadata store. If no leader is elected soon, see the "
+                "node's log"
+            )
 
 
 def _disagreeing_nodes(layout: NodesGroupedByCluster) -> dict[str, str]:
@@ -168,7 +172,10 @@ def _why_node_cannot_join(
             view, main, is_empty=may_hold_queue_data(main) and not may_hold_queue_data(view)
         )
     if view.definitions and not view.data and main.definitions is None:
-        return Reason.NO_ANSWER, f"{main.observer} did not report the definitions to compare. {_IF_SLOW}"
+        return Reason.NO_ANSWER, (
+            f"{main.observer} did not return the cluster's definitions (users, policies and so on), so the joining "
+            f"node's definitions cannot be compared with them. {_IF_SLOW}"
+        )
     if view.data or layout.definitions_missing_from_cluster(view):
         return Reason.DATA, messages.describe_loss_on_join(
             view.data, layout.definitions_missing_from_cluster(view), main.definitions or ()
@@ -176,8 +183,8 @@ def _why_node_cannot_join(
     if departing and departing.sole_replicas is None:
         return Reason.NO_ANSWER, f"{departing.alive}. {_IF_SLOW}"
     if view.observer not in main.members and view.release_series != main.release_series:
-        versions = f"it runs RabbitMQ {view.version}, and the cluster runs {main.version}"
-        return Reason.OTHER_VERSION, f"{versions}. Install a {main.release_series} release on it"
+        versions = f"the node runs RabbitMQ {view.version}, and the cluster runs {main.version}"
+        return Reason.OTHER_VERSION, f"{versions}. Install a {main.release_series} release on the node"
     return None
 
 
@@ -186,10 +193,12 @@ def _build_table_entry(name: str, layout: NodesGroupedByCluster, departing: Opti
         name, name, SILENT, (name, name.partition("@")[2]), sole_replicas=(departing and departing.sole_replicas) or ()
     )
     command = f"rabbitmqctl forget_cluster_node {name}"
-    entry = entry._replace(to_remove=f"To remove it by hand, move its queues, stop it, and run on a member: {command}")
+    entry = entry._replace(
+        to_remove=f"To remove the node by hand, move its queues, stop it, and run on a member: {command}"
+    )
     if name in layout.statuses_of_confirmed_members:
         if is_cut_off_from_majority(layout.statuses_of_confirmed_members[name]):
-            return entry._replace(why="it runs, and is cut off from the other members")
+            return entry._replace(why="the node is running, and is cut off from the other members")
         return entry._replace(state=RUNS)
     if not departing:
         return entry._replace(why="the source lists it")
@@ -225,6 +234,6 @@ def _describe_minor_faults(views: Collection[RabbitNodeStatus]) -> Iterator[str]
     if drained:
         drained_names = abbreviate_names(drained)
         yield (
-            f"{drained_names}: in maintenance mode. Such a node serves no clients until you run rabbitmq-upgrade "
-            "revive on it"
+            f"members in maintenance mode: {drained_names}. A node in this mode serves no clients until you run "
+            "rabbitmq-upgrade revive on it"
         )

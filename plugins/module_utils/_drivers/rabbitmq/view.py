@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Queries a node about itself and its member list."""
+"""Queries a RabbitMQ node for its status and its member list."""
 
 from __future__ import annotations
 
@@ -35,6 +35,8 @@ class RabbitQuery(PeerListQuery):
         view = parse_node_status(connection.name, unwrap_query_result(answers[0]))
         if view.peers or view.state != RUNNING:
             return view
-        call = build_script_call(LONE_NODE_CONTENTS, "the query for its contents", store=Atom(view.store))
+        call = build_script_call(
+            LONE_NODE_CONTENTS, "the query for the node's data and definitions", store=Atom(view.store)
+        )
         (contents,) = await connection.call_all([call], self._timeout + LISTING_TIME)
         return add_standalone_node_data_to_status(view, unwrap_query_result(contents))
