@@ -279,12 +279,12 @@ def test_members_are_managed_over_https_with_a_client_certificate(tmp_path: Path
         assert heal(members, driver_config={"tls": tls})["verdict"] == "whole"
         urls = {"nodes": [member.url for member in members]}
         assert heal(members, check=True, config=urls, driver_config={"tls": tls})["verdict"] == "whole"
-        with pytest.raises(RoundError, match="its certificate is not accepted"):
+        with pytest.raises(RoundError, match="certificate is not accepted"):
             heal(members, check=True, config=urls)
         for config, problem in (
-            ({}, r"If it serves https, set driver_config\.tls"),
+            ({}, r"serves https, set driver_config\.tls"),
             ({"tls": {**tls, "client_cert": None}}, r"certificate(?: required)? \(driver_config.tls\)"),
-            ({"tls": {"client_cert": str(ours)}}, "its certificate is not accepted: "),
+            ({"tls": {"client_cert": str(ours)}}, "certificate is not accepted: "),
         ):
             with pytest.raises(RoundError, match="none of the 3 desired nodes answered") as error:
                 heal(members, driver_config=config)

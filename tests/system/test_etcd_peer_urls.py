@@ -183,7 +183,7 @@ def test_learner_that_is_cut_off_is_reported_and_not_promoted() -> None:
             assert time.monotonic() - start < 30, "the wait for a learner that is behind"
             assert (result["changed"], result["verdict"]) == (False, "not_whole")
             assert [step["state"] for step in result["steps"]] in ([], ["failed"])
-            assert f"unreachable for its peers at {learner.peer_url}" in warnings(result)
+            assert f"peers cannot reach it at {learner.peer_url}" in warnings(result)
         wait_until(lambda: heal(members.made)["verdict"] == "whole", 30, "the promotion")
 
 

@@ -164,7 +164,7 @@ class SimulatedRabbitMQ(SimulatedTable):
                 self.replicas.discard(broker.name)
                 yield f"rabbitmq-queues shrink {broker.name}"
             is_unwanted = broker.name in self.members and broker not in self.listed
-            if is_unwanted and "Shut that node down" in message:
+            if is_unwanted and "shut the node down" in message:
                 yield self.kill(broker)
             if is_unwanted and re.search("by hand.*forget_cluster_node", message):
                 self._remove(broker)

@@ -221,7 +221,7 @@ def test_removed_member_that_still_runs_is_a_foreign_node() -> None:
     two = THREE[:2]
     snapshot = snapshot_of({"a": report(1, two), "b": report(2, two)}, {}, {"c": report(3, THREE, proven=False)})
     found = table(snapshot)
-    assert found.foreign_nodes["c"].startswith("it was removed from this cluster")
+    assert found.foreign_nodes["c"].startswith("the node was removed from this cluster")
     assert (len(found.entries), found.blocker) == (2, "")
 
 

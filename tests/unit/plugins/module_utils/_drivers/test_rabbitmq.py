@@ -313,7 +313,7 @@ def test_member_that_lost_its_disk_rejoins_only_if_no_queue_is_known_to_be_at_ri
     assert planned(views, failing="at_risk").actions == {C: "no_answer"}
     unlisted = planned(views, A, B)
     assert unlisted.actions == {C: "no_answer"}
-    assert "Shut that node down" in unlisted.text
+    assert "shut the node down" in unlisted.text
 
 
 def test_alarms_and_mixed_releases_are_warnings() -> None:
@@ -373,7 +373,7 @@ def test_malformed_reply_makes_the_node_unreachable(parse: Any, replies: list[An
 def test_failed_change_is_reported_with_the_details_from_the_reply() -> None:
     assert parse_change_failure("ok", A) is parse_change_failure(("ok", "already_member"), A) is None
     assert change_results.is_already_forgotten(("failed", ("error", ("not_a_cluster_node", b"..."))))
-    assert "2 of its clients" in parse_change_failure(("clients", 2), A).reason
+    assert "2 of the node's clients" in parse_change_failure(("clients", 2), A).reason
     assert "stream:shop/log" in parse_change_failure(("behind", [(b"stream", b"shop", b"log")]), A).reason
     assert "running" in parse_change_failure(("error", ("failed_to_remove_node", B, "rabbit_still_running")), A).reason
     assert f"log of {A}" in parse_change_failure(("error", "unheard_of"), A).reason

@@ -149,7 +149,7 @@ def test_change_fails_if_every_retry_is_refused() -> None:
 
 
 def test_removal_is_done_only_when_all_members_with_a_quorum_show_it() -> None:
-    assert performed(Simulated(stale="3")) == Unknown("some members still list it")
+    assert performed(Simulated(stale="3")) == Unknown("some members still list the removed node")
     assert performed(Simulated(cut_off="3")) == Done()
 
 
