@@ -15,7 +15,7 @@ from ..module_utils._model.reasons import Verdict
 from ..module_utils._private_api import hide_task_source
 from ..module_utils._results.findings import drop_warnings_already_in_result
 from ..modules import membership, membership_info
-from ..plugin_utils._execution.fleet import Fleet
+from ..plugin_utils._execution.fleet import PlayRunner
 from ..plugin_utils._execution.role_options import RoleOptions
 from ..plugin_utils._execution.task_file_options import next_step_from_options
 from ..plugin_utils._inventory.variables import OWN_VARIABLES_OPTION, warn_of_typos
@@ -70,7 +70,7 @@ class ActionModule(ActionBase):
         return {"failed": True, "msg": problem} if problem else {}
 
     def _run_all_topologies(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
-        fleet = Fleet(self._task, variables, self._templar, _COMMANDS[options["step"]])
+        fleet = PlayRunner(self._task, variables, self._templar, _COMMANDS[options["step"]])
         try:
             fleet.run(self._loader.get_basedir(), options["together"], options["node"])
         except Exception as error:  # the error's text may contain a secret

@@ -58,9 +58,9 @@ def membership_plan(
             plan(
                 _reject_failed_discovery(discovery),
                 _build_observation(
-                    _parse_names_listed_by_each_member("views", views),
-                    _parse_names_listed_by_each_member("down", down),
-                    _parse_names_listed_by_each_member("holds", holds),
+                    _parse_names_by_member("views", views),
+                    _parse_names_by_member("down", down),
+                    _parse_names_by_member("holds", holds),
                     _require_mapping("unreachable", unreachable),
                 ),
                 checked_policy,
@@ -69,7 +69,7 @@ def membership_plan(
                         **validate_options(topology, _FACTS_SPEC, _require_mapping("facts", facts))
                     )
                 ),
-                _simulate_earlier_confirming_polls(discovery, checked_policy, confirmed),
+                _simulate_earlier_polls(discovery, checked_policy, confirmed),
             )
         )
     except ClusterError as error:
@@ -111,7 +111,7 @@ def _build_observation(
     )
 
 
-def _parse_names_listed_by_each_member(argument: str, value: Any) -> dict[str, frozenset[str]]:
+def _parse_names_by_member(argument: str, value: Any) -> dict[str, frozenset[str]]:
     """Validate an argument that maps each member to a list of node names, and return the lists as sets."""
     by_observer = _require_mapping(argument, value)
     for observer, names in by_observer.items():
@@ -120,7 +120,7 @@ def _parse_names_listed_by_each_member(argument: str, value: Any) -> dict[str, f
     return {str(observer): frozenset(names) for observer, names in by_observer.items()}
 
 
-def _simulate_earlier_confirming_polls(discovery: Discovery, policy: Policy, confirmed: Any) -> tuple[Discovery, ...]:
+def _simulate_earlier_polls(discovery: Discovery, policy: Policy, confirmed: Any) -> tuple[Discovery, ...]:
     """Return copies of the current discovery that stand in for earlier polls of the source.
 
     The planner removes a member only after several polls agree that the member is gone.

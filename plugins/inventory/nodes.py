@@ -134,7 +134,7 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.inventory import BaseInventoryPlugin, Cacheable, Constructable, to_safe_group_name
 from ansible.template import trust_as_template
 
-from ..module_utils._config.topology import source_params
+from ..module_utils._config.topology import discovery_options_with_defaults
 from ..module_utils._model.nodes import COMPLETE
 from ..module_utils._model.options import Source
 from ..module_utils._strategies.common.programs import NESTED_PROBLEM, NESTED_VARIABLE
@@ -155,7 +155,7 @@ from ..plugin_utils._inventory.problems import InventoryProblems
 from ..plugin_utils._inventory.raw_text import is_cluster_file, parse_inventory_text
 from ..plugin_utils._inventory.source_options import (
     PluginError,
-    export_nodes_and_show_warnings,
+    export_nodes_and_warn,
     run_discovery,
     source_cache_digest,
     validate_source,
@@ -312,7 +312,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         for topology, answer in futures.items():
             discovery = self._call_and_collect_errors(topology, answer.result)
             if discovery is not None:
-                nodes_by_topology[topology] = export_nodes_and_show_warnings(topology, discovery)
+                nodes_by_topology[topology] = export_nodes_and_warn(topology, discovery)
                 if (key := keys[topology]) and discovery.status == COMPLETE:
                     self._cache[key] = {"nodes": nodes_by_topology[topology]}
         return nodes_by_topology
@@ -330,7 +330,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
     def _templated_source_params(self, options: Mapping[str, Any]) -> dict[str, Any]:
         self.templar.available_variables = self._vars
         values = {key: options[key] for key in ("strategy", "config") if options.get(key) is not None}
-        return source_params({**options, **self.templar.template(values)})
+        return discovery_options_with_defaults({**options, **self.templar.template(values)})
 
     def _add_nodes(self, topology: str, nodes: list[dict[str, Any]]) -> None:
         if (name := _topology_group_name(topology)) in self.inventory.hosts:

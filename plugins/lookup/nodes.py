@@ -75,7 +75,7 @@ from ansible.plugins.lookup import LookupBase
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
 from ..plugin_utils._inventory.source_options import (
     PluginError,
-    export_nodes_and_show_warnings,
+    export_nodes_and_warn,
     run_discovery,
     validate_source,
 )
@@ -123,7 +123,7 @@ def _remove_client_files() -> None:
 def _discover_nodes(params: dict[str, Any]) -> list[dict[str, Any]]:
     topology = str(params.pop("topology"))
     try:
-        return export_nodes_and_show_warnings(topology, run_discovery(validate_source(topology, params)))
+        return export_nodes_and_warn(topology, run_discovery(validate_source(topology, params)))
     except PluginError as error:
         problem = str(error)
     raise AnsibleLookupError(problem)

@@ -592,14 +592,14 @@ from ..module_utils._model.errors import RoundError
 from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, CommandRequest, run_as_module
 from ..module_utils._reconcile.loop import run_loop
-from ..module_utils._reconcile.runs import converge, run_and_apply_fail_on_option
+from ..module_utils._reconcile.runs import converge, run_with_fail_on_check
 from ..module_utils._reconcile.timing import parse_loop_timing
 from ..module_utils._results.events_file import EventsFile
 from ..module_utils._state.topology_state import open_state
 
 
 def run_module(request: CommandRequest) -> ModuleResult:
-    return run_and_apply_fail_on_option(request.params["fail_on"], lambda: _converge_once_or_loop(request))
+    return run_with_fail_on_check(request.params["fail_on"], lambda: _converge_once_or_loop(request))
 
 
 def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
@@ -609,7 +609,7 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
     topology = replace(topology, warnings=topology.warnings + timing.warnings)
     state = open_state(topology, params["memory"], parse_duration("lock_timeout", params["lock_timeout"]))
     if params["memory_settle"]:
-        state.table.declare_pending_change_over(for_later_runs=not request.check_mode)
+        state.table.override_pending_change(for_later_runs=not request.check_mode)
     events = EventsFile(topology.name, params["events_file"], request.mask_secrets)
     if request.check_mode or not timing.duration:
         return converge(topology, request.check_mode, params["max_rounds"], params["full"], state, events.append)

@@ -430,7 +430,7 @@ from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._config.topology import parse_topology
 from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, CommandRequest, run_as_module
-from ..module_utils._reconcile.runs import inspect_cluster, run_and_apply_fail_on_option
+from ..module_utils._reconcile.runs import inspect_cluster, run_with_fail_on_check
 from ..module_utils._state.topology_state import open_state
 
 
@@ -441,7 +441,7 @@ def run_module(request: CommandRequest) -> ModuleResult:
         topology = parse_topology(params)
         return inspect_cluster(topology, params["full"], open_state(topology, params["memory"]), params["node"])
 
-    return run_and_apply_fail_on_option(params["fail_on"], inspect_topology)
+    return run_with_fail_on_check(params["fail_on"], inspect_topology)
 
 
 COMMAND = Command(

@@ -120,7 +120,7 @@ def dns_answer(data: bytes) -> bool:
 
 def _answers(query: dns.message.Message, data: bytes) -> bool:
     try:
-        answer = resolver.interpret_response(parse_response(query, data))
+        answer = resolver.parse_dns_response(parse_response(query, data))
     except nameservers.NameserverError:
         return False
     if not isinstance(answer, resolver.RecordsAnswer):

@@ -363,7 +363,7 @@ def test_prune_that_no_member_confirms_is_not_reported_as_done(monkeypatch: pyte
             for node in nodes:
                 node.freeze()
 
-        monkeypatch.setattr(pruner.ErlangPruner, "make_node_leave_mesh", freeze_all)
+        monkeypatch.setattr(pruner.ErlangPruner, "disconnect_from_all_peers", freeze_all)
         result = heal(staying, driver_config={"timeout": 3})
         for node in nodes:
             node.thaw()

@@ -14,7 +14,7 @@ import random
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node, SourceAnswer
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, DnsAnswerMetadata, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import AbsenceCounter
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import CachedDnsAnswerDetector
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import ReconcileLoop
@@ -54,7 +54,10 @@ class SampledSource:
         ttl = int(self.ends - now)
         found = Discovery.complete(self._nodes)
         return Discovery(
-            found.nodes, found.status, ttl=ttl, answers=(SourceAnswer("app.example.test A", "127.0.0.53:53", now, ttl),)
+            found.nodes,
+            found.status,
+            ttl=ttl,
+            answers=(DnsAnswerMetadata("app.example.test A", "127.0.0.53:53", now, ttl),),
         )
 
     async def ask(self, _attempt: int, pause: float) -> Discovery:

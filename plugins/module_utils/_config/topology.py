@@ -42,7 +42,7 @@ _OPTIONAL_FEATURES = {**{call: call for call in CALLS}, FENCE: f"policy.{FENCE}"
 """The paths of the options that only some drivers support."""
 
 
-def source_params(options: Mapping[str, Any]) -> dict[str, Any]:
+def discovery_options_with_defaults(options: Mapping[str, Any]) -> dict[str, Any]:
     """Return a topology's discovery options (``strategy`` and ``config``), adding the defaults that its driver needs.
 
     If the driver runs commands or task files, ``verbatim`` defaults to true, so that names such as
@@ -85,7 +85,7 @@ def parse_topology(params: Mapping[str, Any]) -> Topology:
     :raises OptionError: an option is unknown, missing or invalid.
     """
 
-    source = parse_source({**params, **source_params(params)})
+    source = parse_source({**params, **discovery_options_with_defaults(params)})
     strategy_options = strategies.get_declared_options(source.strategy)
     driver = params.get("driver") or DEFAULT_DRIVER
     check_known_choice("driver", driver, drivers.NAMES)
@@ -113,9 +113,7 @@ def parse_topology(params: Mapping[str, Any]) -> Topology:
     return Topology(
         source,
         preset or driver,
-        drivers.get_declared_options(preset).select_values_of_declared_options(driver_config)
-        if preset
-        else driver_config,
+        drivers.get_declared_options(preset).select_declared_values(driver_config) if preset else driver_config,
         policy,
         **{call: _none_if_driver_default(options, call, params.get(call)) for call in CALLS},
         paused_until=parse_paused_until(params.get("paused_until")),
@@ -257,9 +255,9 @@ def check_driver_supports_options(driver: str, options: DriverOptions, params: M
     """
     for word in _OPTIONAL_FEATURES:
         if word not in options.supported and _get_option_value(word, params) is not None:
-            choices = ", ".join(map(_option_that_enables_feature, options.supported)) or "no option of this kind"
+            choices = ", ".join(map(_full_option_path, options.supported)) or "no option of this kind"
             raise OptionError(
-                _option_that_enables_feature(word),
+                _full_option_path(word),
                 f"is not supported by {driver} (which supports {choices}). Remove it",
             )
     for reason, without in options.conflicts.items():
@@ -267,24 +265,20 @@ def check_driver_supports_options(driver: str, options: DriverOptions, params: M
         for word in without if value is not None else ():
             if _get_option_value(word, params) is not None:
                 setting = (
-                    f"{_option_that_enables_feature(reason)} {value!r}"
-                    if isinstance(value, str)
-                    else _option_that_enables_feature(reason)
+                    f"{_full_option_path(reason)} {value!r}" if isinstance(value, str) else _full_option_path(reason)
                 )
-                raise OptionError(
-                    _option_that_enables_feature(word), f"cannot be combined with {setting}. Remove one of them"
-                )
+                raise OptionError(_full_option_path(word), f"cannot be combined with {setting}. Remove one of them")
 
 
 def _get_option_value(key_name: str, params: Mapping[str, Any]) -> Any:
     """Return the value of an option, or None if it is unset or false."""
     current: Any = params
-    for key in _option_that_enables_feature(key_name).split("."):
+    for key in _full_option_path(key_name).split("."):
         current = (current or {}).get(key)
     return None if current is False else current
 
 
-def _option_that_enables_feature(word: str) -> str:
+def _full_option_path(word: str) -> str:
     return _OPTIONAL_FEATURES.get(word) or f"driver_config.{word}"
 
 

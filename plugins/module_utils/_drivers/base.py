@@ -41,7 +41,7 @@ from .._model.nodes import Node
 from .._model.observation import Observation, Unreachable
 from .._model.outcomes import Done, Failed, Outcome
 from .._model.plan import Action, Stage
-from .._model.readiness import Readiness
+from .._model.readiness import ReplicationState
 from .._rules.base import Rules
 
 OutcomeCallback = Callable[[Action, Outcome], None]
@@ -113,13 +113,13 @@ class Driver:
         """
         raise NotImplementedError
 
-    async def read_readiness(self, observation: Observation) -> Readiness:
+    async def read_readiness(self, observation: Observation) -> ReplicationState:
         """Read the facts needed to decide whether a member may be stopped, such as which replicas have caught up.
 
         This method changes nothing, and reports a failure in the result's field ``problem`` instead of raising. The
         default implementation suits a cluster without a member table.
         """
-        return Readiness()
+        return ReplicationState()
 
     async def hand_over(self, member: str) -> None:
         """Move work, such as leadership or clients, off a member that is about to stop.

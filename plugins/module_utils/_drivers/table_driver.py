@@ -38,11 +38,11 @@ from .common.member_lists import (
     Member,
     PortsAndHostsForMatching,
     R,
-    authoritative_report,
+    choose_trusted_report,
     is_foreign_node,
     node_host,
 )
-from .common.polling import observe_until_done_or_unchanging, poll_until
+from .common.polling import observe_until_settled, poll_until
 
 _POLL_SECONDS = 0.5
 _RETRY_POLL = 0.25
@@ -150,7 +150,7 @@ class TableDriver(Driver, Generic[R]):
 
         A subclass may merge the lists of several members, or choose an empty node as the start of a new cluster.
         """
-        return authoritative_report(reports)
+        return choose_trusted_report(reports)
 
     def is_from_other_cluster(self, report: R, main: R) -> bool:
         """Return True if the reporting node is not a member of the managed cluster."""
@@ -191,12 +191,12 @@ class TableDriver(Driver, Generic[R]):
         A subclass that overrides this method must read the nodes with :meth:`read_nodes_concurrently` and pass the
         results to :meth:`store_member_list_and_reports`.
         """
-        reports, unreachable, others = await self._read_desired_and_other_members(desired)
+        reports, unreachable, others = await self._read_all_known_nodes(desired)
         main = self.choose_authoritative_report(reports.values())
         if not main:
             self.store_member_list_and_reports((), {})
             return Observation(
-                {}, {**unreachable, **dict.fromkeys(reports, Unreachable(_why_no_authoritative_list(reports)))}
+                {}, {**unreachable, **dict.fromkeys(reports, Unreachable(_why_no_trusted_member_list(reports)))}
             )
         nodes = {node.name: node for node in desired}
         foreign_reports = {name: report for name, report in reports.items() if self.is_from_other_cluster(report, main)}
@@ -256,7 +256,7 @@ class TableDriver(Driver, Generic[R]):
     async def settle(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
     ) -> Observation:
-        return await observe_until_done_or_unchanging(lambda: self._observe(desired, in_scope), done, _POLL_SECONDS)
+        return await observe_until_settled(lambda: self._observe(desired, in_scope), done, _POLL_SECONDS)
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         latest: dict[Action, Outcome] = {}
@@ -327,7 +327,7 @@ class TableDriver(Driver, Generic[R]):
             self._timed_out[place] = why
         return why
 
-    async def _read_desired_and_other_members(
+    async def _read_all_known_nodes(
         self, desired: Sequence[Node]
     ) -> tuple[dict[str, R], dict[str, Unreachable], dict[str, tuple[Node, R]]]:
         """Read the desired nodes, then read any remaining members at their addresses in the member list.
@@ -450,14 +450,14 @@ class TableDriver(Driver, Generic[R]):
             and report.proven >= requested_on.proven
         ]
 
-        async def do_all_members_show_change() -> bool:
+        async def is_change_visible_everywhere() -> bool:
             answers = await asyncio.gather(*map(self._read_node, staying))
             listing = [
                 member_id in one.member_ids for one in answers if not isinstance(one, Unreachable) and one.members
             ]
             return bool(listing) and is_removal not in listing
 
-        if await poll_until(do_all_members_show_change, _PROPAGATION_TIMEOUT):
+        if await poll_until(is_change_visible_everywhere, _PROPAGATION_TIMEOUT):
             return None
         return Unknown(
             "some members still list the removed node" if is_removal else "some members do not list the node yet"
@@ -484,7 +484,7 @@ def _member_hosts(members: Sequence[Member]) -> set[str]:
     return {host for member in members for host in member.hosts}
 
 
-def _why_no_authoritative_list(reports: Mapping[str, R]) -> str:
+def _why_no_trusted_member_list(reports: Mapping[str, R]) -> str:
     """Explain why none of the reported member lists can be taken as correct."""
     if all(report.blank for report in reports.values()):
         return "the node is empty, and no node that belongs to a cluster responds"

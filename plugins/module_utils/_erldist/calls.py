@@ -153,13 +153,13 @@ def _classify_error(reason: Any) -> tuple[str, Optional[str]]:
         kind = kind[1]
         if isinstance(kind, tuple) and len(kind) == 2:
             kind, stack = kind
-    missing = _top_stack_function(stack) if kind == "undef" else None
+    missing = _function_at_top_of_stacktrace(stack) if kind == "undef" else None
     if isinstance(kind, tuple) and kind:
         kind = kind[0]
     return _printable_atom(kind) if isinstance(kind, Atom) else "unknown error", missing
 
 
-def _top_stack_function(stack: Any) -> Optional[str]:
+def _function_at_top_of_stacktrace(stack: Any) -> Optional[str]:
     if not isinstance(stack, list) or not stack or not isinstance(stack[0], tuple) or len(stack[0]) < 3:
         return None
     module, function, args = stack[0][:3]

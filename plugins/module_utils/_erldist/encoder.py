@@ -116,32 +116,32 @@ _Parts = Tuple[bytes, Iterable[Any], bytes]
 """A compound term: the bytes before its items, the items, and the bytes after them."""
 
 
-def _split_tuple_for_encoding(value: tuple[Any, ...]) -> _Parts:
+def _tuple_header_and_items(value: tuple[Any, ...]) -> _Parts:
     count = len(value)
     return struct.pack(">BB", 104, count) if count < 256 else struct.pack(">BI", 105, count), value, b""
 
 
-def _split_list_for_encoding(value: list[Any]) -> _Parts:
+def _list_header_and_items(value: list[Any]) -> _Parts:
     if len(value) < 65536 and set(map(type, value)) == {int} and 0 <= min(value) <= max(value) < 256:
         # STRING_EXT, the compact encoding of a list of bytes. It decodes to the same list.
         return struct.pack(">BH", 107, len(value)) + bytes(value), (), b""
     return struct.pack(">BI", 108, len(value)) if value else b"", value, _NIL
 
 
-def _split_improper_list_for_encoding(value: ImproperList) -> _Parts:
+def _improper_list_header_and_items(value: ImproperList) -> _Parts:
     if not value.items or isinstance(value.tail, (list, ImproperList)):
         raise TermError("an improper list needs at least one item, and a tail that is not a list")
     return struct.pack(">BI", 108, len(value.items)), (*value.items, value.tail), b""
 
 
-def _split_map_for_encoding(pairs: Collection[tuple[Any, Any]]) -> _Parts:
+def _map_header_and_items(pairs: Collection[tuple[Any, Any]]) -> _Parts:
     return struct.pack(">BI", 116, len(pairs)), (part for pair in pairs for part in pair), b""
 
 
 _COMPOUND_ENCODERS: dict[type, Callable[[Any], _Parts]] = {
-    tuple: _split_tuple_for_encoding,
-    list: _split_list_for_encoding,
-    ImproperList: _split_improper_list_for_encoding,
-    dict: lambda value: _split_map_for_encoding(value.items()),
-    MapAsPairs: lambda value: _split_map_for_encoding(value.pairs),
+    tuple: _tuple_header_and_items,
+    list: _list_header_and_items,
+    ImproperList: _improper_list_header_and_items,
+    dict: lambda value: _map_header_and_items(value.items()),
+    MapAsPairs: lambda value: _map_header_and_items(value.pairs),
 }

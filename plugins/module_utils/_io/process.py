@@ -100,7 +100,7 @@ class _OrphanKiller:
             _GUARD, bufsize=0, stdin=subprocess.PIPE, stdout=null, stderr=null, env={}, start_new_session=True
         )
 
-    def watch(self, group: int) -> None:
+    def register_process_group(self, group: int) -> None:
         if self._process.stdin:
             with contextlib.suppress(OSError):  # the guard was killed, together with the rest of a service
                 self._process.stdin.write(b"%d\n" % group)
@@ -130,7 +130,7 @@ class _RunningCommand(asyncio.SubprocessProtocol):
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.SubprocessTransport, transport)
-        self._guard.watch(self._transport.get_pid())
+        self._guard.register_process_group(self._transport.get_pid())
 
     def pipe_data_received(self, fd: int, data: bytes) -> None:
         if fd == 2:

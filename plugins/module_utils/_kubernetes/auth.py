@@ -134,7 +134,7 @@ def api_server_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
     return configuration.host, namespace
 
 
-def options_that_identify_connection(config: Mapping[str, Any]) -> tuple[Any, ...]:
+def connection_option_values(config: Mapping[str, Any]) -> tuple[Any, ...]:
     """Return the values of the connection options. Topologies with equal values share a server and credentials."""
     return tuple(config[option] for option in _VARIABLES_BY_OPTION)
 

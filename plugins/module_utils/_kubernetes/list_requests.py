@@ -216,7 +216,7 @@ def _get_page_once(
         ) as response:
             return read_response(listing, response, budget, deadline)
 
-    def retry_if_dropped() -> ApiResponse:
+    def send_with_reconnect() -> ApiResponse:
         """Send the request, and retry once if the idle connection was dropped.
 
         A server may close an idle connection (RFC 9112 section 9.5), and a failover drops it without notice.
@@ -231,7 +231,7 @@ def _get_page_once(
 
     return run_with_timeout(
         listing.timeout,
-        retry_if_dropped if shared_connection.was_idle else send_request,
+        send_with_reconnect if shared_connection.was_idle else send_request,
         shared_connection.abortable.abort,
     )
 

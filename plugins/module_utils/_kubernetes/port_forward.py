@@ -87,7 +87,7 @@ class ApiServer:
             raise PortForwardError(str(error)) from None
         proxy = _proxy_url(connection)
         host = urlsplit(connection.host).hostname or ""
-        return cls(connection, proxy, [] if proxy else await resolve_host(host, deadline, _resolution_error))
+        return cls(connection, proxy, [] if proxy else await resolve_host(host, deadline, _dns_resolution_error))
 
     async def open_websocket(self, pod: Pod, port: int, deadline: float) -> ClientConnection:
         """Open the WebSocket that forwards one port of a pod. Nothing is read from it yet.
@@ -105,7 +105,7 @@ class ApiServer:
         except InvalidStatus as error:
             if error.response.status_code == 401:
                 evict_tokens(self.connection.secrets)
-            problem = self._describe_refusal(pod, error.response)
+            problem = self._describe_http_error(pod, error.response)
             is_gone = is_pod_not_found(bytes(error.response.body or b""), pod.name)
         except ssl.SSLError as error:
             problem = f"TLS with {host} failed: {error}; {tls_advice(self.connection, error)}"
@@ -160,7 +160,7 @@ class ApiServer:
                 failure = error
         raise failure
 
-    def _describe_refusal(self, pod: Pod, response: Any) -> str:
+    def _describe_http_error(self, pod: Pod, response: Any) -> str:
         status = response.status_code
         problem = f"{self.connection.host} answered {status}: "
         body = bytes(response.body or b"")
@@ -196,7 +196,7 @@ def _proxy_url(connection: ApiConnection) -> Optional[str]:
     return connection.configuration.proxy if used else None
 
 
-def _resolution_error(problem: str) -> PortForwardError:
+def _dns_resolution_error(problem: str) -> PortForwardError:
     return PortForwardError(f"cannot resolve the API server's address: {problem}; check config.host")
 
 

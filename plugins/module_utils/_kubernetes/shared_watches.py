@@ -23,7 +23,7 @@ from typing import AbstractSet, Any, Callable, Iterator, Mapping, NamedTuple, Op
 from urllib.parse import quote
 
 from .._model.errors import ClusterError
-from .auth import options_that_identify_connection
+from .auth import connection_option_values
 from .list_requests import ListRequest
 from .watch import Callback, ErrorListener, LabelValues, Watch, run_until_first_error
 
@@ -210,7 +210,7 @@ async def watch_list(
     # setdefault is atomic, so concurrent threads get the same watch.
     candidate = _SharedWatch(_registry.loop, config, listing, labels)
     shared = _registry.watches.setdefault(
-        (*options_that_identify_connection(config), replace(listing, label_selector=None), labels), candidate
+        (*connection_option_values(config), replace(listing, label_selector=None), labels), candidate
     )
     return await shared.subscribe(values, changed, reporter)
 

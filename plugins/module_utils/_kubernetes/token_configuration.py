@@ -71,25 +71,25 @@ def load_service_account(directory: str, configuration: Any) -> str:
     """
     host, port = (os.environ.get(variable) for variable in _ADDRESS_VARIABLES)
     if not host or not port:
-        raise _incomplete_account_error(f"{' or '.join(_ADDRESS_VARIABLES)} is not set")
+        raise _service_account_error(f"{' or '.join(_ADDRESS_VARIABLES)} is not set")
     configuration.host = f"https://[{host}]:{port}" if ":" in host else f"https://{host}:{port}"
     configuration.ssl_ca_cert = os.path.join(directory, "ca.crt")
-    _read_account_file(configuration.ssl_ca_cert)
-    configuration.api_key = {"authorization": f"Bearer {_read_account_file(os.path.join(directory, 'token'))}"}
-    return _read_account_file(os.path.join(directory, "namespace"))
+    _read_service_account_file(configuration.ssl_ca_cert)
+    configuration.api_key = {"authorization": f"Bearer {_read_service_account_file(os.path.join(directory, 'token'))}"}
+    return _read_service_account_file(os.path.join(directory, "namespace"))
 
 
-def _read_account_file(path: str) -> str:
+def _read_service_account_file(path: str) -> str:
     try:
         with open(path, encoding="utf-8") as file:
             text = file.read().strip()
     except (OSError, UnicodeError) as error:
         problem = getattr(error, "strerror", None) or "it is not text"
-        raise _incomplete_account_error(f"{path} can't be read: {problem}") from None
+        raise _service_account_error(f"{path} can't be read: {problem}") from None
     if not text:
-        raise _incomplete_account_error(f"{path} is empty")
+        raise _service_account_error(f"{path} is empty")
     return text
 
 
-def _incomplete_account_error(problem: str) -> OptionError:
+def _service_account_error(problem: str) -> OptionError:
     return OptionError("config.kubeconfig", f"is not set, and the pod's service account is unusable: {problem}")

@@ -15,7 +15,7 @@ from .shards import ShardMap
 RUNS, SILENT, DEAD, UNSTARTED = "runs", "silent", "dead", "unstarted"
 
 
-class SystemWithOwnMemberTable(NamedTuple):
+class EmbeddedDatabase(NamedTuple):
     """Software, such as a database, that runs on the nodes of a mesh and tracks its own cluster membership.
 
     ``allows_connects``: whether linking two nodes is harmless to the system.
@@ -31,13 +31,13 @@ class SystemWithOwnMemberTable(NamedTuple):
     to_heal: str = ""
 
 
-class TableReport(NamedTuple):
+class EmbeddedDatabaseReport(NamedTuple):
     """The status, on one mesh node, of software that tracks its own cluster membership, such as a database.
 
     ``partitions``: the members from which that system reports the node to be partitioned. None if the query timed out.
     """
 
-    system: SystemWithOwnMemberTable
+    system: EmbeddedDatabase
     partitions: Optional[frozenset[str]] = frozenset()
 
 

@@ -59,7 +59,7 @@ class Node(NamedTuple):
         return {key: value for key, value in fields.items() if value or key not in PORT_DETAILS}
 
 
-class SourceAnswer(NamedTuple):
+class DnsAnswerMetadata(NamedTuple):
     """The metadata of one DNS answer, used to detect whether the answer came from a cache.
 
     ``question``, ``server``: the query, and the server that answered it.
@@ -94,7 +94,7 @@ class Discovery:
     reasons: tuple[str, ...] = ()
     authoritative: bool = True
     ttl: Optional[float] = None
-    answers: tuple[SourceAnswer, ...] = ()
+    answers: tuple[DnsAnswerMetadata, ...] = ()
     still_running: frozenset[str] = frozenset()
     samples: bool = False
     notes: tuple[str, ...] = ()

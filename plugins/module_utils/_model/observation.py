@@ -10,7 +10,7 @@ from functools import cached_property
 from itertools import combinations
 from typing import AbstractSet, Mapping, Optional
 
-from .member_table import MemberTable, TableReport
+from .member_table import EmbeddedDatabaseReport, MemberTable
 
 DISAGREEMENT_TEXT = "disagree about which members exist and are running"
 
@@ -39,7 +39,7 @@ class View:
     rejoined: bool = False
     holds: frozenset[str] = frozenset()
     partly_replicated: frozenset[tuple[str, str]] = frozenset()
-    table: Optional[TableReport] = None
+    table: Optional[EmbeddedDatabaseReport] = None
     busy: str = ""
 
     @cached_property
@@ -135,7 +135,7 @@ class Observation:
         return disagreements
 
     @cached_property
-    def disagreement(self) -> Optional[str]:
+    def disagreement_message(self) -> Optional[str]:
         """A message naming the first two members whose member lists differ, or None if all agree."""
         return (
             " and ".join(min(self.disagreeing_members.items())) + f" {DISAGREEMENT_TEXT}"
@@ -158,6 +158,6 @@ class Observation:
         return replace(self, member_table=replace(self.member_table, entries=entries))
 
     @cached_property
-    def member_table_reports_by_node(self) -> Mapping[str, TableReport]:
+    def embedded_database_reports(self) -> Mapping[str, EmbeddedDatabaseReport]:
         """Each node's status report on software that tracks its own membership, such as a database, sorted by node."""
         return {name: view.table for name, view in sorted(self.views.items()) if view.table}

@@ -59,7 +59,7 @@ def port_option(default: Optional[int] = None) -> Option:
     return Option("int", default, check=_check_port)
 
 
-def count_option(default: int) -> Option:
+def positive_int_option(default: int) -> Option:
     return Option("int", default, check=_check_positive)
 
 
@@ -95,7 +95,7 @@ class Options:
     def spec(self) -> dict[str, dict[str, Any]]:
         return {name: option.spec for name, option in self.options.items()}
 
-    def select_values_of_declared_options(self, values: Mapping[str, Any]) -> dict[str, Any]:
+    def select_declared_values(self, values: Mapping[str, Any]) -> dict[str, Any]:
         """Return the entries of ``values`` that this strategy or driver declares as options."""
         return {name: value for name, value in values.items() if name in self.options}
 
@@ -126,7 +126,7 @@ def overridden_port_warnings(option: str, port: Optional[int], listed: Mapping[s
     ]
 
 
-def always_false(config: Mapping[str, Any]) -> bool:
+def unsupported_for_any_config(config: Mapping[str, Any]) -> bool:
     """Return False. This is the default for capabilities of a strategy that depend on its config."""
     return False
 
@@ -154,8 +154,8 @@ class StrategyOptions(Options):
     has_ttl: bool = False
     samples: bool = False
     lacks_not_ready: bool = False
-    has_cross_check: Callable[[Mapping[str, Any]], bool] = always_false
-    lists_full_names: Callable[[Mapping[str, Any]], bool] = always_false
+    has_cross_check: Callable[[Mapping[str, Any]], bool] = unsupported_for_any_config
+    lists_full_names: Callable[[Mapping[str, Any]], bool] = unsupported_for_any_config
     uses_kubernetes_api: bool = False
 
     @property

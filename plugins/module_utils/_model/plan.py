@@ -46,7 +46,7 @@ Stage = Tuple[Action, ...]
 """Actions that may run concurrently. The next stage starts after they are done and verified."""
 
 
-def _default_empty_stages(_actions: Sequence[Action]) -> tuple[Stage, ...]:
+def _no_stages(_actions: Sequence[Action]) -> tuple[Stage, ...]:
     return ()
 
 
@@ -61,9 +61,7 @@ class Plan:
     actions: tuple[Action, ...] = ()
     islands: tuple[tuple[str, ...], ...] = ()
     blockers: tuple[str, ...] = ()
-    order: Callable[[Sequence[Action]], tuple[Stage, ...]] = field(
-        default=_default_empty_stages, repr=False, compare=False
-    )
+    order: Callable[[Sequence[Action]], tuple[Stage, ...]] = field(default=_no_stages, repr=False, compare=False)
 
     @cached_property
     def stages(self) -> tuple[Stage, ...]:

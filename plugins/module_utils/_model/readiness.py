@@ -27,7 +27,7 @@ class ReplicaGroup(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Readiness:
+class ReplicationState:
     """The replica health and leadership of a cluster, used to decide whether a member can be stopped safely.
 
     ``groups``: the replica group of each piece of data, except data that every voter holds.

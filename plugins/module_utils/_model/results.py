@@ -15,7 +15,7 @@ class ModuleResult(NamedTuple):
     warnings: Sequence[str] = ()
 
 
-class Link(TypedDict):
+class NodePairResult(TypedDict):
     """A connect or prune between two nodes, as listed in the result keys ``connected`` and ``pruned``."""
 
     observer: Optional[str]
@@ -233,8 +233,8 @@ class MembershipResult(CommonModuleResultKeys):
     """The result of ``membership``."""
 
     changed: bool
-    connected: List[Link]
-    pruned: List[Link]
+    connected: List[NodePairResult]
+    pruned: List[NodePairResult]
     steps: List[Step]
     events: Sequence[RunEvent]
     busy: Optional[str]

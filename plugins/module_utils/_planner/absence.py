@@ -12,7 +12,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import AbstractSet, Iterable, NamedTuple, Optional, Sequence
 
-from .._model.nodes import COMPLETE, Discovery, SourceAnswer
+from .._model.nodes import COMPLETE, Discovery, DnsAnswerMetadata
 from .._model.policy import AbsenceEvidence
 from .evidence import CachedDnsAnswerDetector
 
@@ -31,7 +31,7 @@ def seconds_counted_as_absent(passed: float, period: float) -> float:
     return min(max(0.0, passed), period / _MIN_INTERVALS)
 
 
-class ListedNodes(NamedTuple):
+class NodeListSnapshot(NamedTuple):
     """An entry in the poll history: the nodes that the source listed from the time ``at`` until the next entry."""
 
     at: float
@@ -72,9 +72,9 @@ class PollHistory:
 
     counted: float = 0.0
     last: Optional[float] = None
-    answers: Sequence[SourceAnswer] = ()
+    answers: Sequence[DnsAnswerMetadata] = ()
     missing: dict[str, MissingMember] = field(default_factory=dict)
-    lists: list[ListedNodes] = field(default_factory=list)
+    lists: list[NodeListSnapshot] = field(default_factory=list)
     returns: list[OmissionOfRunningMember] = field(default_factory=list)
     sampled_until: Optional[float] = None
     proof: str = ""
@@ -117,7 +117,7 @@ class AbsenceCounter:
         if discovery.status != COMPLETE or not (discovery.nodes or self._may_be_empty):
             return
         polls = self.polls
-        if self._caches.may_be_cached_before_earlier_queries(discovery.answers, polls.answers):
+        if self._caches.may_predate_earlier_queries(discovery.answers, polls.answers):
             # A cached answer is not a poll, but it still resets the absence of the nodes that it lists.
             for name in discovery.names - polls.nodes_in_last_poll:
                 absent = polls.missing.get(name, MissingMember(0.0, now, False))
@@ -133,7 +133,7 @@ class AbsenceCounter:
             polls.missing[name] = MissingMember(polls.counted, now)
         back = {name: polls.missing.pop(name) for name in polls.missing.keys() & discovery.names}
         if not polls.lists or polls.nodes_in_last_poll != discovery.names:
-            polls.lists.append(ListedNodes(now, discovery.names))
+            polls.lists.append(NodeListSnapshot(now, discovery.names))
         self._drop_old_history(now)
         if self._samples and self._period:
             # Members that went missing in the same poll are recorded as one return.
@@ -190,9 +190,7 @@ class AbsenceCounter:
             return
         polls = self.polls
         for one in returns:
-            other = next(
-                (other for other in polls.returns if self._was_each_listed_while_other_was_absent(one, other)), None
-            )
+            other = next((other for other in polls.returns if self._were_absent_alternately(one, other)), None)
             if other:
                 polls.sampled_until = now + _DAY
                 polls.proof = (
@@ -204,9 +202,7 @@ class AbsenceCounter:
                 return
             polls.returns.append(one)
 
-    def _was_each_listed_while_other_was_absent(
-        self, one: OmissionOfRunningMember, other: OmissionOfRunningMember
-    ) -> bool:
+    def _were_absent_alternately(self, one: OmissionOfRunningMember, other: OmissionOfRunningMember) -> bool:
         return self._was_listed_during_absence(one, other.name) and self._was_listed_during_absence(other, one.name)
 
     def _was_listed_during_absence(self, one: OmissionOfRunningMember, other: str) -> bool:

@@ -13,7 +13,7 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import Iterable, Optional, Sequence
 
-from .._model.nodes import Discovery, SourceAnswer
+from .._model.nodes import Discovery, DnsAnswerMetadata
 
 MAX_FRESH_ANSWER_WAIT = 60.0
 """The maximum number of seconds that a run waits for each uncached confirmation."""
@@ -39,9 +39,9 @@ class CachedDnsAnswerDetector:
     """
 
     def __init__(self) -> None:
-        self.longest: dict[str, SourceAnswer] = {}
+        self.longest: dict[str, DnsAnswerMetadata] = {}
 
-    def record_answers(self, answers: Iterable[SourceAnswer]) -> None:
+    def record_answers(self, answers: Iterable[DnsAnswerMetadata]) -> None:
         """Record the longest TTL seen so far for each DNS query. The answers may be in any order."""
         for one in answers:
             older, newer = sorted((one, self.longest.get(one.question, one)), key=attrgetter("asked"))
@@ -49,38 +49,35 @@ class CachedDnsAnswerDetector:
             counts = older.ttl > newer.ttl and newer.asked - older.asked < _DAY
             self.longest[one.question] = older if counts else newer
 
-    def may_be_cached_before_earlier_queries(
-        self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]
+    def may_predate_earlier_queries(
+        self, later: Sequence[DnsAnswerMetadata], before: Sequence[DnsAnswerMetadata]
     ) -> bool:
         """Return True if a DNS answer in ``later`` may have been cached before the earlier queries (``before``) ran.
 
         Such an answer is not independent confirmation. Pass both sets of answers to :meth:`record_answers` first.
         """
         return any(
-            self._may_be_cached_before_other_query(one, other)
-            for one in later
-            for other in before
-            if one.question == other.question
+            self._may_predate_query(one, other) for one in later for other in before if one.question == other.question
         )
 
-    def _may_be_cached_before_other_query(self, one: SourceAnswer, other: SourceAnswer) -> bool:
+    def _may_predate_query(self, one: DnsAnswerMetadata, other: DnsAnswerMetadata) -> bool:
         if one.asked - other.asked >= _MIN_QUERY_GAP and one.ttl == other.ttl and not self._may_be_stale(one):
             return False
         left_source = one.asked + one.ttl - max(self.longest[one.question].ttl, _ASSUMED_TTL)
         return left_source < other.asked + _MIN_QUERY_GAP
 
-    def are_answers_fresh(self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]) -> bool:
+    def are_answers_fresh(self, later: Sequence[DnsAnswerMetadata], before: Sequence[DnsAnswerMetadata]) -> bool:
         """Return True if the ``later`` answers are definitely newer than the ``before`` answers, not cached copies."""
-        return not self.may_be_cached_before_earlier_queries(later, before) and not any(map(self._may_be_stale, later))
+        return not self.may_predate_earlier_queries(later, before) and not any(map(self._may_be_stale, later))
 
-    def _may_be_stale(self, one: SourceAnswer) -> bool:
+    def _may_be_stale(self, one: DnsAnswerMetadata) -> bool:
         """Return True if the answer may be a stale record from a cache that cannot reach the source."""
         longest = self.longest[one.question].ttl
         if one.ttl == 0:
             return longest > 0  # CoreDNS serves stale records with TTL 0 and marks them authoritative
         return one.ttl <= _MAX_STALE_TTL < longest and not one.from_source
 
-    def explain_why_answers_may_be_cached(self, answers: Sequence[SourceAnswer]) -> str:
+    def explain_why_answers_may_be_cached(self, answers: Sequence[DnsAnswerMetadata]) -> str:
         """Return a message that explains why these recorded answers may be cached, and how to get fresh ones."""
         one = max(answers, key=lambda one: self.longest[one.question].ttl - one.ttl)
         return (
@@ -101,7 +98,7 @@ def seconds_until_cache_expires(later: Discovery, before: Discovery) -> float:
     return max(_MIN_QUERY_GAP, *(one.ttl for one in later.answers)) + _MARGIN_SECONDS
 
 
-def merge_discoveries_if_answers_are_partial(discoveries: Sequence[Discovery]) -> Optional[Discovery]:
+def merge_partial_discoveries(discoveries: Sequence[Discovery]) -> Optional[Discovery]:
     """Merge discoveries if they show that the source lists only some of its nodes in each answer.
 
     The evidence is two complete discoveries that each list a node which the other omits.

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from typing import Iterable, Iterator, Optional
 
-from .._model.member_table import SystemWithOwnMemberTable
+from .._model.member_table import EmbeddedDatabase
 from .._model.names import abbreviate_names
 from .._model.observation import Observation
 from .._model.plan import CONNECT, REFUSE, Action
@@ -21,11 +21,9 @@ from .._rules.base import Rules
 
 def why_disconnect_is_unsafe(observation: Observation, rules: Rules) -> Optional[str]:
     """Return why no member may be disconnected, or None if disconnecting is allowed."""
-    if not observation.member_table_reports_by_node or "disconnect" not in rules.by_link:
+    if not observation.embedded_database_reports or "disconnect" not in rules.by_link:
         return None
-    return (
-        f"{_describe_nodes_with_own_member_table(observation)}: {_strictest_member_table_system(observation).to_leave}"
-    )
+    return f"{_describe_database_nodes(observation)}: {_most_restrictive_database(observation).to_leave}"
 
 
 def refuse_harmful_connects(actions: Iterable[Action], observation: Observation, rules: Rules) -> Iterator[Action]:
@@ -34,11 +32,11 @@ def refuse_harmful_connects(actions: Iterable[Action], observation: Observation,
     This applies to any software that tracks its own cluster membership. If that software tolerates new links, only
     rejoins (a disconnect followed by a connect) are refused.
     """
-    if not observation.member_table_reports_by_node or "connect" not in rules.by_link:
+    if not observation.embedded_database_reports or "connect" not in rules.by_link:
         yield from actions
         return
-    system = _strictest_member_table_system(observation)
-    detail = f"{_describe_nodes_with_own_member_table(observation)}: {system.to_connect}"
+    system = _most_restrictive_database(observation)
+    detail = f"{_describe_database_nodes(observation)}: {system.to_connect}"
     refused = set()
     for action in actions:
         if action.kind != CONNECT or (system.allows_connects and not action.rejoin):
@@ -50,15 +48,15 @@ def refuse_harmful_connects(actions: Iterable[Action], observation: Observation,
             )
 
 
-def describe_member_table_faults(observation: Observation, rules: Rules) -> Iterator[str]:
+def describe_embedded_database_faults(observation: Observation, rules: Rules) -> Iterator[str]:
     """Yield a message for each problem, such as a partition, of a clustered database that runs on the mesh's nodes."""
-    if observation.member_table_reports_by_node and "list_nodes" in rules.by_link:
+    if observation.embedded_database_reports and "list_nodes" in rules.by_link:
         yield (
             "the links between nodes do not show whether this cluster is healthy: "
-            f"{_describe_nodes_with_own_member_table(observation)}; "
-            f"{_strictest_member_table_system(observation).to_configure}"
+            f"{_describe_database_nodes(observation)}; "
+            f"{_most_restrictive_database(observation).to_configure}"
         )
-    for name, table in observation.member_table_reports_by_node.items():
+    for name, table in observation.embedded_database_reports.items():
         if table.partitions is None:
             yield f"{table.system.name} on {name} did not report in time whether it is partitioned"
         elif table.partitions:
@@ -66,18 +64,18 @@ def describe_member_table_faults(observation: Observation, rules: Rules) -> Iter
             yield f"{table.system.name} on {name} reports that it is partitioned from {peers}: {table.system.to_heal}"
 
 
-def _strictest_member_table_system(observation: Observation) -> SystemWithOwnMemberTable:
+def _most_restrictive_database(observation: Observation) -> EmbeddedDatabase:
     return min(
-        (table.system for table in observation.member_table_reports_by_node.values()),
+        (table.system for table in observation.embedded_database_reports.values()),
         key=lambda system: system.allows_connects,
     )
 
 
-def _describe_nodes_with_own_member_table(observation: Observation) -> str:
+def _describe_database_nodes(observation: Observation) -> str:
     """Return a phrase naming the nodes that run software with its own cluster membership, such as a database.
 
     If the nodes run several such systems, the phrase names the system that allows the fewest changes.
     """
-    system = _strictest_member_table_system(observation)
-    names = [name for name, table in observation.member_table_reports_by_node.items() if table.system == system]
+    system = _most_restrictive_database(observation)
+    names = [name for name, table in observation.embedded_database_reports.items() if table.system == system]
     return f"{system.name} keeps its own member table on {abbreviate_names(names)}"

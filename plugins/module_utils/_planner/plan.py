@@ -15,7 +15,7 @@ from .._model.policy import AbsenceEvidence, Policy
 from .._model.reasons import Reason
 from .._rules.base import Rules
 from .gates import ChangeBlockers
-from .other_membership import describe_member_table_faults, refuse_harmful_connects
+from .other_membership import describe_embedded_database_faults, refuse_harmful_connects
 from .prune import prune_actions, undesired_members
 
 
@@ -51,8 +51,8 @@ def plan(
     linked = refuse_harmful_connects(connects, observation, rules)
     blockers = (
         *filter(None, [gates.new_cluster]),
-        *_find_prune_blockers(discovery, observation, policy),
-        *describe_member_table_faults(observation, rules),
+        *_describe_health_problems(discovery, observation, policy),
+        *describe_embedded_database_faults(observation, rules),
     )
     actions = tuple(
         rules.label_actions_with_operations(map(gates.refuse_action_if_blocked, (*prunes, *linked)), observation)
@@ -92,7 +92,7 @@ def _plan_connects(
     yield from rules.plan_additions(discovery, observation, frozenset(wanted), staying)
 
 
-def _find_prune_blockers(discovery: Discovery, observation: Observation, policy: Policy) -> Iterator[str]:
+def _describe_health_problems(discovery: Discovery, observation: Observation, policy: Policy) -> Iterator[str]:
     if observation.member_table and observation.member_table.blocker:
         yield observation.member_table.blocker
     if observation.member_table and observation.member_table.in_progress:

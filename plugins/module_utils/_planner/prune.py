@@ -44,9 +44,9 @@ def prune_actions(
     unmatched = {spelling_insensitive_key(name): name for name in sorted(discovery.names - observation.members)}
     for name in sorted(undesired_members(discovery, observation)):
         verdict = (
-            _keep_member_if_exempt_from_pruning(name, observation, policy)
+            _keep_if_exempt(name, observation, policy)
             or (_refuse_prune(name, Reason.MAINTENANCE, maintenance[name]) if name in maintenance else None)
-            or _refuse_unless_source_proves_member_gone(
+            or _refuse_if_absence_unproven(
                 observation.name_in_source(name, absence.known), name, discovery, policy, absence
             )
             or _refuse_if_cluster_state_forbids_prune(
@@ -106,13 +106,11 @@ def prune_candidates(discovery: Discovery, observation: Observation, policy: Pol
     """Return the members that the source does not list, except those that are exempt from pruning."""
     policy = policy.with_resolved_scope(discovery)
     return [
-        name
-        for name in undesired_members(discovery, observation)
-        if not _keep_member_if_exempt_from_pruning(name, observation, policy)
+        name for name in undesired_members(discovery, observation) if not _keep_if_exempt(name, observation, policy)
     ]
 
 
-def _keep_member_if_exempt_from_pruning(name: str, observation: Observation, policy: Policy) -> Optional[Action]:
+def _keep_if_exempt(name: str, observation: Observation, policy: Policy) -> Optional[Action]:
     names = observation.member_aliases(name)
     if policy.scope and not policy.is_member_in_scope(*names):
         return Action(
@@ -137,7 +135,7 @@ def _is_protected(pattern: str, name: str) -> bool:
     return any(fnmatchcase(part, loose) for word in words for part in (word, word.rpartition("@")[2]))
 
 
-def _refuse_unless_source_proves_member_gone(
+def _refuse_if_absence_unproven(
     listed_as: str, name: str, discovery: Discovery, policy: Policy, absence: AbsenceEvidence
 ) -> Optional[Action]:
     """Return a refusal if pruning is off or the source does not prove that the member is gone."""
@@ -169,7 +167,7 @@ def _refuse_unless_source_proves_member_gone(
             f"{'; '.join(discovery.reasons)}",
         )
     if listed_as in absence.claimed:
-        return _refuse_prune(name, Reason.CLAIMED, _describe_other_topology_listing_member(absence.claimed[listed_as]))
+        return _refuse_prune(name, Reason.CLAIMED, _describe_topology_conflict(absence.claimed[listed_as]))
     if listed_as in discovery.still_running:
         return _refuse_prune(
             name,
@@ -180,7 +178,7 @@ def _refuse_unless_source_proves_member_gone(
     return None
 
 
-def _describe_other_topology_listing_member(topology: str) -> str:
+def _describe_topology_conflict(topology: str) -> str:
     if not topology:
         return (
             "the state directory could not be read, so another topology may still list the member. The next run "
@@ -214,7 +212,7 @@ def _refuse_if_cluster_state_forbids_prune(
             "a node that the source lists under another name reports this member's name as its own, so they are "
             "probably the same node. Check config.node_basename and config.mode",
         )
-    misspelt = _find_name_spelled_differently_in_source(observation.member_aliases(name), unmatched)
+    misspelt = _find_alternate_spelling(observation.member_aliases(name), unmatched)
     if misspelt:
         return _refuse_prune(
             name,
@@ -373,7 +371,7 @@ def _names_reported_by_desired_nodes(discovery: Discovery, observation: Observat
     return frozenset(why.answers_as for why in failures if why and why.answers_as)
 
 
-def _find_name_spelled_differently_in_source(names: Sequence[str], unmatched: Mapping[str, str]) -> Optional[str]:
+def _find_alternate_spelling(names: Sequence[str], unmatched: Mapping[str, str]) -> Optional[str]:
     """Return the name under which the source lists a member in a different spelling, or None.
 
     :param names: the member's names.

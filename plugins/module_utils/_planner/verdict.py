@@ -49,7 +49,7 @@ def _is_partitioned(observation: Observation, plan: Plan) -> bool:
     """Return True if members report a partition, or their member lists disagree."""
     if observation.member_table and observation.member_table.is_partitioned:
         return True
-    return any(table.partitions for table in observation.member_table_reports_by_node.values()) or any(
+    return any(table.partitions for table in observation.embedded_database_reports.values()) or any(
         action.reason == Reason.PARTITIONED for action in plan.refusals
     )
 

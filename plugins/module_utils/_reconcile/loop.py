@@ -153,5 +153,5 @@ class ReconcileLoop:
 
     def _next_run_delay(self) -> float:
         """Return the seconds until the next run. Failures are retried with backoff, since a node may be starting."""
-        succeeded = not self._history.problem and not self._history.record.has_connect_that_could_succeed
+        succeeded = not self._history.problem and not self._history.record.has_planned_connects
         return self._retries.pause(succeeded, self._timing.pause(self._reconciler.ttl))

@@ -25,7 +25,7 @@ from .._model.observation import Observation
 from .._model.options import Topology
 from .._model.outcomes import Done
 from .._model.plan import CONNECT, PRUNE, Action, Plan
-from .._model.readiness import Readiness
+from .._model.readiness import ReplicationState
 from .._model.reasons import Reason
 from .._model.results import ModuleResult
 from .._planner.gates import ChangeBlockers
@@ -80,7 +80,7 @@ class _ClusterPoll(NamedTuple):
     name: str
     discovery: Discovery
     observation: Observation
-    readiness: Readiness
+    readiness: ReplicationState
     rules: StopRules
     record: Optional[MaintenanceRecord]
 
@@ -251,7 +251,7 @@ class MaintenanceRun:
         table, records = observation.member_table, self._state.maintenance
         readiness = await self._driver.read_readiness(observation)
         pending = self._state.table.pending_change(
-            lambda member: self._driver.rules.is_unanswered_request_over(member, observation)
+            lambda member: self._driver.rules.is_unanswered_request_settled(member, observation)
         )
         rules = StopRules(discovery.names, observation, readiness, policy, records.describe_members(table), pending)
         name = self._member_name(discovery, observation, rules)
@@ -395,13 +395,13 @@ class MaintenanceRun:
             self._topology.policy.with_resolved_scope(poll.discovery).is_member_in_scope,
         )
 
-        def plans_no_rejoin(observation: Observation) -> bool:
-            return not any(action.rejoin for action in self._plan_link_actions(poll, observation))
+        def needs_no_rejoin(observation: Observation) -> bool:
+            return not any(action.rejoin for action in self._plan_reconnect_actions(poll, observation))
 
         observation = poll.observation
-        if not plans_no_rejoin(observation):  # a mesh that is completing itself must not be torn by a rejoin
-            observation = await self._driver.settle(nodes, in_scope, plans_no_rejoin)
-        actions = self._plan_link_actions(poll, observation)
+        if not needs_no_rejoin(observation):  # a mesh that is completing itself must not be torn by a rejoin
+            observation = await self._driver.settle(nodes, in_scope, needs_no_rejoin)
+        actions = self._plan_reconnect_actions(poll, observation)
         connects = tuple(action for action in actions if action.kind == CONNECT)
         if not connects:
             return ": ".join([why, *(action.detail for action in actions[:1])]) if why else ""
@@ -419,7 +419,7 @@ class MaintenanceRun:
         failures = [outcome.reason for outcome in outcomes.values() if not isinstance(outcome, Done)]
         return ": ".join([why or "it lacks links to other nodes", *failures[:1]])
 
-    def _plan_link_actions(self, poll: _ClusterPoll, observation: Observation) -> list[Action]:
+    def _plan_reconnect_actions(self, poll: _ClusterPoll, observation: Observation) -> list[Action]:
         """Plan the reconnection of the member in maintenance: return its non-prune actions with responding nodes."""
         gates = ChangeBlockers(
             paused=self._state.pause.pause_message(), recent_connects=self._executor.recent_connects()

@@ -24,7 +24,7 @@ from .._model.plan import Plan
 from .._model.reasons import Reason
 from .._planner.evidence import (
     MAX_FRESH_ANSWER_WAIT,
-    merge_discoveries_if_answers_are_partial,
+    merge_partial_discoveries,
     seconds_until_cache_expires,
 )
 from .._planner.gates import ChangeBlockers
@@ -101,7 +101,7 @@ class Reconciler:
             self.record.past_changes = self._state.run_log.read_recent_changes()
             with suppress(StateError):
                 self.record.lock_holder = self._state.lock.describe_current_holder()
-            self._report_state()
+            self._record_state_summary()
 
     async def converge(self, check_mode: bool, max_rounds: int) -> None:
         self.driver.start_run()
@@ -119,7 +119,7 @@ class Reconciler:
                 self._state.run_log.record_run(
                     self.record.verdict, self.record.members, self.record.events.build_events()
                 )
-            self._report_state()
+            self._record_state_summary()
         self._executor.trim_connect_history(self.record.nodes_with_pending_actions)
         if self._policy.on_unreachable == "fail" and self.record.has_unreachable_desired_node(READY):
             raise RoundAborted("policy.on_unreachable is 'fail': " + self.record.describe_unreachable_nodes())
@@ -135,7 +135,7 @@ class Reconciler:
             discovery = await self._discover()
             observation = await self._observe(discovery)
             draft = self._build_plan(discovery, (), observation)
-            if not _do_members_agree_and_link_fully(draft.plan):
+            if not _has_cluster_settled(draft.plan):
                 draft = self._build_plan(discovery, (), await self._wait_for_mesh_to_complete(discovery, ()))
             self._record_initial_plan(draft)
             had_work = _plan_has_work(draft.plan)
@@ -155,7 +155,7 @@ class Reconciler:
 
         # The final plan has the inputs that other runs change, so it is made under the lock.
         if may_change:
-            self._state.table.clear_pending_change_if_over(
+            self._state.table.clear_finished_change(
                 self._build_unanswered_request_check(draft.observation), draft.observation.member_table
             )
         self._find_members_listed_by_other_topologies(
@@ -176,13 +176,13 @@ class Reconciler:
         return _may_another_round_make_progress(remaining, outcomes)
 
     async def _discover(self) -> Discovery:
-        self._state.store.retry_state_file_on_next_update()
+        self._state.store.reenable_state_file()
         self._state.lock.note_last_acquired_time()
         with self.record.measure_phase_duration("discover"):
             discovery = await self._query_source(0, 0.0)
         if discovery.status == FAILED:
             self.record.discovery = discovery
-            raise RoundAborted(f"discovery failed, {self.record.changes_made_text}: {'; '.join(discovery.reasons)}")
+            raise RoundAborted(f"discovery failed, {self.record.abort_message_suffix}: {'; '.join(discovery.reasons)}")
         self.ttl = discovery.ttl
         self._nodes = discovery.nodes or self._nodes
         return discovery
@@ -237,7 +237,7 @@ class Reconciler:
         return PlanWithInputs(discovery, earlier, observation, planned)
 
     def _build_unanswered_request_check(self, observation: Observation) -> Callable[[str], bool]:
-        return lambda member: self.driver.rules.is_unanswered_request_over(member, observation)
+        return lambda member: self.driver.rules.is_unanswered_request_settled(member, observation)
 
     async def _wait_for_mesh_to_complete(
         self, discovery: Discovery, earlier: Sequence[Discovery], until: Callable[[Plan], bool] = lambda _plan: True
@@ -246,7 +246,7 @@ class Reconciler:
 
         def is_done(observation: Observation) -> bool:
             draft = self._build_plan(discovery, earlier, observation).plan
-            return _do_members_agree_and_link_fully(draft) and until(draft)
+            return _has_cluster_settled(draft) and until(draft)
 
         in_scope = self._policy.with_resolved_scope(discovery).is_member_in_scope
         with self.record.measure_phase_duration("settle"), log_duration("settle"):
@@ -256,13 +256,13 @@ class Reconciler:
 
     def _record_initial_plan(self, draft: PlanWithInputs) -> None:
         discovery, _earlier, observation, planned = draft
-        self.record.record_undesired_members_that_returned(
+        self.record.record_returned_members(
             self._state.run_log.departure_times(observation.responding_or_linked_nodes - discovery.names)
         )
         self.record.record_plan(discovery, observation, planned, self.driver.rules)
         if discovery.nodes and not observation.views:
             raise RoundAborted(
-                f"none of the {len(discovery.nodes)} desired nodes answered, {self.record.changes_made_text}: "
+                f"none of the {len(discovery.nodes)} desired nodes answered, {self.record.abort_message_suffix}: "
                 + self.record.describe_unreachable_nodes()
             )
 
@@ -302,7 +302,7 @@ class Reconciler:
                         f"nothing is pruned, because repeating the discovery did not confirm the node list: {why}"
                     )
                     return first, ()
-        union = merge_discoveries_if_answers_are_partial(discoveries)
+        union = merge_partial_discoveries(discoveries)
         return (union, ()) if union else (discoveries[-1], tuple(discoveries[:-1]))
 
     async def _acquire_lock(self) -> bool:
@@ -323,7 +323,7 @@ class Reconciler:
         names = {
             draft.observation.name_in_source(name, self._state.table.source_names_by_member_id) for name in candidates
         }
-        self._state.claims.refresh_nodes_listed_by_other_topologies(names, draft.observation.members, exact)
+        self._state.claims.check_other_topologies(names, draft.observation.members, exact)
 
     def _make_final_plan(
         self, discovery: Discovery, earlier: Sequence[Discovery], observation: Observation
@@ -364,7 +364,7 @@ class Reconciler:
         expiries = {name: iso_time(record.until) for name, record in records.unexpired_records(table).items()}
         self.record.record_ok_to_stop({name: rules.may_stop(name) for name in sorted(rules.members)}, expiries)
 
-    def _report_state(self) -> None:
+    def _record_state_summary(self) -> None:
         self.record.state_summary = self._state.build_state_summary(self.record.observation)
         self.state_problems = self._state.pop_warnings()
         for warning in (*self._warnings, *self.state_problems):
@@ -373,7 +373,7 @@ class Reconciler:
             log.debug("verdict: %s", self.record.verdict or "none")
 
 
-def _do_members_agree_and_link_fully(draft: Plan) -> bool:
+def _has_cluster_settled(draft: Plan) -> bool:
     """Return True if the cluster has settled: all members agree, and each connected group of nodes is a full mesh.
 
     Links between separate groups are ignored, because waiting would not create them.

@@ -103,7 +103,7 @@ def converge(
     )
 
 
-def run_and_apply_fail_on_option(words: Collection[str], run: Callable[[], ModuleResult]) -> ModuleResult:
+def run_with_fail_on_check(words: Collection[str], run: Callable[[], ModuleResult]) -> ModuleResult:
     """Call ``run``, and raise an error if the option ``fail_on`` lists one of the resulting health verdicts.
 
     :raises OptionError: an entry of ``fail_on`` is neither a verdict nor ``busy``. Nothing was run.

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Iterator, Mapping, Optional, Sequence
 
 from .._model.graph import find_connected_groups
-from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberTable, TableReport
+from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, EmbeddedDatabaseReport, MemberTable
 from .._model.names import natural_sorted
 from .._model.observation import Observation, View
 from .._model.plan import Plan
@@ -76,8 +76,8 @@ def _describe_member_problems(name: str, desired: frozenset[str], observation: O
         yield from ["unreachable"] if name in observation.unreachable else []
     if name not in desired:
         yield "not desired"
-    if name in observation.member_table_reports_by_node:
-        yield from _describe_partitions(observation.member_table_reports_by_node[name])
+    if name in observation.embedded_database_reports:
+        yield from _describe_partitions(observation.embedded_database_reports[name])
 
 
 def _matrix_lines(groups: Sequence[Sequence[str]], desired: frozenset[str], observation: Observation) -> Iterator[str]:
@@ -125,14 +125,14 @@ def _describe_node_problems(name: str, desired: frozenset[str], observation: Obs
         remarks.append("stopping")
     if name in observation.down:
         remarks.append("down")
-    if name in observation.member_table_reports_by_node:
+    if name in observation.embedded_database_reports:
         remarks += [
-            observation.member_table_reports_by_node[name].system.name,
-            *_describe_partitions(observation.member_table_reports_by_node[name]),
+            observation.embedded_database_reports[name].system.name,
+            *_describe_partitions(observation.embedded_database_reports[name]),
         ]
     return ", ".join(remarks)
 
 
-def _describe_partitions(table: TableReport) -> Iterator[str]:
+def _describe_partitions(table: EmbeddedDatabaseReport) -> Iterator[str]:
     if table.partitions:
         yield f"partitioned from {', '.join(sorted(table.partitions))}"

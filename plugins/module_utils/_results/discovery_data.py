@@ -13,7 +13,17 @@ import math
 from dataclasses import replace
 from typing import Any, Dict, List, Mapping, Tuple
 
-from .._model.nodes import COMPLETE, FAILED, NODE_STATES, PARTIAL, PORT_DETAILS, READY, Discovery, Node, SourceAnswer
+from .._model.nodes import (
+    COMPLETE,
+    FAILED,
+    NODE_STATES,
+    PARTIAL,
+    PORT_DETAILS,
+    READY,
+    Discovery,
+    DnsAnswerMetadata,
+    Node,
+)
 
 _MAX_ENTRIES = 10000
 """The maximum length of each of ``answers``, ``still_running`` and ``notes``."""
@@ -84,11 +94,11 @@ def _parse_strings(listing: Mapping[str, Any], key: str) -> Tuple[str, ...]:
     return tuple(str(text) for text in values)
 
 
-def _parse_source_answer(answer: Any) -> SourceAnswer:
-    if not isinstance(answer, Mapping) or {"from_source", *answer} != set(SourceAnswer._fields):
+def _parse_source_answer(answer: Any) -> DnsAnswerMetadata:
+    if not isinstance(answer, Mapping) or {"from_source", *answer} != set(DnsAnswerMetadata._fields):
         raise ValueError(
             f"{answer!r} is not a valid entry of 'answers': expected a dictionary with "
-            f"{', '.join(SourceAnswer._fields)}"
+            f"{', '.join(DnsAnswerMetadata._fields)}"
         )
     for key in ("question", "server"):
         if not isinstance(answer[key], str):
@@ -103,7 +113,7 @@ def _parse_source_answer(answer: Any) -> SourceAnswer:
     from_source = answer.get("from_source", False)
     if not isinstance(from_source, bool):
         raise ValueError(f"answer: from_source {from_source!r} is neither true nor false")
-    return SourceAnswer(
+    return DnsAnswerMetadata(
         str(answer["question"]), str(answer["server"]), float(answer["asked"]), float(answer["ttl"]), from_source
     )
 

@@ -146,7 +146,7 @@ class EventCollector:
 
     def _failure_events(self) -> Iterator[RunEvent]:
         for node, (action, problem) in sorted(self._failed.items()):
-            if any(_action_concerns_failed_link(action, other) for other in self._plan.actions):
+            if any(_repeats_failed_connect(action, other) for other in self._plan.actions):
                 yield build_event("connect_failed", node, problem, action)
 
     def _refusal_events(self) -> Iterator[RunEvent]:
@@ -172,7 +172,7 @@ def _actions_by_node(outcomes: Mapping[Action, Outcome]) -> dict[str, dict[Actio
     return nodes
 
 
-def _action_concerns_failed_link(failed: Action, other: Action) -> bool:
+def _repeats_failed_connect(failed: Action, other: Action) -> bool:
     """Return True if ``other`` is a planned or refused connect for the same link as the failed connect."""
     if CONNECT not in (other.kind, other.refused):
         return False

@@ -13,7 +13,7 @@ from .._model.nodes import COMPLETE, FAILED, TERMINATING, Discovery
 from .._model.observation import Observation
 from .._model.plan import CONNECT, PRUNE
 from .._model.reasons import Reason
-from .._model.results import Link, MembershipResult, RunEvent, Step, TimedEvent
+from .._model.results import MembershipResult, NodePairResult, RunEvent, Step, TimedEvent
 from .events import Emit, add_timestamp, build_event
 from .record import FLAPPING_REASONS, MAX_ENTRIES, PreviousRunEndState, RunRecord
 
@@ -41,8 +41,8 @@ class LoopHistory:
         self._full = full
         self._emit = emit
         self._diff_before: Optional[str] = None
-        self._connected: deque[Link] = deque(maxlen=MAX_ENTRIES)
-        self._pruned: deque[Link] = deque(maxlen=MAX_ENTRIES)
+        self._connected: deque[NodePairResult] = deque(maxlen=MAX_ENTRIES)
+        self._pruned: deque[NodePairResult] = deque(maxlen=MAX_ENTRIES)
         self._steps: deque[Step] = deque(maxlen=MAX_ENTRIES)
         self._events: deque[TimedEvent] = deque(maxlen=MAX_ENTRIES)
         self._outstanding: frozenset[_Key] = frozenset()
@@ -58,7 +58,7 @@ class LoopHistory:
 
     def start_next_run(self) -> RunRecord:
         """Start recording the loop's next run, whose events will describe what changed since the previous run ended."""
-        self.record = RunRecord(self._topology, self._full, earlier=self.record.end_state_to_compare_with_next_run)
+        self.record = RunRecord(self._topology, self._full, earlier=self.record.baseline_for_next_run)
         return self.record
 
     def record_run_end(self, problem: Optional[str], state_problems: Sequence[str] = ()) -> None:
@@ -77,11 +77,11 @@ class LoopHistory:
         self._steps.extend(done["steps"])
         self._counts[CONNECT] += len(done["connected"])
         self._counts[PRUNE] += len(done["pruned"])
-        for event in self._presence.build_node_lost_and_back_events(self.record.discovery, self.record.observation):
+        for event in self._presence.build_reachability_events(self.record.discovery, self.record.observation):
             self._add_event(event)
         self._emit_new_events(done["events"])
         self._emit_state_problems(state_problems)
-        self._emit_problem(problem)
+        self._emit_failure_or_recovery(problem)
 
     def emit_watch_event(self, text: str) -> None:
         """Emit a ``watch`` event with a status message from the watch on the discovery source."""
@@ -159,7 +159,7 @@ class LoopHistory:
             self._add_event(build_event("memory", None, "the state directory is usable again"))
         self._state_problems = problems
 
-    def _emit_problem(self, problem: Optional[str]) -> None:
+    def _emit_failure_or_recovery(self, problem: Optional[str]) -> None:
         if problem and problem != self.problem:
             self._add_event(build_event("round_failed", None, problem))
         elif self.problem and not problem:
@@ -182,9 +182,7 @@ class NodeReachabilityTracker:
         self._answered: frozenset[str] = frozenset()
         self._lost: frozenset[str] = frozenset()
 
-    def build_node_lost_and_back_events(
-        self, discovery: Optional[Discovery], observation: Observation
-    ) -> Iterator[RunEvent]:
+    def build_reachability_events(self, discovery: Optional[Discovery], observation: Observation) -> Iterator[RunEvent]:
         """Yield ``lost`` for each node that stopped responding, and ``back`` for each lost node that responds again."""
         answering = frozenset(observation.views)
         if not discovery or discovery.status == FAILED or not answering:

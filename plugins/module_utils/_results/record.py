@@ -23,9 +23,9 @@ from .._model.results import (
     CommonModuleResultKeys,
     Diff,
     InfoResult,
-    Link,
     MemberResult,
     MembershipResult,
+    NodePairResult,
     OkToStop,
     PastChange,
     PlannedAction,
@@ -151,7 +151,7 @@ class RunRecord:
             log.debug("warning: %s", text)
             self._warnings.append(text)
 
-    def record_undesired_members_that_returned(self, names: Mapping[str, str]) -> None:
+    def record_returned_members(self, names: Mapping[str, str]) -> None:
         """Warn about members that left the cluster earlier and have rejoined, although the source does not list them.
 
         :param names: maps each such member to the time at which it left.
@@ -201,7 +201,7 @@ class RunRecord:
             self.warn(f"{action.node} was pruned: {action.detail}")
 
     @property
-    def end_state_to_compare_with_next_run(self) -> PreviousRunEndState:
+    def baseline_for_next_run(self) -> PreviousRunEndState:
         """The final connected groups and health verdict, which the next run uses as its baseline to detect changes.
 
         If this run did not determine one of them, the value from the previous run is used.
@@ -215,7 +215,7 @@ class RunRecord:
         return frozenset(action.node for action in actions if action.kind != KEEP)
 
     @property
-    def has_connect_that_could_succeed(self) -> bool:
+    def has_planned_connects(self) -> bool:
         """Whether the plan still has a connect that could succeed."""
         return bool(self._plan and self._plan.connects)
 
@@ -224,7 +224,7 @@ class RunRecord:
         return bool(self._connected or self._pruned or self._has_partial_change)
 
     @property
-    def changes_made_text(self) -> str:
+    def abort_message_suffix(self) -> str:
         """The closing words of an aborted run's error message, stating whether the run had already changed anything."""
         return "so nothing more was changed" if self.changed else "so nothing was changed"
 
@@ -496,7 +496,7 @@ def _member_to_dict(entry: MemberEntry, table: MemberTable) -> MemberResult:
     }
 
 
-def _link_to_dict(action: Action) -> Link:
+def _link_to_dict(action: Action) -> NodePairResult:
     return {"observer": action.observer, "node": action.node}
 
 

@@ -93,7 +93,7 @@ class Rules:
     keeps_table: ClassVar[bool] = False
     """Whether the cluster keeps a member table, where a request that got no response may still take effect later."""
 
-    def is_unanswered_request_over(self, called_member: str, observation: Observation) -> bool:
+    def is_unanswered_request_settled(self, called_member: str, observation: Observation) -> bool:
         """Return True if an unanswered membership change request to ``called_member`` can no longer take effect."""
         return True
 
@@ -120,9 +120,7 @@ class Rules:
         unfinished = f"{reported_by} has not finished adding or dropping the node. This clears when that is done"
         return ReasonToRefuse(Reason.UNSTEADY, unresponsive_member_message(view) if view.busy else unfinished)
 
-    def _refuse_connects_of_joining_or_leaving_nodes(
-        self, wanted: frozenset[str], observation: Observation
-    ) -> Iterator[Action]:
+    def _refuse_connects_while_syncing(self, wanted: frozenset[str], observation: Observation) -> Iterator[Action]:
         """Yield a refusal to connect each node whose join or departure another member is still processing.
 
         A connect would have no effect until that member has finished.
@@ -182,11 +180,9 @@ class Rules:
                 if one in linked and other:
                     linked[one].add(other)
         views = {name: _copy_peer_list_with_links(view, linked[name], gone) for name, view in staying.items()}
-        return Observation(self._predict_peer_lists_after_auto_connect(views, gone), observation.unreachable)
+        return Observation(self._predict_automatic_links(views, gone), observation.unreachable)
 
-    def _predict_peer_lists_after_auto_connect(
-        self, views: Mapping[str, View], gone: frozenset[str]
-    ) -> Mapping[str, View]:
+    def _predict_automatic_links(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
         """Predict each member's links after the members have automatically connected to their peers' peers."""
         predicted = dict(views)
         for island in find_connected_groups(views, Observation(views).members):

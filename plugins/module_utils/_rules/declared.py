@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from .base import Rules
-from .links.exclusive import DropPartlyLinkedNodeRules
+from .links.exclusive import LeaveAndRejoinMeshRules
 from .links.joins_alone import SingleNodeJoinRules
 from .links.pairwise import ConnectEveryPairRules
 from .links.transitive import AutoConnectMeshRules
@@ -35,7 +35,7 @@ def rules_from_facts_option(facts: UserDeclaredClusterBehaviour) -> Rules:
 
     The fact ``exclusive`` is ignored unless ``transitive`` is also set, because no known system is only exclusive.
     """
-    kind = _rules_class(facts)
+    kind = _select_rules_class(facts)
     return kind(
         reversible=facts.reversible,
         leaves_itself=facts.prune_needs_answer,
@@ -44,9 +44,9 @@ def rules_from_facts_option(facts: UserDeclaredClusterBehaviour) -> Rules:
     )
 
 
-def _rules_class(facts: UserDeclaredClusterBehaviour) -> type[Rules]:
+def _select_rules_class(facts: UserDeclaredClusterBehaviour) -> type[Rules]:
     if facts.joins_alone:
         return SingleNodeJoinRules
     if not facts.transitive:
         return ConnectEveryPairRules
-    return DropPartlyLinkedNodeRules if facts.exclusive else AutoConnectMeshRules
+    return LeaveAndRejoinMeshRules if facts.exclusive else AutoConnectMeshRules

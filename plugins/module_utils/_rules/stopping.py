@@ -17,7 +17,7 @@ from .._model.member_table import DEAD, RUNS, UNSTARTED, MemberTable, quorum_siz
 from .._model.names import abbreviate_names
 from .._model.observation import Observation
 from .._model.policy import Policy
-from .._model.readiness import Readiness, ReplicaGroup
+from .._model.readiness import ReplicaGroup, ReplicationState
 from .._model.reasons import Reason
 from .._model.shards import ShardMap
 from .base import ReasonToRefuse
@@ -51,7 +51,7 @@ class StopRules:
         self,
         desired: frozenset[str],
         observation: Observation,
-        readiness: Readiness,
+        readiness: ReplicationState,
         policy: Policy,
         in_maintenance: Mapping[str, str],
         pending_change: Optional[str] = None,
@@ -97,11 +97,9 @@ class StopRules:
             obstacles.append(ReasonToRefuse(Reason.UNKNOWN, self._pending_change))
         if self._readiness.problem:
             obstacles.append(ReasonToRefuse(Reason.NO_ANSWER, self._readiness.problem))
-        obstacles += (
-            self._quorum_reasons_not_to_stop(name, self._table) if self._table else self._mesh_reasons_not_to_stop(name)
-        )
+        obstacles += self._quorum_stop_blockers(name, self._table) if self._table else self._mesh_stop_blockers(name)
         at_risk = [group for group in self._readiness.groups if _is_replica_group_at_risk(group, name)]
-        obstacles += _replica_reasons_not_to_stop([group for group in at_risk if not group.is_optional], name)
+        obstacles += _replica_stop_blockers([group for group in at_risk if not group.is_optional], name)
         return StopDecision(tuple(obstacles), tuple(self._stop_warnings(name, at_risk)))
 
     def why_member_has_not_recovered(self, name: str) -> str:
@@ -144,7 +142,7 @@ class StopRules:
             advice = "To put that member back into service, run selfheal.cluster.maintenance for it with state: absent"
             yield ReasonToRefuse(Reason.MAINTENANCE, f"{other} is drained. {advice}")
 
-    def _shard_reasons_not_to_stop(self, name: str, shards: ShardMap) -> Iterator[ReasonToRefuse]:
+    def _shard_stop_blockers(self, name: str, shards: ShardMap) -> Iterator[ReasonToRefuse]:
         """Yield an obstacle if stopping the member would leave its shard fewer replicas than ``policy.min_tolerance``.
 
         The quorum of primaries needs no check, because a replica takes over before a primary stops.
@@ -158,12 +156,12 @@ class StopRules:
                 f"{self._policy.min_tolerance}. Add replicas, or lower policy.min_tolerance",
             )
 
-    def _quorum_reasons_not_to_stop(self, name: str, table: MemberTable) -> Iterator[ReasonToRefuse]:
+    def _quorum_stop_blockers(self, name: str, table: MemberTable) -> Iterator[ReasonToRefuse]:
         if table.blocker:
             yield ReasonToRefuse(Reason.PARTITIONED if table.is_partitioned else Reason.NO_QUORUM, table.blocker)
             return
         if table.shards:
-            yield from self._shard_reasons_not_to_stop(name, table.shards)
+            yield from self._shard_stop_blockers(name, table.shards)
             return
         voters = {entry.name for entry in table.voters}
         if name not in voters:
@@ -190,7 +188,7 @@ class StopRules:
         return running.difference(self._in_maintenance)
 
     @cached_property
-    def _islands(self) -> Sequence[Sequence[str]]:
+    def _connected_groups(self) -> Sequence[Sequence[str]]:
         return find_connected_groups(self._observation.views, self._serving_nodes)
 
     @cached_property
@@ -209,11 +207,11 @@ class StopRules:
         """
         if len(self._fully_linked_nodes) > (name in self._fully_linked_nodes):
             return 1
-        if len(self._islands) > 1:
-            return len(self._islands) - ((name,) in self._islands)
+        if len(self._connected_groups) > 1:
+            return len(self._connected_groups) - ((name,) in self._connected_groups)
         return len(find_connected_groups(self._observation.views, self._serving_nodes - {name}))
 
-    def _mesh_reasons_not_to_stop(self, name: str) -> Iterator[ReasonToRefuse]:
+    def _mesh_stop_blockers(self, name: str) -> Iterator[ReasonToRefuse]:
         staying = len(self._serving_nodes) - (name in self._serving_nodes)
         if staying < self._policy.min_nodes:
             out = self.members - self._serving_nodes - {name}
@@ -264,7 +262,7 @@ def _is_replica_group_at_risk(group: ReplicaGroup, name: str) -> bool:
     return name in group.replicas and len(group.current - {name}) < _min_replicas_to_stay_available(group)
 
 
-def _replica_reasons_not_to_stop(at_risk: Sequence[ReplicaGroup], name: str) -> Iterator[ReasonToRefuse]:
+def _replica_stop_blockers(at_risk: Sequence[ReplicaGroup], name: str) -> Iterator[ReasonToRefuse]:
     too_small = [group.name for group in at_risk if len(group.replicas) <= _min_replicas_to_stay_available(group)]
     if too_small:
         yield ReasonToRefuse(

@@ -15,7 +15,7 @@ from .._model.policy import AbsenceEvidence
 from .._planner.absence import AbsenceCounter
 from .._planner.evidence import CachedDnsAnswerDetector
 from .._strategies.registry import get_declared_options
-from .claims import record_nodes_listed_by_this_topology
+from .claims import record_listed_nodes
 from .clock import format_utc, iso_time
 from .maintenance import source_names_in_maintenance
 from .schema import State
@@ -57,9 +57,7 @@ class AbsenceTracker:
             kept = replace(
                 discovery, still_running=discovery.still_running | source_names_in_maintenance(state, now.wall)
             )
-            record_nodes_listed_by_this_topology(
-                state, kept, self._policy, gap if proves_absence else None, cross_checked
-            )
+            record_listed_nodes(state, kept, self._policy, gap if proves_absence else None, cross_checked)
 
         self._store.update(store_poll_and_listed_nodes, now)
         self._last_discovery_counted = self._store.state.polls.last == now.seconds

@@ -69,23 +69,21 @@ class OtherTopologyNodeFinder:
         self._clock = clock
         self._warn = warn
 
-    def refresh_nodes_listed_by_other_topologies(
-        self, names: AbstractSet[str], members: AbstractSet[str], exact: bool
-    ) -> None:
+    def check_other_topologies(self, names: AbstractSet[str], members: AbstractSet[str], exact: bool) -> None:
         """Check which of these nodes are listed by other topologies, and store the result in ``found``.
 
         :param exact: whether to read all state files instead of a cached index. The index can be a few seconds old, so
             this must be True before a prune.
         """
         self.found = {}
-        if self._folder and names and (exact or _may_other_topology_list_nodes(self._folder, names)):
+        if self._folder and names and (exact or _is_possibly_listed_elsewhere(self._folder, names)):
             for claim in self._read(self._folder, names, members, self._clock()):
                 self.found[claim.node] = claim.topology
                 if claim.problem:
                     self._warn(claim.problem)
 
 
-def record_nodes_listed_by_this_topology(
+def record_listed_nodes(
     state: State, discovery: Discovery, policy: Policy, gap: Optional[float], cross_checked: bool
 ) -> None:
     """Update this topology's stored node list. Other topologies must not prune the nodes on that list.
@@ -159,7 +157,7 @@ def read_nodes_listed_by_other_topologies(
         is_other_cluster = _is_timestamp_recent(
             _ADDRESS_COMPARISON_WINDOW, state.polls.last, now
         ) and _have_different_addresses(own.nodes, state.nodes)
-        if not (is_other_cluster or _is_old_state_of_same_topology(own, state, now)):
+        if not (is_other_cluster or _is_own_obsolete_state(own, state, now)):
             yield from (NodeListedByOtherTopology(name, state.topology) for name in names & state.nodes.keys())
 
 
@@ -174,7 +172,7 @@ def _read_own_state(folder: str, now: ClockReading) -> State:
         return State()
 
 
-def _is_old_state_of_same_topology(own: State, other: State, now: ClockReading) -> bool:
+def _is_own_obsolete_state(own: State, other: State, now: ClockReading) -> bool:
     """Return True if ``other`` is this topology's own old state, from before its source, driver or scope was edited.
 
     It must have the same topology name and mostly the same nodes. Its last run must also be more than an hour ago, and
@@ -199,7 +197,7 @@ def _have_different_addresses(ours: Mapping[str, Optional[str]], theirs: Mapping
     return len(known) > 1 and all(one != other for one, other in known)
 
 
-def _may_other_topology_list_nodes(folder: str, names: AbstractSet[str]) -> bool:
+def _is_possibly_listed_elsewhere(folder: str, names: AbstractSet[str]) -> bool:
     index = get_shared_instance(_TopologiesByNodeCache)
     claimants = index.topologies_by_listed_node(os.path.dirname(folder)) if index else None
     return claimants is None or any(path != folder for name in names for path in claimants.get(name, ()))

@@ -98,7 +98,7 @@ class MembershipChangeState:
             f"run the module membership once with memory_settle: true"
         )
 
-    def clear_pending_change_if_over(self, is_request_over: IsRequestOver, table: Optional[MemberTable]) -> None:
+    def clear_finished_change(self, is_request_over: IsRequestOver, table: Optional[MemberTable]) -> None:
         """Delete the record of a pending membership change that has finished, and store the ID of any member it added.
 
         The caller must hold the cluster lock. Otherwise the record may belong to a change that another run is about to
@@ -111,7 +111,7 @@ class MembershipChangeState:
                 table, lambda entry: not names.isdisjoint((entry.name, *entry.names)), clear_pending_change=True
             )
 
-    def declare_pending_change_over(self, for_later_runs: bool) -> None:
+    def override_pending_change(self, for_later_runs: bool) -> None:
         """Stop waiting for the pending membership change, because the operator confirmed that it has finished.
 
         The operator confirms this with the option ``memory_settle``.

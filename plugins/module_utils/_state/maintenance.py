@@ -65,7 +65,7 @@ class MaintenanceRecords:
                 state.maintenance[name] = record
             state.polls.missing.pop(state.known.get(member_id, name), None)
 
-        self._store.retry_state_file_on_next_update()
+        self._store.reenable_state_file()
         has_file = self._store.file is not None
         self._store.update(replace_member_maintenance_record, synced=True)
         if has_file and not self._store.file:

@@ -35,7 +35,7 @@ class Replay:
         self._next = 0
         self._end: Optional[Exception] = None
 
-    def make_later_state_access_fail(self, error: Exception) -> None:
+    def block_state_access(self, error: Exception) -> None:
         """Make all further state reads and writes raise ``error``, once the run has stopped for an Ansible task."""
         self._end = error
 
@@ -49,16 +49,16 @@ class Replay:
 
     def build_state_backend(self) -> StateBackend:
         return StateBackend(
-            self._read_clock_once,
+            self._read_clock_cached,
             partial(_StateFileWithCachedAccess, self),
             partial(_ReadOnlyClusterLock, self),
-            self._read_other_topology_nodes_once,
+            self._read_other_topologies_cached,
         )
 
-    def _read_clock_once(self) -> ClockReading:
+    def _read_clock_cached(self) -> ClockReading:
         return ClockReading._make(self.run_once_and_cache(lambda: [*clock.now()]))
 
-    def _read_other_topology_nodes_once(
+    def _read_other_topologies_cached(
         self, folder: str, names: AbstractSet[str], members: AbstractSet[str], now: ClockReading
     ) -> Iterator[NodeListedByOtherTopology]:
         return map(
@@ -95,15 +95,15 @@ class _StateFileWithCachedAccess(StateFile):
         self._file = StateFile(folder, topology, self._warnings.append)
 
     def read(self, now: ClockReading) -> Optional[State]:
-        return self._access_state_once(lambda: self._file.read(now), now)
+        return self._cached_state_access(lambda: self._file.read(now), now)
 
     def update(self, change: Callable[[State], None], now: ClockReading, synced: bool) -> State:
-        return cast(State, self._access_state_once(lambda: self._file.update(change, now, synced), now))
+        return cast(State, self._cached_state_access(lambda: self._file.update(change, now, synced), now))
 
     def write_history(self, write: Callable[[str], None]) -> None:
         self._replay.run_once_and_cache(lambda: self._file.write_history(write))
 
-    def _access_state_once(self, access: Callable[[], Optional[State]], now: ClockReading) -> Optional[State]:
+    def _cached_state_access(self, access: Callable[[], Optional[State]], now: ClockReading) -> Optional[State]:
         def access_and_serialize_state() -> dict[str, Any]:
             self._warnings.clear()
             try:

@@ -13,8 +13,8 @@ import json
 from dataclasses import dataclass, field
 from typing import Any, Callable, Dict, FrozenSet, Iterable, List, Mapping, NamedTuple, Optional, Sequence
 
-from .._model.nodes import SourceAnswer
-from .._planner.absence import ListedNodes, MissingMember, OmissionOfRunningMember, PollHistory
+from .._model.nodes import DnsAnswerMetadata
+from .._planner.absence import MissingMember, NodeListSnapshot, OmissionOfRunningMember, PollHistory
 from .clock import ClockReading
 
 VERSION = 1
@@ -115,7 +115,7 @@ class State:
 
     topology: str = ""
     polls: PollHistory = field(default_factory=PollHistory)
-    longest: Dict[str, SourceAnswer] = field(default_factory=dict)
+    longest: Dict[str, DnsAnswerMetadata] = field(default_factory=dict)
     nodes: Dict[str, Optional[str]] = field(default_factory=dict)
     members: List[str] = field(default_factory=list)
     pruned: Dict[str, float] = field(default_factory=dict)
@@ -158,7 +158,7 @@ def encode_state(state: State, now: ClockReading) -> bytes:
     def seconds_ago(at: float) -> float:
         return round(now.seconds - at, 3)
 
-    def encode_dns_answers(answers: Iterable[SourceAnswer]) -> list[list[Any]]:
+    def encode_dns_answers(answers: Iterable[DnsAnswerMetadata]) -> list[list[Any]]:
         return [[one.question, one.server, seconds_ago(one.asked), one.ttl] for one in answers]
 
     polls = state.polls
@@ -229,11 +229,11 @@ def _decode_state(stored: Mapping[str, Any], now: ClockReading) -> State:
         ClockReading(str(saved["boot"]), _decode_number(saved["monotonic"]), _decode_number(saved["time"]))
     )
 
-    def age_to_monotonic_time(ago: Any) -> float:
+    def decode_timestamp(ago: Any) -> float:
         return now.seconds - passed - _decode_number(ago)
 
     def decode_times(entries: Mapping[str, Any]) -> dict[str, float]:
-        return {str(name): age_to_monotonic_time(ago) for name, ago in entries.items()}
+        return {str(name): decode_timestamp(ago) for name, ago in entries.items()}
 
     verdict, pause, intent = stored["verdict"], stored["pause"], stored.get("intent")
     ran, changed = stored.get("ran", stored["looks"]["last"]), stored.get("changed")
@@ -241,24 +241,24 @@ def _decode_state(stored: Mapping[str, Any], now: ClockReading) -> State:
     began = stored.get("began")
     return State(
         str(stored["topology"]),
-        _decode_polls(stored["looks"], age_to_monotonic_time),
-        {one.question: one for one in _decode_dns_answers(longest, age_to_monotonic_time)},
+        _decode_polls(stored["looks"], decode_timestamp),
+        {one.question: one for one in _decode_dns_answers(longest, decode_timestamp)},
         {str(name): None if address is None else str(address) for name, address in stored["nodes"].items()},
         [str(name) for name in stored["members"]],
         decode_times(stored["pruned"]),
         decode_times(stored["left"]),
-        LastVerdict(str(verdict[0]), age_to_monotonic_time(verdict[1])) if verdict else None,
+        LastVerdict(str(verdict[0]), decode_timestamp(verdict[1])) if verdict else None,
         Pause(_decode_number(pause[0]), str(pause[1]), str(pause[2])) if pause else None,
-        None if changed is None else age_to_monotonic_time(changed),
-        _decode_pending_change(intent, age_to_monotonic_time) if intent else None,
+        None if changed is None else decode_timestamp(changed),
+        _decode_pending_change(intent, decode_timestamp) if intent else None,
         frozenset(str(number) for number in stored.get("ours", ())),
         {str(number): str(name) for number, name in stored.get("known", {}).items()},
-        None if ran is None else age_to_monotonic_time(ran),
+        None if ran is None else decode_timestamp(ran),
         {
             str(name): AbsenceCount(int(polls), _decode_number(off))
             for name, (polls, off) in stored.get("unlisted", {}).items()
         },
-        None if began is None else age_to_monotonic_time(began),
+        None if began is None else decode_timestamp(began),
         _decode_cluster(stored),
         {
             str(name): MaintenanceRecord(_decode_number(until), str(member_id), str(called), str(holder))
@@ -295,8 +295,10 @@ def _decode_number(value: Any) -> float:
     return float(value)
 
 
-def _decode_dns_answers(stored: Iterable[Any], at: Callable[[Any], float]) -> list[SourceAnswer]:
-    return [SourceAnswer(str(query), str(server), at(ago), _decode_number(ttl)) for query, server, ago, ttl in stored]
+def _decode_dns_answers(stored: Iterable[Any], at: Callable[[Any], float]) -> list[DnsAnswerMetadata]:
+    return [
+        DnsAnswerMetadata(str(query), str(server), at(ago), _decode_number(ttl)) for query, server, ago, ttl in stored
+    ]
 
 
 def _decode_polls(stored: Mapping[str, Any], at: Callable[[Any], float]) -> PollHistory:
@@ -314,7 +316,7 @@ def _decode_polls(stored: Mapping[str, Any], at: Callable[[Any], float]) -> Poll
             str(name): MissingMember(_decode_number(counted_from), at(since), None if ran is None else bool(ran))
             for name, (counted_from, since, ran) in stored["missing"].items()
         },
-        [ListedNodes(at(ago), all_names_except(indexes)) for ago, indexes in stored["without"]],
+        [NodeListSnapshot(at(ago), all_names_except(indexes)) for ago, indexes in stored["without"]],
         [OmissionOfRunningMember(str(name), at(since), at(back)) for name, since, back in stored["returns"]],
         None if stored["sampled_until"] is None else at(stored["sampled_until"]),
         str(stored["proof"]),

@@ -141,7 +141,7 @@ class StateStore:
         except StateError as error:
             self._fall_back_to_in_memory_state(error)
 
-    def retry_state_file_on_next_update(self) -> None:
+    def reenable_state_file(self) -> None:
         """Make the next update try the state file again after an earlier failure."""
         self.file = self._configured_file
 

@@ -91,7 +91,9 @@ def _parse_output(label: str, output: bytes) -> list[Any]:
     if not output.strip():
         raise DiscoveryError(f"{label} printed nothing. It must print a JSON list, which is [] if there are no nodes")
     try:
-        entries = json.loads(output, object_pairs_hook=_without_repeated_keys, parse_constant=_reject_json_constant)
+        entries = json.loads(
+            output, object_pairs_hook=_reject_duplicate_json_keys, parse_constant=_reject_json_constant
+        )
     except json.JSONDecodeError as error:
         raise DiscoveryError(f"{label} printed invalid or incomplete JSON: {error}") from None
     except UnicodeDecodeError:
@@ -103,7 +105,7 @@ def _parse_output(label: str, output: bytes) -> list[Any]:
     return entries
 
 
-def _without_repeated_keys(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+def _reject_duplicate_json_keys(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     found = dict(pairs)
     if len(found) < len(pairs):
         raise ValueError("an object has the same key twice")

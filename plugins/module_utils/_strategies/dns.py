@@ -68,13 +68,13 @@ def nodes_from_addresses(
     if problems:
         ips = [ip for ip in ips if ip not in problems]
     nodes = []
-    for ip in _drop_translated_ipv4(ips, prefixes):
+    for ip in _drop_nat64_duplicates(ips, prefixes):
         text = format_address(ip)
         nodes.append(Node(build_node_name("DNS", basename, text), text))
     return nodes, [f"DNS record {format_address(ip)}: {problem}" for ip, problem in problems.items()]
 
 
-def _drop_translated_ipv4(ips: Sequence[IpAddress], prefixes: Prefixes) -> Sequence[IpAddress]:
+def _drop_nat64_duplicates(ips: Sequence[IpAddress], prefixes: Prefixes) -> Sequence[IpAddress]:
     ipv4 = {ip.number for ip in ips if ip.version == 4}
     if not 0 < len(ipv4) < len(ips):
         return ips

@@ -36,10 +36,10 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises OptionError: ``query`` is not a domain name, or a nameserver is not an address.
     :raises MissingLibraryError: dnspython is missing.
     """
-    return discover_targets(config, attempt, "config.query", config["query"])
+    return discover_srv_targets(config, attempt, "config.query", config["query"])
 
 
-def discover_targets(config: Mapping[str, Any], attempt: int, option: str, query: str) -> Discovery:
+def discover_srv_targets(config: Mapping[str, Any], attempt: int, option: str, query: str) -> Discovery:
     """Query the SRV records of a DNS name, and return a discovery with one node per target host.
 
     :param option: the option that ``query`` came from, for error messages.
@@ -82,7 +82,7 @@ def nodes_from_srv_records(
                 "list nodes. Remove the record with the target '.'"
             )
             continue
-        host = _choose_letter_case_of_srv_target(records)
+        host = _preferred_target_spelling(records)
         try:
             name = build_node_name("SRV", basename, host)
         except OptionError as error:
@@ -95,16 +95,16 @@ def nodes_from_srv_records(
         if len(ports) > 1 and not basename and _ETCD_CLIENT.match(query):
             for port in ports:
                 port_records = [record for record in records if record.port == port]
-                nodes.append(_node_from_target(f"{name}:{port}", host, port_records, addresses, query))
+                nodes.append(_node_from_srv_target(f"{name}:{port}", host, port_records, addresses, query))
             records = records[:1]
         else:
-            nodes.append(_node_from_target(name, host, records, addresses, query))
+            nodes.append(_node_from_srv_target(name, host, records, addresses, query))
         if len(records) > 1 or len(addresses) > 1:
-            left_out += _report_srv_target_with_several_instances(host, records, addresses, several_ports)
+            left_out += _report_shared_srv_target(host, records, addresses, several_ports)
     return nodes, left_out
 
 
-def _choose_letter_case_of_srv_target(records: Sequence[SrvRecord]) -> str:
+def _preferred_target_spelling(records: Sequence[SrvRecord]) -> str:
     """Return the host name that these SRV records point to, preferring lower case if their spellings differ.
 
     DNS names are case-insensitive (RFC 4343).
@@ -114,7 +114,9 @@ def _choose_letter_case_of_srv_target(records: Sequence[SrvRecord]) -> str:
     return min((record.target for record in records), key=str.swapcase)[:-1]
 
 
-def _node_from_target(name: str, host: str, records: Sequence[SrvRecord], addresses: Sequence[str], query: str) -> Node:
+def _node_from_srv_target(
+    name: str, host: str, records: Sequence[SrvRecord], addresses: Sequence[str], query: str
+) -> Node:
     record = records[0]
     if len(records) > 1:
         record = min(records, key=lambda one: (one.priority, -one.weight, one.port))
@@ -129,7 +131,7 @@ def _node_from_target(name: str, host: str, records: Sequence[SrvRecord], addres
     return Node(name, address, attributes=attributes, port=port, port_is_hint=is_hint)
 
 
-def _report_srv_target_with_several_instances(
+def _report_shared_srv_target(
     host: str, records: Sequence[SrvRecord], addresses: Sequence[str], several_ports: bool
 ) -> list[str]:
     """Report an SRV target with several ports or addresses, since several servers would then count as one node.

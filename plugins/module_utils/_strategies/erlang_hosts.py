@@ -67,7 +67,9 @@ def read_hosts_file(configured_path: Optional[str]) -> list[str]:
     :raises DiscoveryError: the file is missing, unreadable or malformed, or lists no host.
     """
     places = (
-        [configured_path] if configured_path else [os.path.join(place, HOSTS_FILE_NAME) for place in _search_path()]
+        [configured_path]
+        if configured_path
+        else [os.path.join(place, HOSTS_FILE_NAME) for place in _hosts_file_search_path()]
     )
     for path in places:
         content = _read_file(path)
@@ -76,7 +78,7 @@ def read_hosts_file(configured_path: Optional[str]) -> list[str]:
     raise DiscoveryError(f"hosts file not found: tried {', '.join(places)}; create it, or set config.hosts_file")
 
 
-def _search_path() -> Iterator[str]:
+def _hosts_file_search_path() -> Iterator[str]:
     yield os.getcwd()
     home = os.path.expanduser("~")
     if os.path.isabs(home):
@@ -155,21 +157,25 @@ def parse_hosts_text(text: str) -> list[str]:
     while offset < len(text):
         host = _HOST.match(text, offset)
         if host is None:
-            raise DiscoveryError(f"{_line_label(text, offset)}: expected a quoted host name such as 'a.example.net'")
+            raise DiscoveryError(
+                f"{_describe_line_number(text, offset)}: expected a quoted host name such as 'a.example.net'"
+            )
         dot = _DOT.match(text, _skip_whitespace(text, host.end()))
         if dot is None:
-            raise DiscoveryError(f"{_line_label(text, offset)}: the name is not followed by a dot, or is not in quotes")
+            raise DiscoveryError(
+                f"{_describe_line_number(text, offset)}: the name is not followed by a dot, or is not in quotes"
+            )
         name = host[str(host.lastgroup)]
         try:
             check_node_name(HOSTS_FILE_NAME, f"name@{name}")
         except OptionError:
-            raise DiscoveryError(f"{_line_label(text, offset)}: invalid host name") from None
+            raise DiscoveryError(f"{_describe_line_number(text, offset)}: invalid host name") from None
         key = normalize_host(name)
         places.setdefault(key, offset)
         if hosts.setdefault(key, name) != name:
-            other = _line_label(text, places[key])
+            other = _describe_line_number(text, places[key])
             raise DiscoveryError(
-                f"{_line_label(text, offset)}: duplicates the host on {other} with a different spelling; "
+                f"{_describe_line_number(text, offset)}: duplicates the host on {other} with a different spelling; "
                 "remove one of them"
             )
         offset = _skip_whitespace(text, dot.end())
@@ -181,5 +187,5 @@ def _skip_whitespace(text: str, offset: int) -> int:
     return blanks.end() if blanks else offset
 
 
-def _line_label(text: str, offset: int) -> str:
+def _describe_line_number(text: str, offset: int) -> str:
     return f"line {text.count(chr(10), 0, offset) + 1}"

@@ -13,7 +13,7 @@ from typing import Any, Mapping
 from .._model.nodes import Discovery
 from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions
 from .common.resolver import RESOLVER_OPTIONS
-from .dns_srv import discover_targets
+from .dns_srv import discover_srv_targets
 
 OPTIONS = StrategyOptions(
     {
@@ -36,4 +36,4 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises MissingLibraryError: dnspython is missing.
     """
     query = f"{config['service']}.{config['namespace']}.svc.{config['cluster_domain']}"
-    return discover_targets(config, attempt, "config.service", query)
+    return discover_srv_targets(config, attempt, "config.service", query)

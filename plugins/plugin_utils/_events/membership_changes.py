@@ -67,7 +67,7 @@ class MembershipDiff:
             return self._build_event(RECOVERED, **differences)
         return self._build_event(CHANGED, **differences) if differences or self.is_empty != was_empty else None
 
-    def build_event_repeating_known_nodes(self) -> SourceEvent | None:
+    def build_unchanged_event(self) -> SourceEvent | None:
         """Return an "unchanged" event that lists the known nodes again.
 
         Return None if the source has not been polled yet, or if the last poll failed.

@@ -77,7 +77,7 @@ def _create_watchers(queue: Queue, args: Mapping[str, Any]) -> list[TopologyWatc
     sources = (
         read_inventory_sources(options["inventory"])
         if options["inventory"]
-        else _parse_sources_from_topologies_argument(options["topologies"])
+        else _parse_inline_topologies(options["topologies"])
     )
     return [TopologyWatcher(source, _parse_timing(source, options), queue) for source in sources]
 
@@ -101,7 +101,7 @@ def _validate_arguments(args: Mapping[str, Any]) -> dict[str, Any]:
     return options
 
 
-def _parse_sources_from_topologies_argument(topologies: Mapping[str, Any]) -> list[Source]:
+def _parse_inline_topologies(topologies: Mapping[str, Any]) -> list[Source]:
     return [parse_topology_source(name, options) for name, options in topologies.items()]
 
 
@@ -146,7 +146,7 @@ class TopologyWatcher:
             event = self._diff.record_discovery(discovery)
             self._log_discovery_problem(discovery)
             if event is None and self._timing.repeat and now() >= last_event + self._timing.repeat:
-                event = self._diff.build_event_repeating_known_nodes()
+                event = self._diff.build_unchanged_event()
             if event is not None:
                 await self._queue.put({**event, "series": self._series})
                 last_event = now()

@@ -15,7 +15,7 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.vault import get_file_vault_secret
 from ansible.template import Templar
 
-from ...module_utils._config.topology import source_params
+from ...module_utils._config.topology import discovery_options_with_defaults
 from ...module_utils._model.options import Source
 from .._inventory.cluster_file import check_defined_in_one_file, check_keys, check_top_level_keys, check_topology_name
 from .._inventory.controller_paths import with_controller_paths
@@ -63,7 +63,7 @@ def parse_topology_source(name: Any, options: Any, templar: Templar | None = Non
     check_topology_name(name)
     check_keys(name, options)
     values = {key: options[key] for key in ("strategy", "config") if options.get(key) is not None}
-    params = source_params({**options, **(templar.template(values) if templar else values)})
+    params = discovery_options_with_defaults({**options, **(templar.template(values) if templar else values)})
     return validate_source(name, with_controller_paths(params, directory))
 
 

@@ -83,7 +83,7 @@ class TopologyHost:
         return request
 
 
-class Fleet:
+class PlayRunner:
     """Runs the topologies of a play concurrently in one process, and collects their results.
 
     After :meth:`run`, ``results`` holds the result of each finished host. ``pending`` maps each host that still needs

@@ -21,7 +21,7 @@ from ansible import constants as C
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
-from ...module_utils._config.topology import source_params
+from ...module_utils._config.topology import discovery_options_with_defaults
 from ...module_utils._module import Command
 from ...module_utils._results.findings import REPORTED_VARIABLE, drop_warnings_already_in_result
 from .._inventory.controller_paths import with_controller_paths
@@ -117,7 +117,10 @@ class ModuleAction(ActionBase):
 
         if variables.get("ansible_role_name") == _ROLE:
             merged = {**task_args, **options_from_host_variables(list(self.command.spec))}
-            return {**merged, **source_params({**merged, **options_from_host_variables(["list_nodes_tasks"])})}
+            return {
+                **merged,
+                **discovery_options_with_defaults({**merged, **options_from_host_variables(["list_nodes_tasks"])}),
+            }
         is_topology = "topology_strategy" in variables or "topologies" in variables.get("group_names", ())
         if "strategy" in task_args or not is_topology:
             return task_args

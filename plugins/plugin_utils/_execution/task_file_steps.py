@@ -23,7 +23,7 @@ from ...module_utils._model.options import Topology
 from ...module_utils._model.plan import Action
 from ...module_utils._model.results import ModuleResult
 from ...module_utils._reconcile.reconciler import Reconciler
-from ...module_utils._reconcile.runs import check_max_rounds, run_and_apply_fail_on_option, run_in_new_event_loop
+from ...module_utils._reconcile.runs import check_max_rounds, run_in_new_event_loop, run_with_fail_on_check
 from ...module_utils._results.discovery_data import discovery_from_result
 from ...module_utils._results.record import PreviousRunEndState, RunRecord
 from ...module_utils._rules.base import Rules
@@ -81,7 +81,7 @@ def next_step(
 
     reconciler = Reconciler(topology, driver, record, replay_logged_discovery, state)
     try:
-        values, warnings = run_and_apply_fail_on_option(
+        values, warnings = run_with_fail_on_check(
             fail_on,
             lambda: run_in_new_event_loop(
                 reconciler.inspect if inspect else lambda: reconciler.converge(check_mode, max_rounds),
@@ -132,12 +132,12 @@ class _TaskOutcomeReplayer(TaskFileRunner):
         self._addresses.update((node.name, node.address) for node in desired)
         entry = self._next_log_entry(LIST, nodes=[node.as_dict() for node in desired], pause=pause)
         if entry.get("problem"):
-            raise RoundAborted(f"list_nodes_tasks failed, {self._record.changes_made_text}: {entry['problem']}")
+            raise RoundAborted(f"list_nodes_tasks failed, {self._record.abort_message_suffix}: {entry['problem']}")
         try:
             return parse_observation(entry.get("views"), entry.get("unreachable"), entry.get("down"), desired)
         except ValueError as error:
             raise RoundAborted(
-                f"list_nodes_tasks set invalid variables, {self._record.changes_made_text}: {error}"
+                f"list_nodes_tasks set invalid variables, {self._record.abort_message_suffix}: {error}"
             ) from error
 
     def run_change_tasks(self, step: str, actions: Sequence[Action]) -> dict[Action, str | None]:
@@ -164,7 +164,7 @@ class _TaskOutcomeReplayer(TaskFileRunner):
             raise RoundAborted(f"the run reached the limit of {MAX_STEPS} steps. Lower max_rounds and run again.")
         if self._position == len(self._log):
             needed = _NextStepRequired({"step": step, **details})
-            self._replay.make_later_state_access_fail(needed)
+            self._replay.block_state_access(needed)
             raise needed
         entry = self._log[self._position]
         if entry.get("step") != step:

@@ -108,7 +108,7 @@ def check_keys(topology: str, options: Any) -> None:
     if "strategy" not in options:
         raise PluginError(f"topology {topology!r}: strategy: is required")
     try:
-        _check_strategy_and_driver(options, _blank_templates_and_vault_values(options))
+        _check_strategy_and_driver(options, _blank_unresolved_values(options))
     except OptionError as error:
         raise PluginError(f"topology {topology!r}: {error}", error.option) from None
     for key, option in TOPOLOGY_KEYS.items():
@@ -156,12 +156,12 @@ def _keys_that_are_set(section: Any) -> list[str]:
     return [str(key) for key, value in section.items() if value is not None] if isinstance(section, Mapping) else []
 
 
-def _blank_templates_and_vault_values(value: Any, key: str = "") -> Any:
+def _blank_unresolved_values(value: Any, key: str = "") -> Any:
     """Return a copy with None in place of templates and Vault values, which Ansible resolves later."""
     if isinstance(value, Mapping):
-        return {name: _blank_templates_and_vault_values(inner, name) for name, inner in value.items()}
+        return {name: _blank_unresolved_values(inner, name) for name, inner in value.items()}
     if isinstance(value, (list, tuple)):
-        return [_blank_templates_and_vault_values(inner) for inner in value]
+        return [_blank_unresolved_values(inner) for inner in value]
     if isinstance(value, (bool, int, float)) or (isinstance(value, str) and not _TEMPLATE.search(value)):
         return boolean(value, strict=False) if key in _CONFLICTING_BOOLEANS else value
     return None

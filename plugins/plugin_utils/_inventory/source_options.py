@@ -75,7 +75,7 @@ def run_discovery(source: Source) -> Discovery:
     return discovery
 
 
-def export_nodes_and_show_warnings(topology: str, discovery: Discovery) -> list[dict[str, Any]]:
+def export_nodes_and_warn(topology: str, discovery: Discovery) -> list[dict[str, Any]]:
     """Return the discovered nodes as dictionaries. Print the discovery's warnings, and warn if it is incomplete."""
     for note in discovery.notes:
         Display().warning(f"topology {topology!r}: {note}")

@@ -85,7 +85,7 @@ def check_variables(subject: str, variables: Collection[str], own: Callable[[], 
     :returns: the error message, with one line per variable, or None.
     """
     warn_of_typos(variables, own)
-    errors = _exclude_variables_declared_by_user(
+    errors = _exclude_user_variables(
         {name: _topology_variable_error(name) for name in variables if name not in TOPOLOGY}, own
     )
     if not errors:
@@ -99,7 +99,7 @@ def check_variables(subject: str, variables: Collection[str], own: Callable[[], 
 
 def warn_of_typos(variables: Iterable[str], own: Callable[[], Any] = list) -> list[str]:
     """Warn about each variable that looks like a misspelt role variable, and return their names."""
-    typos = _exclude_variables_declared_by_user({name: _suggest_role_variable(name) for name in variables}, own)
+    typos = _exclude_user_variables({name: _suggest_role_variable(name) for name in variables}, own)
     for name, suggestion in typos.items():
         Display().warning(
             f"variable {name} is ignored: did you mean {suggestion}? "
@@ -108,7 +108,7 @@ def warn_of_typos(variables: Iterable[str], own: Callable[[], Any] = list) -> li
     return list(typos)
 
 
-def _exclude_variables_declared_by_user(findings: Mapping[str, str | None], own: Callable[[], Any]) -> dict[str, str]:
+def _exclude_user_variables(findings: Mapping[str, str | None], own: Callable[[], Any]) -> dict[str, str]:
     suspects = {name: finding for name, finding in findings.items() if finding}
     globs = _parse_patterns(own()) if suspects else []
     return {name: suspects[name] for name in sorted(suspects) if not any(fnmatchcase(name, glob) for glob in globs)}
@@ -143,7 +143,7 @@ def _closest_known_word(part: str, known: Iterable[str], max_distance: int = MAX
 def _topology_variable_error(name: str) -> str | None:
     """Return the error for a name that looks like a misspelt topology variable, or None."""
     word = _first_word(name)
-    distance = _edit_distance_to_prefix(word)
+    distance = _distance_to_word_topology(word)
     rest = (
         _CAMEL_CASE.sub("_", name[len(word) :]).replace("-", "_").lower().lstrip("._")
         if distance <= MAX_TYPO_EDITS
@@ -181,7 +181,7 @@ def _first_word(name: str) -> str:
 
 
 @lru_cache(maxsize=256)
-def _edit_distance_to_prefix(word: str) -> int:
+def _distance_to_word_topology(word: str) -> int:
     """Return the edit distance between the word and "topology". Cached, because many variables share a first word."""
     return edit_distance(word, _TOPOLOGY)
 

@@ -70,7 +70,7 @@ def lay_out_graph(sizes: Sequence[int], apart: int) -> GraphLayout:
     islands: list[NodeGroupShape] = []
     top = _MARGIN
     for row, row_width in zip(rows, widths):
-        islands += _position_row_of_node_groups(row, (width - row_width) / 2, top)
+        islands += _lay_out_row(row, (width - row_width) / 2, top)
         top += 2 * max(_node_group_outline_radius(ring) for ring in row) + _LABEL_HEIGHT + _GAP
     points = tuple(_grid_points(apart, columns, (width - apart_width) / 2 + _MARGIN, top + _LABEL_HEIGHT + _MARGIN))
     bottom = points[-1].y + NODE_RADIUS + _MARGIN if points else top - _GAP
@@ -110,7 +110,7 @@ def _split_into_rows(rings: Sequence[_NodeRing]) -> Iterator[list[_NodeRing]]:
         yield row
 
 
-def _position_row_of_node_groups(row: Sequence[_NodeRing], left: float, top: float) -> Iterator[NodeGroupShape]:
+def _lay_out_row(row: Sequence[_NodeRing], left: float, top: float) -> Iterator[NodeGroupShape]:
     middle = top + max(_node_group_outline_radius(ring) for ring in row)
     for ring in row:
         hull = _node_group_outline_radius(ring)

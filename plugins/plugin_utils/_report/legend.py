@@ -38,7 +38,7 @@ def legend_items(result: TopologyResult, small: bool) -> Iterator[LegendItem]:
 def _graph_legend(result: TopologyResult) -> Iterator[LegendItem]:
     kinds = graph.link_states_within_connected_groups(result)
     for kind in (BOTH, ONE_END, NONE):
-        if kind in kinds and (kind != NONE or graph.has_few_enough_missing_links_to_draw(result)):
+        if kind in kinds and (kind != NONE or graph.can_draw_missing_links(result)):
             yield LegendItem(_LINK_LABELS[kind], build_element("path", d="M1 7H27", class_=f"link {kind}"), 28)
     if any(line.action == "connect" for line in result.plan or ()):
         yield LegendItem(
@@ -48,7 +48,7 @@ def _graph_legend(result: TopologyResult) -> Iterator[LegendItem]:
         yield LegendItem("not desired", build_element("path", d="M7 1l6 6l-6 6l-6 -6z", class_="node i"), 14)
     if result.unreachable or result.unresponsive_nodes_without_links:
         yield LegendItem("unreachable", build_element("circle", cx="7", cy="7", r="5.5", class_="node i dark"), 14)
-    if not graph.has_few_enough_missing_links_to_draw(result):
+    if not graph.can_draw_missing_links(result):
         yield LegendItem("missing links are not drawn because there are too many; see their count above")
 
 

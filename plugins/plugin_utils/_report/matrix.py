@@ -42,7 +42,7 @@ def draw_matrix(result: TopologyResult) -> Markup | None:
     return build_element(
         "svg",
         build_element("title", graph_alt_text(result)),
-        *_draw_frames_around_node_groups(result, side),
+        *_draw_group_frames(result, side),
         *_draw_cells(result, runs, side),
         *_draw_axis_numbers(names, side),
         role="img",
@@ -108,7 +108,7 @@ def _draw_cells(result: TopologyResult, runs: list[_CellRun], side: float) -> It
         yield build_element("path", d="".join(drawn), class_=classes)
 
 
-def _draw_frames_around_node_groups(result: TopologyResult, side: float) -> Iterator[Markup]:
+def _draw_group_frames(result: TopologyResult, side: float) -> Iterator[Markup]:
     start = 0
     for number, island in enumerate(result.islands, start=1):
         at, size = _LEFT_MARGIN + start * side, len(island) * side

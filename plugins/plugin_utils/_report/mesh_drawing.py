@@ -61,7 +61,7 @@ def link_states_within_connected_groups(result: TopologyResult) -> frozenset[str
     return frozenset(kind for kind, pairs in _links_by_state(result).items() if pairs)
 
 
-def has_few_enough_missing_links_to_draw(result: TopologyResult) -> bool:
+def can_draw_missing_links(result: TopologyResult) -> bool:
     """Whether the missing links are few enough to draw individually without cluttering the graph."""
     return len(_links_by_state(result)[NONE]) <= _MAX_MISSING_LINKS
 
@@ -108,7 +108,7 @@ def _links_by_state(result: TopologyResult) -> dict[str, list[tuple[str, str]]]:
 
 def _draw_links(result: TopologyResult, points: dict[str, Point]) -> Iterator[Markup]:
     pairs = _links_by_state(result)
-    if not has_few_enough_missing_links_to_draw(result):
+    if not can_draw_missing_links(result):
         pairs[NONE] = []
     planned = [(line.observer, line.node) for line in result.plan or () if line.action == "connect"]
     pairs[PLANNED_LINK] = [pair for pair in planned if points.keys() >= set(pair)]

@@ -40,10 +40,10 @@ def node_explanations(query: str, results: Sequence[TopologyResult], width: int 
         lines.append(TableLine(make_printable(unknown_node_message(query, names)), WARN))
         advice = next(result.story for result in ordered if result.story)[1:]
         lines += [line for row in advice for line in _wrap_line(row, width)]
-    return [*lines, *_lines_for_topologies_without_explanation(query, ordered)]
+    return [*lines, *_missing_explanation_lines(query, ordered)]
 
 
-def _lines_for_topologies_without_explanation(query: str, results: Sequence[TopologyResult]) -> Iterator[TableLine]:
+def _missing_explanation_lines(query: str, results: Sequence[TopologyResult]) -> Iterator[TableLine]:
     """Yield a line for each topology that cannot report on the node, because the run failed or used task files."""
     for result in results:
         if result.failure:

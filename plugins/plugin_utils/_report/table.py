@@ -105,7 +105,7 @@ def diagram_lines(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
             actions.append(f"{row.verb.infinitive} {result.display_name(row.node)} {when}")
         if result.diagram:
             nothing = ["Nothing to do."] if result.converged and result.plan is not None else []
-            stops = (f"may not stop: {text}" for text in _describe_members_that_may_not_stop(result))
+            stops = (f"may not stop: {text}" for text in _describe_stop_blockers(result))
             lines = (*result.diagram, "", *result.reasons, *(actions or nothing), *stops, "")
             yield from (TableLine(make_printable(line)) for line in lines)
 
@@ -143,7 +143,7 @@ def _change_and_problem_lines(result: TopologyResult, would: bool, with_quorum: 
             yield f"{result.display_name(name)} is in maintenance until {format_time(answer.maintenance_until)}"
     # A member list has its own column. For a mesh that is not whole, the other lines already show the cause.
     if not result.table and result.verdict == Verdict.WHOLE and len(result.ok_to_stop) > 1:
-        yield from (f"may not stop: {text}" for text in _describe_members_that_may_not_stop(result))
+        yield from (f"may not stop: {text}" for text in _describe_stop_blockers(result))
     if result.changing:
         yield f"being changed by {truncate(result.changing, _MAX_TEXT_LENGTH)}"
     yield from (finding.text for finding in findings.refusal_findings(result))
@@ -153,7 +153,7 @@ def _change_and_problem_lines(result: TopologyResult, would: bool, with_quorum: 
         yield f"and {len(reasons) - _MAX_REASONS} more reasons"
 
 
-def _describe_members_that_may_not_stop(result: TopologyResult) -> Iterator[str]:
+def _describe_stop_blockers(result: TopologyResult) -> Iterator[str]:
     """Yield the members that are not safe to stop, grouped by reason code."""
     blocked = {name: answer.reason for name, answer in result.ok_to_stop.items() if not answer.ok}
     for reason in sorted(set(blocked.values())):

@@ -59,9 +59,7 @@ def _report_files(
     mode = _parse_file_mode(options["mode"])
     refresh = _parse_refresh_seconds(options["refresh"])
     if options["page"]:
-        text = page.render_page(
-            results, options["title"], utc_now(), refresh, _converge_command_line_by_topology(variables)
-        )
+        text = page.render_page(results, options["title"], utc_now(), refresh, _converge_commands(variables))
         yield ReportFile(absolute_path(options["page"]), text, mode, page.without_timestamps)
     if options["metrics"]:
         yield ReportFile(
@@ -69,7 +67,7 @@ def _report_files(
         )
 
 
-def _converge_command_line_by_topology(variables: Mapping[str, Any]) -> dict[str, str]:
+def _converge_commands(variables: Mapping[str, Any]) -> dict[str, str]:
     """Return the command line that converges each topology of the inventory, keyed by topology name."""
     sources = [word for source in variables.get("ansible_inventory_sources") or () for word in ("-i", str(source))]
     start = ["ansible-playbook", *sources, "selfheal.cluster.converge", "--limit"]

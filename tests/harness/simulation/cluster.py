@@ -22,7 +22,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed, Outcome, Unknown
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action, Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import DropPartlyLinkedNodeRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import LeaveAndRejoinMeshRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import ConnectEveryPairRules
 
 
@@ -106,7 +106,7 @@ class SimulatedDriver(Driver):
     @property
     def rules(self) -> Rules:
         if self.cluster.transitive:
-            return DropPartlyLinkedNodeRules(reversible=True, leaves_itself=True)
+            return LeaveAndRejoinMeshRules(reversible=True, leaves_itself=True)
         return ConnectEveryPairRules(reversible=True)
 
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:

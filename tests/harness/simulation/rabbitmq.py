@@ -67,7 +67,9 @@ class SimulatedRabbitMQ(SimulatedTable):
         self.history.append(f"{len(self.listed)} members, grow {self.driver_config['grow']}")
         monkeypatch.setattr(driver, "ClusterQueries", lambda *_arguments: self)
         monkeypatch.setattr(driver, "MembershipChanger", lambda *_arguments: self)
-        monkeypatch.setattr(driver.BeamMembers, "read_peer_list_or_disconnect", lambda _members, node: self.read(node))
+        monkeypatch.setattr(
+            driver.BeamMembers, "read_peer_list_closing_on_error", lambda _members, node: self.read(node)
+        )
 
     def listed_nodes(self) -> list[Node]:
         return [Node(broker.name) for broker in self.listed]
@@ -209,7 +211,7 @@ class SimulatedRabbitMQ(SimulatedTable):
         needs_node = node in self.replicas and not self._is_majority(remaining)
         return (*[_QUEUE] * needs_node, *[f"queue://own{node.rpartition('.')[2]}"] * has_classic_queue)
 
-    async def replica_status(
+    async def read_replica_status(
         self, _member: RabbitNodeStatus, _running: AbstractSet[str], nodes: AbstractSet[str]
     ) -> ReplicaStatus:
         problems = [ReplicaProblem("not_member", node, _QUEUE) for node in sorted(self.replicas - self.members)]

@@ -54,7 +54,7 @@ async def run_concurrently(parts: Iterable[Callable[[], Awaitable[T]]]) -> list[
                     task.cancel()
 
 
-async def run_then_finish_even_if_interrupted(
+async def run_with_protected_final_step(
     begin: Callable[[], Awaitable[None]], finish: Callable[[], Awaitable[None]]
 ) -> None:
     """Run ``begin``, then run ``finish`` even if the run was interrupted.

@@ -240,7 +240,7 @@ class ClusterSnapshot(Generic[R]):
             self._member_state(member),
             (*filter(None, [member.name]), *member.hosts, *endpoints, member.id),
             member.voter,
-            self._find_desired_node_that_may_be_member(member, desired),
+            self._find_possible_desired_alias(member, desired),
             lost=member.id in self.lost,
             peer_problem="the other members cannot reach it" if member.id in self.isolated_member_ids else "",
         )
@@ -262,7 +262,7 @@ class ClusterSnapshot(Generic[R]):
         lost_by = [member_id for member_id in credible & voters if member.id not in self.connected[member_id]]
         return DEAD if 2 * len(lost_by) > len(voters) else SILENT
 
-    def _find_desired_node_that_may_be_member(self, member: Member, desired: AbstractSet[str]) -> Optional[str]:
+    def _find_possible_desired_alias(self, member: Member, desired: AbstractSet[str]) -> Optional[str]:
         """Return the name of an unresponsive desired node that might be the same server as this undesired member.
 
         The node might be the member if both have the same address, or if the address of either is unknown.
@@ -350,7 +350,7 @@ class ClusterSnapshot(Generic[R]):
         return ""
 
 
-def authoritative_report(reports: Iterable[R]) -> Optional[R]:
+def choose_trusted_report(reports: Iterable[R]) -> Optional[R]:
     """Choose which node's report to trust for the cluster's member list.
 
     If the nodes belong to several clusters, the cluster with the most voters is chosen. Within that cluster, a report

@@ -44,7 +44,7 @@ async def poll_until_stable(
         await poll_until(has_condition_failed, stable_seconds, poll)
 
 
-async def observe_until_done_or_unchanging(
+async def observe_until_settled(
     observe: Callable[[], Awaitable[Observation]], done: Callable[[Observation], bool], poll: float
 ) -> Observation:
     """Poll the cluster until ``done`` returns True, the members' peer lists stop changing, or the timeout expires.

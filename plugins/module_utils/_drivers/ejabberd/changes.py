@@ -21,7 +21,7 @@ from ..._model.nodes import Node
 from ..._model.observation import Observation, View
 from ..._model.plan import Action
 from ..base import OutcomeCallback, Problems, report_action_outcomes
-from ..common.atomic import run_then_finish_even_if_interrupted, run_uninterrupted
+from ..common.atomic import run_uninterrupted, run_with_protected_final_step
 from ..common.beam.forms import (
     EMPTY,
     erlang_atom,
@@ -127,13 +127,13 @@ class NodeJoiner:
         )
 
     async def _do_both_nodes_respond(self, one: Node, other: Node) -> bool:
-        return bool(await self._peer_lists_if_all_nodes_respond(one, other))
+        return bool(await self._try_read_peer_lists(one, other))
 
     async def _do_nodes_list_each_other(self, one: Node, other: Node) -> bool:
-        views = await self._peer_lists_if_all_nodes_respond(one, other)
+        views = await self._try_read_peer_lists(one, other)
         return bool(views) and other.name in views[0].connected_peers and one.name in views[1].connected_peers
 
-    async def _peer_lists_if_all_nodes_respond(self, *nodes: Node) -> Sequence[View]:
+    async def _try_read_peer_lists(self, *nodes: Node) -> Sequence[View]:
         """Return the peer list of every node, or an empty result if any node fails to respond."""
         try:
             return [await self._members.try_read_peer_list(node) for node in nodes]
@@ -153,10 +153,11 @@ class NodeRemover:
         """
         staying = [node for node in desired if self._members.is_responding(node.name)]
         current = Observation(await self._members.read_views(staying, frozenset(node.name for node in staying)))
-        if current.disagreement:
+        if current.disagreement_message:
             report_action_outcomes(
                 dict.fromkeys(
-                    actions, f"nothing was done, because the cluster changed after planning: {current.disagreement}"
+                    actions,
+                    f"nothing was done, because the cluster changed after planning: {current.disagreement_message}",
                 ),
                 report,
             )
@@ -164,7 +165,7 @@ class NodeRemover:
         reasons: dict[Action, Optional[str]] = {}
 
         async def remove_node(action: Action) -> None:
-            reasons[action] = await self._call_leave_or_forget(action)
+            reasons[action] = await self._request_node_removal(action)
 
         async def remove_nodes() -> None:
             for action in actions:
@@ -173,7 +174,7 @@ class NodeRemover:
         async def verify_and_report() -> None:
             report_action_outcomes(await self._verify_removals(reasons, staying), report)
 
-        await run_then_finish_even_if_interrupted(remove_nodes, verify_and_report)
+        await run_with_protected_final_step(remove_nodes, verify_and_report)
 
     async def _verify_removals(self, reasons: Mapping[Action, Optional[str]], staying: Sequence[Node]) -> Problems:
         """Check that the remaining members no longer list the removed nodes.
@@ -205,7 +206,7 @@ class NodeRemover:
 
         await poll_until(are_all_nodes_forgotten, _FORGET_TIMEOUT)
 
-    async def _call_leave_or_forget(self, action: Action) -> Optional[str]:
+    async def _request_node_removal(self, action: Action) -> Optional[str]:
         try:
             if action.observer == action.node:
                 return parse_leave_error(await self._members.call_member(action.node, eval_call(_LEAVE, {})))

@@ -17,7 +17,7 @@ from ..._model.graph import missing_links_within_connected_groups
 from ..._model.nodes import Node
 from ..._model.plan import Action
 from ..base import OutcomeCallback, Problems, report_action_outcomes
-from ..common.atomic import run_then_finish_even_if_interrupted, run_uninterrupted
+from ..common.atomic import run_uninterrupted, run_with_protected_final_step
 from ..common.beam.forms import (
     erlang_atom,
     erlang_block,
@@ -80,14 +80,14 @@ class ErlangConnector:
         unfenced = await run_uninterrupted(partial(self._unfence_nodes, names))
         problems: dict[Action, Optional[str]] = {}
 
-        async def leave_mesh(action: Action) -> None:
-            problems[action] = await self._disconnect_for_rejoin_if_links_missing(action.node, desired)
+        async def disconnect_rejoining_node(action: Action) -> None:
+            problems[action] = await self._disconnect_before_rejoin(action.node, desired)
 
         async def prepare_nodes() -> None:
             refused = {a: unfenced.get(a.node) or unfenced.get(str(a.observer)) for a in actions}
             for action in actions:
                 if action.rejoin and not refused[action]:
-                    await run_uninterrupted(partial(leave_mesh, action))
+                    await run_uninterrupted(partial(disconnect_rejoining_node, action))
             problems.update((action, problem) for action, problem in refused.items() if problem or not action.rejoin)
 
         async def connect_and_report() -> None:
@@ -95,7 +95,7 @@ class ErlangConnector:
             tried = await self._connect_with_retry(prepared, unfenced)
             report_action_outcomes({**problems, **tried}, report)
 
-        await run_then_finish_even_if_interrupted(prepare_nodes, connect_and_report)
+        await run_with_protected_final_step(prepare_nodes, connect_and_report)
 
     async def _connect_with_retry(self, actions: Sequence[Action], unfenced: Collection[str]) -> Problems:
         tried = await self._connect_all(actions)
@@ -134,7 +134,7 @@ class ErlangConnector:
         fencing.fenced.discard(name)
         return None
 
-    async def _disconnect_for_rejoin_if_links_missing(self, name: str, desired: Sequence[Node]) -> Optional[str]:
+    async def _disconnect_before_rejoin(self, name: str, desired: Sequence[Node]) -> Optional[str]:
         """Disconnect a node so that it can rejoin. Do nothing if its missing connections have since been restored."""
         names = frozenset(node.name for node in desired)
         views = await self._members.read_views(desired, names)
@@ -146,13 +146,15 @@ class ErlangConnector:
             answer = await self._members.call_member(name, eval_call(_LEAVE_AND_RECONNECT, bindings))
         except (UnreachableError, BadRpc) as error:
             return error.reason
-        problem = await self._pruner.make_node_leave_mesh(name) if is_global_disconnect_unsupported(answer) else None
+        problem = (
+            await self._pruner.disconnect_from_all_peers(name) if is_global_disconnect_unsupported(answer) else None
+        )
         if problem:
             return problem
-        await poll_until(partial(self._is_dropped_by_all_peers, name, desired, names), _LEAVE_TIMEOUT)
+        await poll_until(partial(self._is_disconnected_from_all_peers, name, desired, names), _LEAVE_TIMEOUT)
         return None
 
-    async def _is_dropped_by_all_peers(self, name: str, desired: Sequence[Node], names: frozenset[str]) -> bool:
+    async def _is_disconnected_from_all_peers(self, name: str, desired: Sequence[Node], names: frozenset[str]) -> bool:
         views = await self._members.read_views(desired, names)
         return not any(name in view.peers for view in views.values())
 

@@ -15,7 +15,7 @@ from ..._model.nodes import Node
 from ..._model.options import CALLS, FENCE, DriverOptions, Option, Topology
 from ..._model.plan import PRUNE, Stage
 from ..._rules.base import Rules
-from ..._rules.links.exclusive import DropPartlyLinkedNodeRules
+from ..._rules.links.exclusive import LeaveAndRejoinMeshRules
 from ..._rules.links.pairwise import ConnectEveryPairRules
 from ..._rules.links.transitive import AutoConnectMeshRules
 from ..base import OutcomeCallback
@@ -60,18 +60,18 @@ class ErlangDriver(BeamDriver):
         More cautious rules apply if the user has configured custom connect or disconnect functions.
         """
         disconnects = "disconnect" in self._by_link
-        return self._rules_class_for_mesh(
+        return self._rules_class_for_kernel_settings(
             reversible=disconnects,
             leaves_itself=(self._mesh.exclusive or self._fences) and disconnects,
             by_link=self._by_link,
         )
 
     @property
-    def _rules_class_for_mesh(self) -> type[Rules]:
+    def _rules_class_for_kernel_settings(self) -> type[Rules]:
         # Members that do not connect automatically would lose their existing links in a rejoin, so link them in pairs.
         if not self._mesh.global_mesh or self._mesh.by_hand or "connect" not in self._by_link:
             return ConnectEveryPairRules
-        return DropPartlyLinkedNodeRules if self._mesh.exclusive else AutoConnectMeshRules
+        return LeaveAndRejoinMeshRules if self._mesh.exclusive else AutoConnectMeshRules
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         if stage[0].kind == PRUNE:

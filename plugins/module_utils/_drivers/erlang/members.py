@@ -14,7 +14,7 @@ from ..._erldist.connection import NodeConnection
 from ..._erldist.errors import BadRpc
 from ..._erldist.terms import parse_node_names
 from ..._model.errors import UnreachableError
-from ..._model.member_table import TableReport
+from ..._model.member_table import EmbeddedDatabaseReport
 from ..._model.observation import View
 from ..._model.options import Topology
 from ..common.beam.members import BeamMembers
@@ -33,7 +33,7 @@ After a timeout, the member is read without that service's data, and still count
 
 
 @dataclass
-class MeshSettings:
+class ClusterKernelSettings:
     """The Erlang kernel settings that a cluster's members have reported. A flag is true if any member has it set.
 
     ``global_mesh``: nodes automatically connect to the peers of their peers.
@@ -58,12 +58,12 @@ class ErlangMembers(BeamMembers):
 
     def __init__(self, topology: Topology, list_nodes: Optional[CustomFunction]) -> None:
         self.fencing = FencedNodeOpener(topology) if topology.policy.fence else None
-        self.mesh = MeshSettings()
-        query = partial(_MeshQuery, self.mesh, topology.driver_config, list_nodes)
+        self.mesh = ClusterKernelSettings()
+        query = partial(_PeersAndSettingsQuery, self.mesh, topology.driver_config, list_nodes)
         super().__init__(topology.driver_config, self.fencing or ConnectionOpener(topology), query)
 
 
-class _MeshQuery(PeerListQuery):
+class _PeersAndSettingsQuery(PeerListQuery):
     """The query that reads a member's kernel settings and peers.
 
     The peers are the connected nodes, or the result of the user's ``list_nodes`` function if one is configured.
@@ -71,7 +71,7 @@ class _MeshQuery(PeerListQuery):
 
     def __init__(
         self,
-        mesh: MeshSettings,
+        mesh: ClusterKernelSettings,
         config: Mapping[str, Any],
         list_nodes: Optional[CustomFunction],
         desired: frozenset[str],
@@ -90,7 +90,7 @@ class _MeshQuery(PeerListQuery):
         busy = isinstance(answers[0], BadRpc)
         if busy:
             answers = await connection.call_all([self._query.without_global], self._timeout)
-        state = self._record_mesh_settings(answers[0])
+        state = self._record_kernel_settings(answers[0])
         if connection.name in self._mesh.rejoined:
             state = state._replace(rejoined=False)
         table = await self._read_member_table_report(connection, state)
@@ -101,7 +101,7 @@ class _MeshQuery(PeerListQuery):
     async def _peer_list_from_custom_function(
         self, connection: NodeConnection, list_nodes: CustomFunction, answer: CallResult, listing: CallResult
     ) -> View:
-        state = self._record_mesh_settings(answer)
+        state = self._record_kernel_settings(answer)
         if isinstance(listing, BadRpc):
             raise UnreachableError(
                 list_nodes.describe_failure(connection.name, list_nodes.build_remote_call(), listing)
@@ -114,14 +114,16 @@ class _MeshQuery(PeerListQuery):
             table=await self._read_member_table_report(connection, state),
         )
 
-    def _record_mesh_settings(self, answer: CallResult) -> MemberState:
+    def _record_kernel_settings(self, answer: CallResult) -> MemberState:
         state = self._query.parse_member_state(result_or_raise(answer))
         self._mesh.global_mesh |= state.global_mesh
         self._mesh.exclusive |= state.exclusive
         self._mesh.by_hand |= state.by_hand
         return state
 
-    async def _read_member_table_report(self, connection: NodeConnection, state: MemberState) -> Optional[TableReport]:
+    async def _read_member_table_report(
+        self, connection: NodeConnection, state: MemberState
+    ) -> Optional[EmbeddedDatabaseReport]:
         if not state.may_have_table:
             return None
         (answer,) = await connection.call_all([build_call_to_read_member_table(self._server_timeout)], self._timeout)

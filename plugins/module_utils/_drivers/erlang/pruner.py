@@ -106,12 +106,12 @@ class ErlangPruner:
     async def _make_nodes_leave(self, names: Sequence[str], staying: Sequence[Node]) -> Mapping[str, Optional[str]]:
         members = [node.name for node in staying]
         if self._members.fencing:
-            calls = [self._fence_node_and_make_it_leave(self._members.fencing, name, members) for name in names]
+            calls = [self._fence_and_disconnect_node(self._members.fencing, name, members) for name in names]
         else:
-            calls = [self.make_node_leave_mesh(name) for name in names]
+            calls = [self.disconnect_from_all_peers(name) for name in names]
         return dict(zip(names, await asyncio.gather(*calls)))
 
-    async def _fence_node_and_make_it_leave(
+    async def _fence_and_disconnect_node(
         self, fencing: FencedNodeOpener, name: str, members: Sequence[str]
     ) -> Optional[str]:
         fence = fencing.fence
@@ -122,9 +122,9 @@ class ErlangPruner:
         problem = fence.describe_leave_failure(answer)
         if not problem:
             fencing.fenced.add(name)
-        return await self.make_node_leave_mesh(name) if is_global_disconnect_unsupported(answer) else problem
+        return await self.disconnect_from_all_peers(name) if is_global_disconnect_unsupported(answer) else problem
 
-    async def make_node_leave_mesh(self, name: str) -> Optional[str]:
+    async def disconnect_from_all_peers(self, name: str) -> Optional[str]:
         """Make a node disconnect from all its peers at once. Return an error message, or None on success."""
         try:
             await self._members.call_member(name, _LEAVE)
@@ -133,10 +133,10 @@ class ErlangPruner:
         except BadRpc as error:
             if error.missing != _LEAVE.text:
                 return error.reason
-            return await self._leave_with_global_suspended(name)
+            return await self._disconnect_on_older_otp(name)
         return None
 
-    async def _leave_with_global_suspended(self, name: str) -> Optional[str]:
+    async def _disconnect_on_older_otp(self, name: str) -> Optional[str]:
         """Disconnect a node that lacks ``global:disconnect`` (before OTP 25.1), suspending ``global`` meanwhile."""
         try:
             try:

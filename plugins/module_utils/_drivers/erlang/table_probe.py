@@ -14,7 +14,7 @@ from typing import Any, Optional
 
 from ..._erldist.calls import RemoteCall
 from ..._erldist.terms import parse_node_names
-from ..._model.member_table import TableReport
+from ..._model.member_table import EmbeddedDatabaseReport
 from ..common.beam.forms import (
     EMPTY,
     erlang_atom,
@@ -87,7 +87,7 @@ def build_call_to_read_member_table(timeout: float) -> RemoteCall:
     return eval_call(_TABLE, {"Milliseconds": int(timeout * 1000)})
 
 
-def parse_table_report(answer: Any) -> Optional[TableReport]:
+def parse_table_report(answer: Any) -> Optional[EmbeddedDatabaseReport]:
     """Parse a node's reply to the call that reads its RabbitMQ or Mnesia member table.
 
     :raises UnreachableError: the answer is malformed.
@@ -95,7 +95,7 @@ def parse_table_report(answer: Any) -> Optional[TableReport]:
     if answer == _NO_TABLE:
         return None
     if answer == _SHARED_MNESIA:
-        return TableReport(MNESIA)
-    return TableReport(
+        return EmbeddedDatabaseReport(MNESIA)
+    return EmbeddedDatabaseReport(
         RABBITMQ, None if answer == _UNKNOWN else parse_node_names(answer, "rabbit_node_monitor:partitions()")
     )

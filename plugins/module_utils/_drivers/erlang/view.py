@@ -10,7 +10,7 @@ from typing import Any, Collection, NamedTuple, Optional
 from ..._erldist.calls import RemoteCall
 from ..._erldist.terms import Atom, parse_node_names
 from ..._model.errors import UnreachableError
-from ..._model.member_table import TableReport
+from ..._model.member_table import EmbeddedDatabaseReport
 from ..._model.observation import View
 from ..._model.policy import REJOIN_WINDOW
 from ..common.beam.forms import (
@@ -145,7 +145,12 @@ class MemberState(NamedTuple):
 
 
 def peer_list_from_reported_connections(
-    observer: str, state: MemberState, desired: frozenset[str], own_name: str, table: Optional[TableReport], busy: bool
+    observer: str,
+    state: MemberState,
+    desired: frozenset[str],
+    own_name: str,
+    table: Optional[EmbeddedDatabaseReport],
+    busy: bool,
 ) -> View:
     """Build a member's view (its list of peers) from the connections that it reported.
 

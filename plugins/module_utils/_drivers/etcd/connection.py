@@ -34,7 +34,7 @@ class NotConnectedError(UnreachableError):
     phase = CONNECTION
 
 
-class ConnectionRefused(NotConnectedError):
+class PortRefusedError(NotConnectedError):
     """The connection was refused: the host is up, but nothing listens on the port."""
 
     refused = True
@@ -46,7 +46,7 @@ class NoReplyError(UnreachableError):
     phase = ANSWER
 
 
-class ClosedWithoutReply(NoReplyError):
+class ClosedWithoutReplyError(NoReplyError):
     """The port accepted the connection and closed it without an HTTP reply, as a TLS port or a gRPC-only port does."""
 
 
@@ -131,7 +131,7 @@ class Connection:
                 is_connected = True
             else:
                 client = self._http
-            return await self._run_in_thread(lambda: self._call_translating_errors(work, client, idle), deadline)
+            return await self._run_in_thread(lambda: self._run_and_convert_errors(work, client, idle), deadline)
         except BaseException as error:
             self.close()  # a late reply must not be taken for the reply to the next request
             if isinstance(error, socket.timeout):
@@ -184,7 +184,7 @@ class Connection:
         except socket.timeout:
             raise
         except (OSError, UnicodeError) as error:
-            kind = ConnectionRefused if isinstance(error, ConnectionRefusedError) else NotConnectedError
+            kind = PortRefusedError if isinstance(error, ConnectionRefusedError) else NotConnectedError
             raise kind(f"{self}: {_describe_error(error)}") from None
         if self._tls and self._tls.check_hostname and isinstance(client.sock, ssl.SSLSocket):
             valid_for, hosts = (
@@ -197,7 +197,7 @@ class Connection:
                     f"{', '.join(valid_for[:5]) or 'no host'}, and not for {' or '.join(hosts)} (driver_config.tls)"
                 )
 
-    def _call_translating_errors(
+    def _run_and_convert_errors(
         self, work: Callable[[http.client.HTTPConnection], T], client: http.client.HTTPConnection, timeout: float
     ) -> T:
         """Run a network operation, and convert socket and HTTP errors into this module's exceptions."""
@@ -213,7 +213,7 @@ class Connection:
             if alert or not _is_closed_without_reply(error):
                 raise NoReplyError(f"the request to {self} failed: {_describe_error(alert or error)}") from None
             tls = "" if self._tls else "If the member serves https, set driver_config.tls. "
-            raise ClosedWithoutReply(
+            raise ClosedWithoutReplyError(
                 f"{self} closed the connection without an HTTP reply. {tls}If etcd runs with "
                 "--listen-client-http-urls, set driver_config.client_port to the port of that URL"
             ) from None

@@ -14,10 +14,10 @@ from ..._model.errors import OptionError, UnreachableError
 from ..._model.member_table import MemberTable
 from ..._model.nodes import Node
 from ..._model.observation import Observation
-from ..._model.options import DriverOptions, Option, Topology, count_option, duration_option, port_option
+from ..._model.options import DriverOptions, Option, Topology, duration_option, port_option, positive_int_option
 from ..._model.outcomes import Failed, Outcome, Pending, Unknown
 from ..._model.plan import Stage
-from ..._model.readiness import Readiness
+from ..._model.readiness import ReplicationState
 from ..._model.reasons import Operation
 from ..._rules.tables.voting import VotingRules
 from ..base import ConnectionPhase, OutcomeCallback
@@ -29,7 +29,7 @@ from .changes import add_learner, classify_error, promote_learner, remove_member
 from .connection import ANSWER, CONNECTION
 from .gateway import EtcdRefusedError
 from .layout import GrpcAndHttpPorts, MemberUrlGuesser
-from .maintenance import hand_over_leadership, readiness_from_table
+from .maintenance import build_maintenance_readiness, hand_over_leadership
 from .members import EtcdMembers, MemberEndpoint
 from .ports import check_nodes, check_peer_addresses
 from .table_builder import MemberStatus, Snapshot, annotate_table
@@ -54,7 +54,7 @@ def _check_member_ids(option: str, value: Sequence[str]) -> None:
 OPTIONS = DriverOptions(
     {
         "backup": Option("path"),
-        "backup_keep": count_option(3),
+        "backup_keep": positive_int_option(3),
         "backup_timeout": duration_option(600.0),
         "client_port": port_option(),
         "lost": Option("list", elements="str", may_be_empty=True, check=_check_member_ids),
@@ -150,10 +150,10 @@ class EtcdDriver(TableDriver[MemberStatus]):
         ):
             node, member = examples[0]
             if member not in self._http_ports:
-                self._http_ports[member] = await self._etcd.separate_grpc_and_http_ports(node, member)
+                self._http_ports[member] = await self._etcd.detect_separate_grpc_port(node, member)
             self._layout = replace(self._layout, http_port=self._http_ports[member])
         return {
-            node.name: self._layout.ports_and_hosts_of_node(node, self._etcd.gateway_for_node(node).port)
+            node.name: self._layout.expected_ports_and_hosts(node, self._etcd.gateway_for_node(node).port)
             for node in desired
         }
 
@@ -175,8 +175,8 @@ class EtcdDriver(TableDriver[MemberStatus]):
         else:
             await super().perform(stage, desired, report)
 
-    async def read_readiness(self, observation: Observation) -> Readiness:
-        return readiness_from_table(observation.member_table)
+    async def read_readiness(self, observation: Observation) -> ReplicationState:
+        return build_maintenance_readiness(observation.member_table)
 
     async def hand_over(self, member: str) -> None:
         node = self.last_responding_endpoint(member)

@@ -164,17 +164,17 @@ class Gateway:
         """Log in at a voter to get a token for a learner. A learner refuses logins, but accepts the voters' tokens."""
         voters = self._access.voters
 
-        async def has_voter() -> bool:
+        async def has_any_voter_logged_in() -> bool:
             return bool(voters)
 
-        async def accepts_token() -> bool:
+        async def learner_accepts_token() -> bool:
             try:
                 await self._post_json("maintenance/status", seconds, {})
             except EtcdRefusedError:
                 return False
             return True
 
-        await poll_until(has_voter, seconds, _POLL)  # the members are read concurrently
+        await poll_until(has_any_voter_logged_in, seconds, _POLL)  # the members are read concurrently
         for known in reversed(tuple(voters)):
             with contextlib.closing(known.copy_with_new_connection()) as voter:
                 try:
@@ -183,7 +183,7 @@ class Gateway:
                     voters[:] = [one for one in voters if one is not known]
                     continue
             # The learner accepts the token once it has applied the login, unless the voter is in another cluster.
-            if await poll_until(accepts_token, min(seconds, _REPLICATION), _POLL):
+            if await poll_until(learner_accepts_token, min(seconds, _REPLICATION), _POLL):
                 return
         self._token = None
         raise NoReplyError(

@@ -56,7 +56,7 @@ class MemberUrlGuesser:
     addresses: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
     http_port: Optional[GrpcAndHttpPorts] = None
 
-    def ports_and_hosts_of_node(self, node: Node, queried: int) -> PortsAndHostsForMatching:
+    def expected_ports_and_hosts(self, node: Node, queried: int) -> PortsAndHostsForMatching:
         """Return the ports and hosts expected in a node's URLs, which are used to match the node to a member.
 
         :param queried: the port on which the node is queried.
@@ -95,7 +95,7 @@ class MemberUrlGuesser:
         if not port and not all(one.port for one in endpoints):
             raise ValueError(f"the node's peer port cannot be derived from the ports of the members: {_SET_PEER_PORT}")
         urls = _build_sorted_urls(endpoints, HTTPS if is_encrypted else HTTP, port)
-        taken = self._first_url_taken_by_a_member(urls, self.members)
+        taken = self._find_url_in_use(urls, self.members)
         if taken and (given or self._new_member_client_port(node)):
             raise ValueError(
                 f"the node's peer URL would be {taken}, but a member already uses that host and port: {_SET_PEER_PORT}"
@@ -119,9 +119,7 @@ class MemberUrlGuesser:
             canonical_ip(host) and not canonical_ip(old.host)
         )
         others = [one for one in self.members if one.id != member.id]
-        return GuessedPeerUrls(
-            urls, bool(given or is_confirmed) and not self._first_url_taken_by_a_member(urls, others)
-        )
+        return GuessedPeerUrls(urls, bool(given or is_confirmed) and not self._find_url_in_use(urls, others))
 
     def startup_environment(
         self, member: Member, members: Sequence[Member], name: str, node: Optional[Node]
@@ -229,7 +227,7 @@ class MemberUrlGuesser:
 
     def _urls_point_to_node(self, node: Node, urls: Sequence[str]) -> bool:
         """Return True if one of the URLs has the node's name or address."""
-        own = self._host_aliases(node_host(node)) | {self._choose_url_host(node, _member_peer_urls)}
+        own = self._host_name_and_addresses(node_host(node)) | {self._choose_url_host(node, _member_peer_urls)}
         # A name that does not resolve here is a client host too, so it is not on a separate network.
         shared = {
             host
@@ -237,12 +235,14 @@ class MemberUrlGuesser:
             for host in _host_names_in_urls(one.clients)
             if not self.addresses.get(host)
         }
-        return any(own & self._host_aliases(host) or normalize_host(host) in shared for host in hosts_in_urls(urls))
+        return any(
+            own & self._host_name_and_addresses(host) or normalize_host(host) in shared for host in hosts_in_urls(urls)
+        )
 
-    def _host_aliases(self, host: str) -> set[str]:
+    def _host_name_and_addresses(self, host: str) -> set[str]:
         return {normalize_host(place) for place in (host, *self.addresses.get(host, ()))}
 
-    def _first_url_taken_by_a_member(self, urls: Iterable[str], members: Sequence[Member]) -> Optional[str]:
+    def _find_url_in_use(self, urls: Iterable[str], members: Sequence[Member]) -> Optional[str]:
         """Return the first URL whose host and port are already used by a member, or None."""
         used = hosts_and_ports_in_urls(url for member in members for url in (*member.peers, *member.clients))
         return next((url for url in urls if hosts_and_ports_in_urls([url]) & used), None)

@@ -13,30 +13,32 @@ from typing import Optional
 
 from ..._model.member_table import MemberEntry, MemberTable
 from ..._model.nodes import Node
-from ..._model.readiness import Readiness
+from ..._model.readiness import ReplicationState
 from .members import EtcdMembers
 from .replies import id_to_decimal
 
 
-def readiness_from_table(table: Optional[MemberTable]) -> Readiness:
+def build_maintenance_readiness(table: Optional[MemberTable]) -> ReplicationState:
     """Return the cluster's readiness for maintenance: the leader must transfer leadership before it stops.
 
     No transfer is required if no other voter is running.
     """
     return (
-        Readiness(active=frozenset({table.leader})) if table and table.leader and _next_leader(table) else Readiness()
+        ReplicationState(active=frozenset({table.leader}))
+        if table and table.leader and _choose_next_leader(table)
+        else ReplicationState()
     )
 
 
 async def hand_over_leadership(members: EtcdMembers, leader: Node, table: MemberTable) -> None:
     """Transfer the leadership to another voter. etcd replies once that voter is the leader."""
-    successor = _next_leader(table)
+    successor = _choose_next_leader(table)
     if successor:
         gateway = members.gateway_for_node(leader)
         await gateway.call("maintenance/transfer-leadership", members.seconds, targetID=id_to_decimal(successor.id))
 
 
-def _next_leader(table: MemberTable) -> Optional[MemberEntry]:
+def _choose_next_leader(table: MemberTable) -> Optional[MemberEntry]:
     """Return the voter that should become leader: the first running voter by name, other than the leader.
 
     A rolling restart also goes by name. The chosen voter has therefore usually been restarted already, and does not

@@ -17,7 +17,7 @@ from ..._model.nodes import Node
 from ..._model.options import Topology
 from ..common.member_lists import Member, hosts_in_urls, node_host, ports_in_urls
 from ..common.tls_config import load_tls
-from .connection import ClosedWithoutReply, ConnectionRefused, NoReplyError
+from .connection import ClosedWithoutReplyError, NoReplyError, PortRefusedError
 from .gateway import UNAVAILABLE, AccessSettings, EtcdRefusedError, Gateway
 from .layout import GrpcAndHttpPorts, node_host_name
 from .ports import CLIENT_PORT, node_client_port
@@ -96,15 +96,15 @@ class EtcdMembers:
         place = self.node_connection_id(node)
         self._hinted_ports.pop(place, None)
         try:
-            return await self._status_with_retry(self._get_or_create_gateway(place, place.port))
-        except ConnectionRefused:
+            return await self._read_status_with_retry(self._get_or_create_gateway(place, place.port))
+        except PortRefusedError:
             if not place.hint:
                 raise
             gateway = self._get_or_create_gateway(place, place.hint)
             with contextlib.suppress(UnreachableError):
                 # The port may belong to another program, which must not get the password.
                 if not self._access.username or await gateway.read_metrics(self.seconds):
-                    status = await self._status_with_retry(gateway)
+                    status = await self._read_status_with_retry(gateway)
                     self._hinted_ports[place] = place.hint
                     return status
             raise
@@ -117,7 +117,7 @@ class EtcdMembers:
             return None
         return parse_connected_peers(metrics) if metrics else None
 
-    async def separate_grpc_and_http_ports(self, node: Node, member: Member) -> Optional[GrpcAndHttpPorts]:
+    async def detect_separate_grpc_port(self, node: Node, member: Member) -> Optional[GrpcAndHttpPorts]:
         """Return a member's gRPC port and HTTP port, if its advertised client port serves only gRPC."""
         gateway, is_https = self.gateway_for_node(node), self.node_connection_id(node).is_https
         advertised = ports_in_urls(url for url in member.clients if url.startswith("https:") == is_https)
@@ -127,7 +127,7 @@ class EtcdMembers:
             ):
                 try:
                     await probe.read_metrics(self.seconds)
-                except ClosedWithoutReply:
+                except ClosedWithoutReplyError:
                     return GrpcAndHttpPorts(gateway.port, probe.port)
         return None
 
@@ -148,7 +148,7 @@ class EtcdMembers:
             self._gateways[place, port] = Gateway(place.host, port, access, place.names)
         return self._gateways[place, port]
 
-    async def _status_with_retry(self, gateway: Gateway) -> MemberStatus:
+    async def _read_status_with_retry(self, gateway: Gateway) -> MemberStatus:
         """Read a member's status, and retry while the member is unavailable, as it is during an election."""
         deadline = asyncio.get_running_loop().time() + self.seconds
         while True:

@@ -44,7 +44,7 @@ def annotate_table(
     members = snapshot.main.members
     notes = [
         _unsupported_version_message(snapshot),
-        *_unused_option_notes(snapshot, layout, nodes),
+        *_warn_about_stale_options(snapshot, layout, nodes),
         _no_space_warning(snapshot),
     ]
     return replace(
@@ -55,7 +55,7 @@ def annotate_table(
         ),
         blocker=_why_changes_are_blocked(table, snapshot),
         foreign_nodes={
-            name: _foreign_node_advice(report, snapshot.main, table.by_name.get(name))
+            name: _advice_for_non_member(report, snapshot.main, table.by_name.get(name))
             for name, report in snapshot.foreign_nodes.items()
         },
         unjoinable=dict(_nodes_without_peer_url([nodes[name] for name in sorted(table.missing)], layout)),
@@ -131,7 +131,7 @@ def _nodes_without_peer_url(missing: list[Node], layout: MemberUrlGuesser) -> It
             yield node.name, (Reason.PEER_URL, str(error))
 
 
-def _foreign_node_advice(report: MemberStatus, main: MemberStatus, entry: Optional[MemberEntry]) -> str:
+def _advice_for_non_member(report: MemberStatus, main: MemberStatus, entry: Optional[MemberEntry]) -> str:
     """Return advice for a desired node that responds but is not a member of the cluster.
 
     :param entry: the member that is registered at the node's address, if there is one.
@@ -168,7 +168,7 @@ def _unsupported_version_message(snapshot: Snapshot) -> str:
     return ""
 
 
-def _unused_option_notes(snapshot: Snapshot, layout: MemberUrlGuesser, nodes: Mapping[str, Node]) -> Iterator[str]:
+def _warn_about_stale_options(snapshot: Snapshot, layout: MemberUrlGuesser, nodes: Mapping[str, Node]) -> Iterator[str]:
     """Yield a note for each entry of the options ``lost`` and ``peer_addresses`` that is unused or dangerous."""
     unknown = sorted(snapshot.lost - snapshot.main.member_ids)
     if unknown:

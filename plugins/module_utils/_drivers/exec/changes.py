@@ -15,10 +15,10 @@ from ..._model.nodes import Node
 from ..._model.observation import View
 from ..._model.plan import PRUNE, Action
 from ..base import OutcomeCallback, report_action_outcomes
-from ..common.atomic import run_then_finish_even_if_interrupted
+from ..common.atomic import run_with_protected_final_step
 from ..common.polling import poll_until, poll_until_stable
 from .commands import CommandTemplate
-from .members import POLL_INTERVAL, ExecMembers
+from .members import POLL_INTERVAL, ExecClusterClient
 
 _CONNECT_TIMEOUT = 5.0
 """Seconds to wait for a member to list a node after the connect command."""
@@ -34,7 +34,7 @@ _UNRESPONSIVE_MESSAGE = "nothing was done: {} stopped responding"
 
 
 class ExecConnector:
-    def __init__(self, members: ExecMembers, connect: CommandTemplate) -> None:
+    def __init__(self, members: ExecClusterClient, connect: CommandTemplate) -> None:
         self._members = members
         self._connect = connect
 
@@ -59,7 +59,7 @@ class ExecConnector:
                 {**problems, **{action: _why_connect_failed(action, views) for action in unlinked}}, report
             )
 
-        await run_then_finish_even_if_interrupted(run_commands, verify_and_report)
+        await run_with_protected_final_step(run_commands, verify_and_report)
 
 
 def _why_connect_failed(action: Action, views: Mapping[str, View]) -> str:
@@ -81,7 +81,7 @@ class ExecPruner:
     :param only_dead: whether only dead nodes may be removed.
     """
 
-    def __init__(self, members: ExecMembers, disconnect: CommandTemplate, spreads: bool, only_dead: bool) -> None:
+    def __init__(self, members: ExecClusterClient, disconnect: CommandTemplate, spreads: bool, only_dead: bool) -> None:
         self._members = members
         self._disconnect = disconnect
         self._spreads = spreads
@@ -145,7 +145,7 @@ class ExecPruner:
             }
             report_action_outcomes(prune_problems, report)
 
-        await run_then_finish_even_if_interrupted(run_commands, verify_and_report)
+        await run_with_protected_final_step(run_commands, verify_and_report)
 
     async def _watch_removal(self, gone: frozenset[str], observers: set[str]) -> Mapping[str, View]:
         """Poll the members until the removed nodes stay out of all peer lists for a short time. Return the last lists.
@@ -164,7 +164,7 @@ class ExecPruner:
 
 
 async def _wait_until_peer_lists_reflect_actions(
-    members: ExecMembers, actions: Sequence[Action], seconds: float
+    members: ExecClusterClient, actions: Sequence[Action], seconds: float
 ) -> tuple[Sequence[Action], Mapping[str, View]]:
     """Poll the members until their peer lists show the effect of the actions, or the timeout expires.
 

@@ -71,7 +71,7 @@ def parse_template(option: str, value: Optional[Sequence[Any]], placeholders: Se
     """
     if not value:
         raise OptionError(option, "is required by driver 'exec': set it to a command, as a list of arguments")
-    words = tuple(_parse_word(f"{option}[{index}]", word, placeholders) for index, word in enumerate(value))
+    words = tuple(_parse_argument(f"{option}[{index}]", word, placeholders) for index, word in enumerate(value))
     program = "".join(literal for literal, _placeholder in words[0])
     if not program.strip() or any(placeholder is not None for _literal, placeholder in words[0]):
         raise OptionError(f"{option}[0]", f"{value[0]!r} is not the name or the path of a program")
@@ -85,7 +85,7 @@ def parse_template(option: str, value: Optional[Sequence[Any]], placeholders: Se
     return CommandTemplate(option, program, words)
 
 
-def _parse_word(option: str, word: Any, placeholders: Sequence[str]) -> TemplateWord:
+def _parse_argument(option: str, word: Any, placeholders: Sequence[str]) -> TemplateWord:
     if isinstance(word, dict) and len(word) == 1:
         ((key, mapped),) = word.items()
         if mapped is None:

@@ -9,21 +9,21 @@ from typing import Callable, Sequence
 
 from ..._model.nodes import Node
 from ..._model.observation import Observation
-from ..._model.options import CALLS, DriverOptions, Option, Topology, count_option, duration_option
+from ..._model.options import CALLS, DriverOptions, Option, Topology, duration_option, positive_int_option
 from ..._model.plan import PRUNE, Stage
 from ..._rules.links.pairwise import ConnectEveryPairRules
 from ..._rules.links.transitive import AutoConnectMeshRules
 from ..base import ConnectionPhase, Driver, OutcomeCallback
-from ..common.polling import observe_until_done_or_unchanging
+from ..common.polling import observe_until_settled
 from .changes import ExecConnector, ExecPruner
 from .commands import OBSERVER_AND_NODE, parse_template
-from .members import COMMAND, OUTPUT, POLL_INTERVAL, ExecMembers
+from .members import COMMAND, OUTPUT, POLL_INTERVAL, ExecClusterClient
 
 OPTIONS = DriverOptions(
     {
         "down_path": Option(),
         "format": Option(default="lines", choices=("lines", "json")),
-        "parallel": count_option(16),
+        "parallel": positive_int_option(16),
         "path": Option(),
         "reversible": Option("bool", False),
         "timeout": duration_option(10.0),
@@ -48,7 +48,7 @@ class ExecDriver(Driver):
     )
 
     def __init__(self, topology: Topology) -> None:
-        self._members = ExecMembers(topology)
+        self._members = ExecClusterClient(topology)
         connect, disconnect = (
             parse_template(option, getattr(topology, option), OBSERVER_AND_NODE) for option in ("connect", "disconnect")
         )
@@ -70,7 +70,7 @@ class ExecDriver(Driver):
 
         A command can fail transiently, and a single failure must not make a member count as unreachable.
         """
-        return await observe_until_done_or_unchanging(
+        return await observe_until_settled(
             lambda: self._members.observe(desired, in_scope, retry_unreachable=False),
             lambda seen: done(seen) and not self._members.has_member_become_unreachable(seen),
             POLL_INTERVAL,

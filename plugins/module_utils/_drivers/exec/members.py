@@ -33,7 +33,7 @@ POLL_INTERVAL = 0.25
 T = TypeVar("T")
 
 
-class ExecMembers:
+class ExecClusterClient:
     """Runs the user's commands for the exec driver, and reads each member's peers with the ``list_nodes`` command.
 
     If the first query of a member fails, the member is not queried again until the caller passes ``retry_unreachable``,
@@ -72,9 +72,7 @@ class ExecMembers:
         if no_member_lists_any_desired_node(listings, names) and not await self._is_listed_by_any_member(
             names, _listed_names(listings)[:limit]
         ):
-            self._unreachable.update(
-                (name, describe_list_without_discovered_names(found)) for name, found in listings.items()
-            )
+            self._unreachable.update((name, describe_name_mismatch(found)) for name, found in listings.items())
             self._answered.difference_update(listings)
             listings = {}
         listings = self._exclude_renamed_members(listings, names)
@@ -214,7 +212,7 @@ def no_member_lists_any_desired_node(listings: Mapping[str, ListedNames], desire
     return len(listed) > 1 and all(listed) and all(names.isdisjoint(desired) for names in listed)
 
 
-def describe_list_without_discovered_names(listing: ListedNames) -> Unreachable:
+def describe_name_mismatch(listing: ListedNames) -> Unreachable:
     """Build the error for a member whose peer list is ignored because no peer list has any name from discovery."""
     first = ", ".join(sorted(listing.names)[:3])
     return Unreachable(

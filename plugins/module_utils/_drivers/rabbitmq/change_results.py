@@ -64,7 +64,7 @@ def parse_change_failure(result: Any, node: str) -> Optional[Problem]:
         return Failed(f"the other replicas of {parse_queue_names(detail)[0]} have not caught up yet. {_RETRY}")
     if isinstance(what, str) and what in _COUNTED:
         return Failed(_COUNTED[what].format(detail))
-    atoms = _summarize_result_without_user_data(result)
+    atoms = _extract_result_atoms(result)
     log.debug("the script on %s returned: %s", node, " ".join(atoms))
     if any("timeout" in atom for atom in atoms):
         return Unknown(f"RabbitMQ timed out, and may still make the change. The log of {node} has the details")
@@ -73,7 +73,7 @@ def parse_change_failure(result: Any, node: str) -> Optional[Problem]:
 
 
 def is_already_forgotten(result: Any) -> bool:
-    return "not_a_cluster_node" in _summarize_result_without_user_data(result)
+    return "not_a_cluster_node" in _extract_result_atoms(result)
 
 
 def data_loss_failure(queues: Sequence[str]) -> Failed:
@@ -83,7 +83,7 @@ def data_loss_failure(queues: Sequence[str]) -> Failed:
     )
 
 
-def _summarize_result_without_user_data(result: Any) -> list[str]:
+def _extract_result_atoms(result: Any) -> list[str]:
     """Return the first few Erlang atoms in a script's result, for logging and for identifying the error.
 
     All other Erlang terms are left out, because they could contain user data.

@@ -68,7 +68,7 @@ class MembershipChanger:
     async def _add_node_to_cluster(self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster) -> Outcome:
         joins = node not in layout.statuses_of_confirmed_members
         if joins:
-            problem = await self._forget_other_members_that_lost_disks(node, member, layout)
+            problem = await self._forget_other_wiped_members(node, member, layout)
             problem = problem or await self._join_cluster(node, member, layout)
             if problem:
                 return problem
@@ -77,7 +77,7 @@ class MembershipChanger:
         await self._run_change_script(member.observer, ADD_REPLICAS, node, running, **inputs)
 
         async def has_replicas() -> bool:
-            status = await self._queries.replica_status(member, running, {node})
+            status = await self._queries.read_replica_status(member, running, {node})
             return not status.lacking and all(one.node != node for one in status.problems)
 
         if await poll_until(has_replicas, _REPLICAS):
@@ -88,7 +88,7 @@ class MembershipChanger:
         self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster
     ) -> Optional[Problem]:
         # RabbitMQ resets the node even if the member that it should join does not run.
-        if (await self._read_view(member.observer)).state != RUNNING:
+        if (await self._read_node_status(member.observer)).state != RUNNING:
             return Failed(f"RabbitMQ no longer runs on {member.observer}")
         # Also for a node that the members do not list: an interrupted run may have left its replicas behind.
         problem = await self._remove_replicas(node, member, layout)
@@ -116,7 +116,7 @@ class MembershipChanger:
         )
         return parse_change_failure(result, member.observer)
 
-    async def _forget_other_members_that_lost_disks(
+    async def _forget_other_wiped_members(
         self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster
     ) -> Optional[Problem]:
         """Remove all other members that lost their disks, because Mnesia would confuse the joining node with them."""
@@ -133,7 +133,7 @@ class MembershipChanger:
     async def _forget_wiped_member(
         self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster
     ) -> Optional[Problem]:
-        view = await self._read_view(node)
+        view = await self._read_node_status(node)
         if view.state != RUNNING or view.peers:
             return Failed("the node has stopped or joined a cluster since it was checked")
         if view.data:
@@ -176,7 +176,7 @@ class MembershipChanger:
         unaccepted = [queue for queue in lost if not self._may_lose(queue)]
         return data_loss_failure(unaccepted) if unaccepted else None
 
-    async def _read_view(self, node: str) -> RabbitNodeStatus:
+    async def _read_node_status(self, node: str) -> RabbitNodeStatus:
         return cast(RabbitNodeStatus, await self._members.try_read_peer_list(Node(node)))
 
     async def _run_change_script(self, on: str, script: str, node: str, members: frozenset[str], **inputs: Any) -> Any:

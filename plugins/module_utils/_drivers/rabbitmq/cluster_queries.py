@@ -17,7 +17,7 @@ from .replies import (
     Definition,
     RabbitNodeStatus,
     ReplicaStatus,
-    add_reachable_peers_to_status,
+    merge_quorum_check_result,
     parse_definitions,
     parse_queue_names,
     parse_replica_status,
@@ -45,7 +45,7 @@ class ClusterQueries:
         seconds = self._config["timeout"]
         inputs = {"nodes": running, "store": Atom(member.store), "timeout": seconds_to_milliseconds(seconds)}
         call = build_script_call(PROVE_QUORUM, "the quorum check", **inputs)
-        return add_reachable_peers_to_status(member, await self._call_member(member, call, seconds))
+        return merge_quorum_check_result(member, await self._call_member(member, call, seconds))
 
     async def read_definitions(self, member: RabbitNodeStatus) -> frozenset[Definition]:
         call = build_script_call(CLUSTER_DEFINITIONS, "the query for definitions")
@@ -67,7 +67,7 @@ class ClusterQueries:
         )
         return parse_queue_names(await self._call_member(member, call, LISTING_TIME))
 
-    async def replica_status(
+    async def read_replica_status(
         self, member: RabbitNodeStatus, running: AbstractSet[str], nodes: AbstractSet[str]
     ) -> ReplicaStatus:
         """Return which of ``nodes`` lack queue replicas, and which existing replicas cannot vote."""

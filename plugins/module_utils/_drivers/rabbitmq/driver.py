@@ -18,7 +18,7 @@ from ..._model.nodes import Node
 from ..._model.observation import Observation, Unreachable
 from ..._model.options import DriverOptions, Option, Topology
 from ..._model.outcomes import Failed, Outcome, Unknown
-from ..._model.readiness import Readiness
+from ..._model.readiness import ReplicationState
 from ..._rules.tables.holds_data import VotingWithReplicatedDataRules
 from ..base import NOT_QUERIED, max_undesired_members_to_query
 from ..common.beam.driver import BEAM_OPTIONS, check_transport_fits_strategy, warn_of_overridden_ports
@@ -33,7 +33,7 @@ from .maintenance import drain_node, read_readiness, revive_node
 from .observe import ClusterObserver
 from .replies import RUNNING, RabbitNodeStatus
 from .script_parts import describe_script_failure
-from .view import RabbitQuery
+from .view import RabbitStatusQuery
 
 OPTIONS = DriverOptions(
     {**BEAM_OPTIONS, "grow": Option("bool", default=False)},
@@ -66,14 +66,14 @@ class RabbitDriver(TableDriver[RabbitReport]):
             replicated="queues",
         )
         super().__init__(rules, config["timeout"])
-        self._beam = BeamMembers(config, ConnectionOpener(topology), partial(RabbitQuery, config["timeout"]))
+        self._beam = BeamMembers(config, ConnectionOpener(topology), partial(RabbitStatusQuery, config["timeout"]))
         self.phases = self._beam.phases
         queries = ClusterQueries(self._beam, config)
         self._observer = ClusterObserver(queries, topology, self.phases)
         self._changes = MembershipChanger(self._beam, queries, config["grow"], rules.accepts_data_loss)
 
     async def read_member(self, node: Node) -> RabbitReport:
-        view = cast(RabbitNodeStatus, await self._beam.read_peer_list_or_disconnect(node))
+        view = cast(RabbitNodeStatus, await self._beam.read_peer_list_closing_on_error(node))
         members = sorted(view.members) if view.state == RUNNING else ()
         return RabbitReport(node.name, tuple(Member(name, name) for name in members), view=view)
 
@@ -109,7 +109,7 @@ class RabbitDriver(TableDriver[RabbitReport]):
         self._beam.clear_cache()
         return await super().observe(desired, in_scope)
 
-    async def read_readiness(self, observation: Observation) -> Readiness:
+    async def read_readiness(self, observation: Observation) -> ReplicationState:
         return await read_readiness(self._beam, observation)
 
     async def hand_over(self, member: str) -> None:
@@ -134,9 +134,7 @@ class RabbitDriver(TableDriver[RabbitReport]):
         undesired: list[str] = []
 
         async def read_nodes(nodes: Sequence[Node]) -> None:
-            await self._beam.build_query_and_look_up_ports(
-                [node for node in nodes if not self.has_timed_out(node)], names
-            )
+            await self._beam.prepare_peer_list_queries([node for node in nodes if not self.has_timed_out(node)], names)
             await asyncio.gather(*map(read_node_and_peers, nodes))
 
         async def read_node_and_peers(node: Node) -> None:

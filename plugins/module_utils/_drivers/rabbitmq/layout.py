@@ -43,7 +43,7 @@ class NodesGroupedByCluster:
         return {name: view for name, view in sorted(self.responding.items()) if name not in self.forgotten_nodes}
 
     @cached_property
-    def status_of_main_cluster_representative(self) -> RabbitNodeStatus:
+    def reference_node_status(self) -> RabbitNodeStatus:
         """The status of the reference node, whose member list defines the managed (main) cluster.
 
         If all nodes are standalone, the others will join this node and lose their contents. A node with data is
@@ -55,12 +55,12 @@ class NodesGroupedByCluster:
         )
 
     @cached_property
-    def statuses_of_self_declared_members(self) -> Views:
+    def nodes_claiming_membership(self) -> Views:
         """The status and member list of each node that considers itself a member of the managed cluster.
 
         In a healthy cluster all these lists are equal.
         """
-        main = self.status_of_main_cluster_representative
+        main = self.reference_node_status
         return {
             name: view
             for name, view in self.statuses_of_responding_nodes.items()
@@ -73,10 +73,10 @@ class NodesGroupedByCluster:
 
         Membership is confirmed if the node and the cluster's reference node list each other as members.
         """
-        main = self.status_of_main_cluster_representative
+        main = self.reference_node_status
         return {
             name: view
-            for name, view in self.statuses_of_self_declared_members.items()
+            for name, view in self.nodes_claiming_membership.items()
             if name in main.members and main.observer in view.members
         }
 
@@ -95,7 +95,7 @@ class NodesGroupedByCluster:
         return {
             name: view
             for name, view in self.statuses_of_responding_nodes.items()
-            if name not in self.statuses_of_self_declared_members
+            if name not in self.nodes_claiming_membership
         }
 
     @cached_property
@@ -104,11 +104,11 @@ class NodesGroupedByCluster:
         return frozenset(
             name
             for name, view in self.statuses_of_non_members.items()
-            if name in self.status_of_main_cluster_representative.peers and not view.peers
+            if name in self.reference_node_status.peers and not view.peers
         )
 
     @cached_property
-    def status_of_node_in_rival_cluster(self) -> Optional[RabbitNodeStatus]:
+    def competing_cluster_node(self) -> Optional[RabbitNodeStatus]:
         """The status of a node in a second cluster that could equally be the one to keep, or None.
 
         The driver cannot choose between two clusters if they have the same size and either both or neither hold data. A
@@ -117,7 +117,7 @@ class NodesGroupedByCluster:
         equal = (
             view
             for view in self.statuses_of_non_members.values()
-            if _main_cluster_rank(view) == _main_cluster_rank(self.status_of_main_cluster_representative)
+            if _main_cluster_rank(view) == _main_cluster_rank(self.reference_node_status)
         )
         return next(
             (view for view in equal if view.peers or view.data or self.definitions_missing_from_cluster(view)), None
@@ -125,9 +125,7 @@ class NodesGroupedByCluster:
 
     def definitions_missing_from_cluster(self, lone: RabbitNodeStatus) -> frozenset[Definition]:
         """Return a standalone node's definitions, such as users, that are missing or different in the cluster."""
-        return (lone.definitions or frozenset()) - (
-            self.status_of_main_cluster_representative.definitions or frozenset()
-        )
+        return (lone.definitions or frozenset()) - (self.reference_node_status.definitions or frozenset())
 
 
 def is_same_cluster(one: RabbitNodeStatus, other: RabbitNodeStatus) -> bool:
@@ -146,20 +144,20 @@ def is_same_cluster(one: RabbitNodeStatus, other: RabbitNodeStatus) -> bool:
     return bool(one.peers and other.peers)
 
 
-def peers_that_list_each_other(view: RabbitNodeStatus, views: Views) -> frozenset[str]:
+def mutually_listed_peers(view: RabbitNodeStatus, views: Views) -> frozenset[str]:
     """Return those peers of a node that respond, are in the same cluster, and list the node in return."""
     peers = (views[name] for name in view.peers & views.keys())
     return frozenset(peer.observer for peer in peers if view.observer in peer.peers and is_same_cluster(view, peer))
 
 
-def is_majority(view: RabbitNodeStatus, peers: frozenset[str]) -> bool:
+def forms_majority_with_peers(view: RabbitNodeStatus, peers: frozenset[str]) -> bool:
     """Return True if a node and ``peers`` together form a majority of the members that the node lists."""
     return 2 * (len(peers) + 1) > len(view.members)
 
 
 def has_quorum(view: RabbitNodeStatus) -> bool:
     """Return True if the node's quorum check reached a majority of the members and, with Khepri, the leader."""
-    return view.has_leader and is_majority(view, view.reached or frozenset())
+    return view.has_leader and forms_majority_with_peers(view, view.reached or frozenset())
 
 
 def is_cut_off_from_majority(view: RabbitNodeStatus) -> bool:

@@ -11,7 +11,7 @@ from ..._erldist.errors import BadRpc
 from ..._erldist.terms import Atom, parse_node_names
 from ..._model.errors import ClusterError, UnreachableError
 from ..._model.observation import Observation
-from ..._model.readiness import Readiness, ReplicaGroup
+from ..._model.readiness import ReplicaGroup, ReplicationState
 from ..common.beam.members import BeamMembers
 from .generated_scripts import CURRENT_REPLICAS, DRAIN, REVIVE
 from .replies import RabbitNodeStatus
@@ -24,12 +24,12 @@ _CHANGE_TIMEOUT = 120.0
 _SERVICES = {"coordinator": "the stream coordinator", "metadata": "the metadata store"}
 
 
-async def read_readiness(members: BeamMembers, observation: Observation) -> Readiness:
+async def read_readiness(members: BeamMembers, observation: Observation) -> ReplicationState:
     """Query one running member to find out which queue replicas in the cluster have caught up."""
     table = observation.member_table
     running = table.running_member_names.intersection(observation.views) if table else frozenset()
     if not running:
-        return Readiness()
+        return ReplicationState()
     views = cast(Mapping[str, RabbitNodeStatus], observation.views)
     marked = frozenset(name for name in running if views[name].drained)
     member = min(running - marked or running)
@@ -43,8 +43,8 @@ async def read_readiness(members: BeamMembers, observation: Observation) -> Read
         groups, suspended = _parse_readiness(await members.call_member(member, call, _QUERY_TIMEOUT))
     except (UnreachableError, BadRpc) as error:
         cause = describe_script_failure(error) if isinstance(error, BadRpc) else error.reason
-        return Readiness((), running - marked, marked, f"the replicas could not be checked on {member}: {cause}")
-    return Readiness(groups, running - marked - suspended, marked | suspended)
+        return ReplicationState((), running - marked, marked, f"the replicas could not be checked on {member}: {cause}")
+    return ReplicationState(groups, running - marked - suspended, marked | suspended)
 
 
 async def drain_node(members: BeamMembers, node: str) -> None:

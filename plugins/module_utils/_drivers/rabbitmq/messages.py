@@ -67,7 +67,7 @@ def why_rabbitmq_is_not_running(view: RabbitNodeStatus) -> str:
     )
 
 
-def describe_loss_on_join(
+def describe_data_lost_by_joining(
     data: Collection[str], unshared: Collection[Definition], cluster: Iterable[Definition]
 ) -> str:
     """Explain which data or definitions a standalone node would lose by joining the cluster."""
@@ -100,7 +100,7 @@ def describe_other_cluster(view: RabbitNodeStatus, main: RabbitNodeStatus, is_em
     return f'{start}. See "Two clusters" in {GUIDE}'
 
 
-def describe_tied_clusters(main: RabbitNodeStatus, rival: RabbitNodeStatus) -> str:
+def describe_equal_sized_clusters(main: RabbitNodeStatus, rival: RabbitNodeStatus) -> str:
     return (
         f"{main.observer} and {rival.observer} are in separate clusters of the same size, and each would lose data or "
         f'definitions by joining the other. See "Two clusters" in {GUIDE}'

@@ -20,7 +20,7 @@ from ..._model.options import Topology
 from ..base import ConnectionPhase
 from . import messages
 from .cluster_queries import HOST_TIMEOUT, ClusterQueries
-from .layout import NodesGroupedByCluster, Views, has_quorum, is_majority, peers_that_list_each_other
+from .layout import NodesGroupedByCluster, Views, forms_majority_with_peers, has_quorum, mutually_listed_peers
 from .replies import RUNNING, Definition, RabbitNodeStatus, ReplicaStatus
 from .table_builder import DepartingMember, build_member_table, find_change_blocker
 
@@ -64,21 +64,17 @@ class ClusterObserver:
         if not running:
             self.layout = None
             return Observation({}, unreachable)
-        proved = await asyncio.gather(
-            *(self._check_quorum_by_calling_peers(view, running) for view in running.values())
-        )
+        proved = await asyncio.gather(*(self._check_member_quorum(view, running) for view in running.values()))
         self.layout = layout = await self._add_cluster_definitions(NodesGroupedByCluster(dict(zip(running, proved))))
         forgotten = layout.forgotten_nodes.union(
-            name
-            for name, view in inactive.items()
-            if _has_stale_member_list(view, layout.status_of_main_cluster_representative)
+            name for name, view in inactive.items() if _has_stale_member_list(view, layout.reference_node_status)
         )
         unreachable.update(dict.fromkeys(forgotten, Unreachable(messages.FORGOTTEN)))
 
         # A member that was not read, such as one outside policy.scope, may still run replicas.
-        unread = layout.status_of_main_cluster_representative.members - views.keys() - failures.keys()
-        hosts = unread | _nodes_reached_by_main_cluster(layout)
-        leaving = sorted((layout.status_of_main_cluster_representative.members - desired) | layout.wiped_members)
+        unread = layout.reference_node_status.members - views.keys() - failures.keys()
+        hosts = unread | _members_reachable_from_reference_node(layout)
+        leaving = sorted((layout.reference_node_status.members - desired) | layout.wiped_members)
         departing = asyncio.gather(
             *(self._assess_departing_member(name, layout, hosts, unreachable) for name in leaving)
         )
@@ -86,10 +82,10 @@ class ClusterObserver:
         table = build_member_table(layout, desired, dict(zip(leaving, found)), replicas, forgotten)
         return Observation(_mark_non_members_down(layout), unreachable, table)
 
-    async def _check_quorum_by_calling_peers(self, view: RabbitNodeStatus, views: Views) -> RabbitNodeStatus:
+    async def _check_member_quorum(self, view: RabbitNodeStatus, views: Views) -> RabbitNodeStatus:
         """Check a member's quorum by making it call its peers, unless too few peers respond to the driver."""
-        peers = peers_that_list_each_other(view, views)
-        if not peers or not is_majority(view, peers):
+        peers = mutually_listed_peers(view, views)
+        if not peers or not forms_majority_with_peers(view, peers):
             return view
         try:
             return await self._queries.probe_reachable_peers(view, peers)
@@ -126,14 +122,11 @@ class ClusterObserver:
 
         The query is skipped for a standalone node whose queues are all idle, because no other node has replicas.
         """
-        if (
-            not layout.status_of_main_cluster_representative.peers
-            and not layout.status_of_main_cluster_representative.data
-        ):
+        if not layout.reference_node_status.peers and not layout.reference_node_status.data:
             return ReplicaStatus()
         try:
-            return await self._queries.replica_status(
-                layout.status_of_main_cluster_representative, hosts, desired & layout.running_member_names
+            return await self._queries.read_replica_status(
+                layout.reference_node_status, hosts, desired & layout.running_member_names
             )
         except UnreachableError as error:
             return ReplicaStatus(error=error.reason)
@@ -180,7 +173,7 @@ class ClusterObserver:
                 f"{_WITNESSES} members must probe the node's host, and only {len(witnesses)} is running"
             )
         for witness in witnesses[:_WITNESSES]:
-            if not await self._does_member_confirm_node_is_gone(witness, name):
+            if not await self._peer_confirms_node_down(witness, name):
                 return _UNCONFIRMED.format(f"{witness.observer} probed the node's host and got no clear response")
         return ""
 
@@ -196,7 +189,7 @@ class ClusterObserver:
             return False
         return not self._port or await _is_host_up(name.partition("@")[2], self._epmd_port)
 
-    async def _does_member_confirm_node_is_gone(self, witness: RabbitNodeStatus, name: str) -> bool:
+    async def _peer_confirms_node_down(self, witness: RabbitNodeStatus, name: str) -> bool:
         try:
             return await self._queries.is_node_gone(witness, name)
         except UnreachableError:
@@ -212,8 +205,8 @@ def _has_stale_member_list(inactive: RabbitNodeStatus, main: RabbitNodeStatus) -
     return bool(was_forgotten and inactive.state in ("stopped", "booting") and inactive.peers & main.members)
 
 
-def _nodes_reached_by_main_cluster(layout: NodesGroupedByCluster) -> frozenset[str]:
-    main = layout.status_of_main_cluster_representative
+def _members_reachable_from_reference_node(layout: NodesGroupedByCluster) -> frozenset[str]:
+    main = layout.reference_node_status
     return layout.running_member_names if main.reached is None else main.reached | {main.observer}
 
 
@@ -224,7 +217,7 @@ def _mark_non_members_down(layout: NodesGroupedByCluster) -> Views:
     """
     return {
         name: replace(view, down=view.down | view.peers.intersection(layout.statuses_of_non_members))
-        if name in layout.statuses_of_self_declared_members
+        if name in layout.nodes_claiming_membership
         else view
         for name, view in layout.statuses_of_responding_nodes.items()
     }

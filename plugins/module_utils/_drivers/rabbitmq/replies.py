@@ -13,7 +13,7 @@ from typing import Any, Mapping, NamedTuple, Optional
 
 from ..._erldist.terms import parse_node_names
 from ..._model.errors import UnreachableError
-from ..._model.member_table import TableReport
+from ..._model.member_table import EmbeddedDatabaseReport
 from ..._model.observation import View
 from ..common.beam.table_systems import RABBITMQ
 
@@ -120,7 +120,7 @@ def parse_node_status(observer: str, answer: Any) -> RabbitNodeStatus:
         observer=observer,
         peers=peers,
         down=peers - parse_node_names(running, "the query for running members"),
-        table=TableReport(RABBITMQ, partitions),
+        table=EmbeddedDatabaseReport(RABBITMQ, partitions),
         version=_parse_text(version),
         store=str(store),
         cluster_id=_parse_text(cluster_id),
@@ -129,7 +129,7 @@ def parse_node_status(observer: str, answer: Any) -> RabbitNodeStatus:
     )
 
 
-def add_standalone_node_data_to_status(view: RabbitNodeStatus, answer: Any) -> RabbitNodeStatus:
+def merge_standalone_node_data(view: RabbitNodeStatus, answer: Any) -> RabbitNodeStatus:
     """Add a standalone node's data and definitions, as returned by ``lone_node_contents.erl``, to its status."""
     if answer == "joined":
         raise UnreachableError("the node joined a cluster while it was being queried")
@@ -141,7 +141,7 @@ def add_standalone_node_data_to_status(view: RabbitNodeStatus, answer: Any) -> R
     return replace(view, data=data, definitions=parse_definitions(answer[1]), fingerprints=tuple(answer[2]))
 
 
-def add_reachable_peers_to_status(view: RabbitNodeStatus, answer: Any) -> RabbitNodeStatus:
+def merge_quorum_check_result(view: RabbitNodeStatus, answer: Any) -> RabbitNodeStatus:
     """Add the result of the quorum check ``prove_quorum.erl`` to a member's status."""
     if not _is_tuple(answer, 2):
         raise UnreachableError("the node's reply to the quorum check is malformed")

@@ -51,7 +51,7 @@ def build_member_table(
 
     :param forgotten: the nodes, running or stopped, that the cluster has removed but that still list its members.
     """
-    main, inside = layout.status_of_main_cluster_representative, layout.statuses_of_confirmed_members
+    main, inside = layout.reference_node_status, layout.statuses_of_confirmed_members
     blocker = find_change_blocker(layout)
     unjoinable = {
         **dict.fromkeys(forgotten, (Reason.OTHER_CLUSTER, messages.REJOIN_FORGOTTEN)),
@@ -69,9 +69,9 @@ def build_member_table(
         joinable=joinable,
         unjoinable=unjoinable,
         faults=tuple(_describe_queue_faults(replicas, main, joinable & desired)),
-        note="; ".join(_describe_minor_faults(inside.values())),
+        note="; ".join(_describe_cluster_warnings(inside.values())),
         cluster_id=layout.cluster_id,
-        established=bool(main.peers or main.data) and not layout.status_of_node_in_rival_cluster,
+        established=bool(main.peers or main.data) and not layout.competing_cluster_node,
         details={
             name: MemberDetails(version=view.version, holds=replicas.held.get(name)) for name, view in inside.items()
         },
@@ -80,7 +80,7 @@ def build_member_table(
 
 def find_change_blocker(layout: NodesGroupedByCluster) -> ChangeBlocker:
     """Return the first reason why the member list may be wrong or must not be changed."""
-    main, inside = layout.status_of_main_cluster_representative, layout.statuses_of_confirmed_members.values()
+    main, inside = layout.reference_node_status, layout.statuses_of_confirmed_members.values()
     for view in inside:
         if view.table and view.table.partitions:
             return ChangeBlocker(
@@ -96,7 +96,7 @@ def find_change_blocker(layout: NodesGroupedByCluster) -> ChangeBlocker:
             "no member can confirm that it has a quorum: "
             f"{next(_describe_network_faults(layout), 'the member lists differ')}"
         )
-    for view in layout.statuses_of_self_declared_members.values():
+    for view in layout.nodes_claiming_membership.values():
         if view.members != main.members:
             return ChangeBlocker(str(messages.describe_disagreement(view, main)))
         if view.store != main.store:
@@ -128,7 +128,7 @@ def _describe_network_faults(layout: NodesGroupedByCluster) -> Iterator[str]:
 def _disagreeing_nodes(layout: NodesGroupedByCluster) -> dict[str, str]:
     """Return the members that disagree with another member about which nodes are members or which are running."""
     found: dict[str, str] = {}
-    for one, other in combinations(layout.statuses_of_self_declared_members.values(), 2):
+    for one, other in combinations(layout.nodes_claiming_membership.values(), 2):
         text = messages.describe_disagreement(one, other)
         if text:
             found.setdefault(one.observer, text)
@@ -146,14 +146,12 @@ def _unjoinable_nodes(
             layout.statuses_of_non_members, f"no node joins while {next(iter(disagreements.values()))}"
         )
         return {name: (Reason.PARTITIONED, text) for name, text in {**waiting, **disagreements}.items()}
-    if layout.status_of_node_in_rival_cluster:
+    if layout.competing_cluster_node:
         return dict.fromkeys(
             layout.statuses_of_responding_nodes,
             (
                 Reason.SPLIT,
-                messages.describe_tied_clusters(
-                    layout.status_of_main_cluster_representative, layout.status_of_node_in_rival_cluster
-                ),
+                messages.describe_equal_sized_clusters(layout.reference_node_status, layout.competing_cluster_node),
             ),
         )
     refusals = {
@@ -166,7 +164,7 @@ def _unjoinable_nodes(
 def _why_node_cannot_join(
     view: RabbitNodeStatus, layout: NodesGroupedByCluster, departing: Optional[DepartingMember]
 ) -> Optional[tuple[Reason, str]]:
-    main = layout.status_of_main_cluster_representative
+    main = layout.reference_node_status
     if view.peers:
         return Reason.SPLIT, messages.describe_other_cluster(
             view, main, is_empty=may_hold_queue_data(main) and not may_hold_queue_data(view)
@@ -177,7 +175,7 @@ def _why_node_cannot_join(
             f"node's definitions cannot be compared with them. {_IF_SLOW}"
         )
     if view.data or layout.definitions_missing_from_cluster(view):
-        return Reason.DATA, messages.describe_loss_on_join(
+        return Reason.DATA, messages.describe_data_lost_by_joining(
             view.data, layout.definitions_missing_from_cluster(view), main.definitions or ()
         )
     if departing and departing.sole_replicas is None:
@@ -222,7 +220,7 @@ def _describe_queue_faults(replicas: ReplicaStatus, main: RabbitNodeStatus, join
     yield from messages.describe_replica_faults(problems, main.version)
 
 
-def _describe_minor_faults(views: Collection[RabbitNodeStatus]) -> Iterator[str]:
+def _describe_cluster_warnings(views: Collection[RabbitNodeStatus]) -> Iterator[str]:
     """Yield a message for resource alarms, for mixed RabbitMQ versions, and for members in maintenance mode."""
     alarms = sorted(frozenset().union(*(view.alarms for view in views)))
     if alarms:

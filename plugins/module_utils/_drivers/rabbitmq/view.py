@@ -12,14 +12,14 @@ from ..._erldist.connection import NodeConnection
 from ..._erldist.terms import Atom
 from ..common.beam.query import PeerListQuery
 from .generated_scripts import LONE_NODE_CONTENTS, NODE_STATUS
-from .replies import RUNNING, RabbitNodeStatus, add_standalone_node_data_to_status, parse_node_status
+from .replies import RUNNING, RabbitNodeStatus, merge_standalone_node_data, parse_node_status
 from .script_parts import LISTING_TIME, build_script_call, unwrap_query_result
 
 _PARTITIONS = 2000
 """Milliseconds for RabbitMQ's node monitor to report partitions."""
 
 
-class RabbitQuery(PeerListQuery):
+class RabbitStatusQuery(PeerListQuery):
     """The query that reads a RabbitMQ node's status and, for a standalone node, its data and definitions.
 
     :param timeout: the driver's timeout in seconds.
@@ -39,4 +39,4 @@ class RabbitQuery(PeerListQuery):
             LONE_NODE_CONTENTS, "the query for the node's data and definitions", store=Atom(view.store)
         )
         (contents,) = await connection.call_all([call], self._timeout + LISTING_TIME)
-        return add_standalone_node_data_to_status(view, unwrap_query_result(contents))
+        return merge_standalone_node_data(view, unwrap_query_result(contents))

@@ -27,12 +27,12 @@ from ..._rules.tables.placement import (
     next_draining_move,
     next_rebalancing_move,
 )
-from ..._rules.tables.sharded import ShardedRules, empty_primaries, get_shard_map, primaries_that_may_take_over_slots
+from ..._rules.tables.sharded import ShardedRules, eligible_slot_receivers, empty_primaries, get_shard_map
 from ..common.polling import poll_until
 from .connection import BUS_OFFSET, Command, CommandRefusedError, NodeConnection
 from .migration import AtomicMigration, KeyMigration, MigrationEndpoint
 from .nodes import RedisNodes
-from .replies import NodeReport, has_migrateslots
+from .replies import NodeReport, supports_migrateslots
 from .table_builder import find_unlinked_member_pairs
 
 GOSSIP = 30.0
@@ -144,7 +144,7 @@ class ClusterChanger:
         source, target, slots = migration
         primaries = [name for name in self._running if name != source and not self._shards.members[name].primary]
         if target not in primaries:
-            holders = [name for name in primaries if await self._holds_migrating_slots(name, migration)]
+            holders = [name for name in primaries if await self._has_keys_or_slots_of_migration(name, migration)]
             if len(holders) > 1:
                 return Failed(
                     f"{' and '.join(holders)} each hold keys in {describe_slots(slots)}, so the migration cannot "
@@ -156,11 +156,9 @@ class ClusterChanger:
                     "of some keys. Start that node, or accept the loss by listing "
                     f"slots:{' and slots:'.join(format_slot_ranges(slots))} in policy.accept_loss"
                 )
-            target = min(
-                holders or primaries, key=lambda name: name not in primaries_that_may_take_over_slots(self._table)
-            )
+            target = min(holders or primaries, key=lambda name: name not in eligible_slot_receivers(self._table))
         await KeyMigration(
-            self._migration_endpoint(source), self._migration_endpoint(target), self._nodes.access
+            self._build_migration_endpoint(source), self._build_migration_endpoint(target), self._nodes.access
         ).move_batch(slots, is_resumed=True)
         return Done()
 
@@ -174,11 +172,11 @@ class ClusterChanger:
             if name not in self._running:
                 return await self._reassign_dead_primary_slots(name)
             return await self._migrate_slots(
-                next_draining_move(self._shards, name, primaries_that_may_take_over_slots(self._table))
+                next_draining_move(self._shards, name, eligible_slot_receivers(self._table))
             )
         orphans = [one for one in self._shards.replicas_of_primary(name) if one in self._running]
         owners = (
-            primaries_that_may_take_over_slots(self._table)
+            eligible_slot_receivers(self._table)
             or self._shards.slot_counts_by_primary.keys() & self._table.running_member_names
         )
         replicas = {owner: self._shards.replicas_of_primary(owner) for owner in owners}
@@ -193,10 +191,10 @@ class ClusterChanger:
     def _connection_to_member(self, name: str) -> NodeConnection:
         return self._nodes.connection_to_node(self._places[name])
 
-    def _migration_endpoint(self, name: str) -> MigrationEndpoint:
+    def _build_migration_endpoint(self, name: str) -> MigrationEndpoint:
         return MigrationEndpoint(self._reports[name].id, self._connection_to_member(name))
 
-    async def _holds_migrating_slots(self, name: str, migration: Migration) -> bool:
+    async def _has_keys_or_slots_of_migration(self, name: str, migration: Migration) -> bool:
         """Return True if a primary owns one of the migration's slots, or has keys in one of them.
 
         Redis 8.4 and newer hide the keys of a slot that the node neither owns nor imports, so the slots are set to
@@ -228,11 +226,11 @@ class ClusterChanger:
         return was_drain or is_back or all(is_data_loss_accepted(name, self._rules.accept_loss) for name in names)
 
     async def _migrate_slots(self, move: SlotMove) -> Outcome:
-        source, target = self._migration_endpoint(move.source), self._migration_endpoint(move.target)
-        if all(has_migrateslots(self._reports[name].info) for name in self._running):
+        source, target = self._build_migration_endpoint(move.source), self._build_migration_endpoint(move.target)
+        if all(supports_migrateslots(self._reports[name].info) for name in self._running):
             self._jobs.append(AtomicMigration(source, target, move.slots, f"from {move.source} to {move.target}"))
             return await wait_for_atomic_migration(self._jobs)
-        if self._reports[move.source].has_other_databases:
+        if self._reports[move.source].has_keys_outside_db0:
             return Failed(
                 f"{move.source} has keys outside database 0. Those keys can be moved once all members run Valkey 9"
             )
@@ -240,7 +238,7 @@ class ClusterChanger:
         if not source.connection.is_open:
             await self._reread_member(move.source)
         left = self._shards.slot_counts_by_primary[move.source] - moved
-        return _partial_progress_outcome(
+        return _unfinished_step_outcome(
             f"{moved} slots moved from {move.source} to {move.target}, {left} left on {move.source}"
         )
 
@@ -250,7 +248,7 @@ class ClusterChanger:
         Each receiving primary raises its configuration epoch, which makes the other members accept it as the new owner.
         """
         slots, number = self._shards.members[name].slots, self._table.by_name[name].id
-        receivers = empty_primaries(self._table)[:1] or sorted(primaries_that_may_take_over_slots(self._table))
+        receivers = empty_primaries(self._table)[:1] or sorted(eligible_slot_receivers(self._table))
         if not receivers:
             return Failed(
                 "no discovered primary is running to take over the dead primary's slots. Add an empty node to the "
@@ -263,12 +261,12 @@ class ClusterChanger:
             claim: list[Command] = [("CLUSTER", "ADDSLOTSRANGE", *_slot_range_bounds(share)), ("CLUSTER", "BUMPEPOCH")]
             await self._connection_to_member(receiver).run_status_commands([*release, *claim])
 
-        def are_slots_released(reports: Reports) -> bool:
+        def has_dead_primary_lost_slots(reports: Reports) -> bool:
             return not any(number in one.lines and one.lines[number].slots for one in reports.values())
 
-        if not await self._poll_nodes_until(self._running, are_slots_released):
+        if not await self._poll_nodes_until(self._running, has_dead_primary_lost_slots):
             return Unknown(f"some members still list the dead primary as the owner of {describe_slots(slots)}")
-        return _partial_progress_outcome(
+        return _unfinished_step_outcome(
             f"{slot_count(slots)} slots assigned to {', '.join(receivers)}. The keys in these slots were lost with the "
             "dead primary"
         )
@@ -367,12 +365,12 @@ async def wait_for_atomic_migration(jobs: list[AtomicMigration]) -> Outcome:
     """
     job = jobs.pop()
     if await job.start_and_wait(_PART):
-        return _partial_progress_outcome(f"{job} moved")
+        return _unfinished_step_outcome(f"{job} moved")
     jobs.append(job)
-    return _partial_progress_outcome(f"{job} are being copied")
+    return _unfinished_step_outcome(f"{job} are being copied")
 
 
-def _partial_progress_outcome(progress: str) -> Pending:
+def _unfinished_step_outcome(progress: str) -> Pending:
     return Pending("the step is not finished, and the next run resumes it", progress, is_partial=True)
 
 

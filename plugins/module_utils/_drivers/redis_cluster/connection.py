@@ -183,11 +183,11 @@ class NodeConnection:
                 self.close()
                 if not isinstance(error, Exception):
                     raise
-                raise self._no_reply_error(error, seconds) from None
+                raise self._build_no_reply_error(error, seconds) from None
         self._has_answered = True
         for command, reply in zip(commands, replies):
             if isinstance(reply, _ErrorReply):
-                raise self._refusal_error(command, reply.text)
+                raise self._build_command_error(command, reply.text)
         return replies
 
     def close(self) -> None:
@@ -212,7 +212,7 @@ class NodeConnection:
             advice = (
                 "Check that the port is the node's tls-port. If the node does not use TLS, remove driver_config.tls"
             )
-            raise NotConnectedError(f"the TLS handshake with {self} {what}. {advice}{self._bus_port_advice}") from None
+            raise NotConnectedError(f"the TLS handshake with {self} {what}. {advice}{self._wrong_port_hint}") from None
         client = build_client_class()(reader, writer)
         if tls and tls.check_hostname:
             valid_for, hosts = certificate_hosts(writer.get_extra_info("peercert") or {}), (self.host, *self._names)
@@ -225,12 +225,12 @@ class NodeConnection:
         return client
 
     @property
-    def _bus_port_advice(self) -> str:
+    def _wrong_port_hint(self) -> str:
         if self.port <= BUS_OFFSET:
             return ""
         return f". If {self.port} is the cluster bus port, use the client port, usually {self.port - BUS_OFFSET}"
 
-    def _no_reply_error(self, error: Exception, seconds: float) -> NoReplyError:
+    def _build_no_reply_error(self, error: Exception, seconds: float) -> NoReplyError:
         if isinstance(error, DeadlinePassed):
             return NoReplyError(f"{self} did not respond within {seconds:g} s", silent=True)
         if not isinstance(error, OSError) and type(error).__name__ != "ConnectionError":
@@ -241,9 +241,9 @@ class NodeConnection:
             advice = "If the server requires a client certificate, set driver_config.tls.client_cert"
         else:
             advice = "If the server uses TLS, set driver_config.tls"
-        return NoReplyError(f"{self} closed the connection without a reply{self._bus_port_advice}. {advice}")
+        return NoReplyError(f"{self} closed the connection without a reply{self._wrong_port_hint}. {advice}")
 
-    def _refusal_error(self, command: Command, error: str) -> CommandRefusedError:
+    def _build_command_error(self, command: Command, error: str) -> CommandRefusedError:
         code = error.partition(" ")[0]
         name = " ".join(map(str, command[: 2 if command[0] in ("CLUSTER", "CLIENT") else 1]))
         if code == "NOAUTH":

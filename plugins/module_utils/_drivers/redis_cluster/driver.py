@@ -15,7 +15,7 @@ from ..._model.observation import Observation
 from ..._model.options import DriverOptions, Option, Topology, duration_option, port_option
 from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from ..._model.plan import PRUNE, Action, Stage
-from ..._model.readiness import Readiness, ReplicaGroup
+from ..._model.readiness import ReplicaGroup, ReplicationState
 from ..._model.reasons import Operation, Reason
 from ..._model.shards import describe_slots
 from ..._rules.base import ReasonToRefuse
@@ -30,7 +30,7 @@ from .connection import ANSWER, CONNECTION, CommandRefusedError, NotConnectedErr
 from .migration import AtomicMigration
 from .nodes import NodeEndpoint, RedisNodes, check_nodes, node_client_port
 from .replies import NodeReport
-from .table_builder import TableBuilder, is_foreign_node, merge_member_lists
+from .table_builder import TableBuilder, is_outside_managed_cluster, merge_member_lists
 
 _MOST_REPLICAS = 100
 _POLL = 0.1
@@ -130,7 +130,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         return merge_member_lists(reports)
 
     def is_from_other_cluster(self, report: NodeReport, main: NodeReport) -> bool:
-        return is_foreign_node(report, main)
+        return is_outside_managed_cluster(report, main)
 
     async def desired_ports_and_hosts(
         self, desired: Sequence[Node], snapshot: ClusterSnapshot[NodeReport]
@@ -172,10 +172,10 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             await poll_until(is_cluster_settled, _SYNC, 2 * _POLL)
         return await super().settle(desired, in_scope, done)
 
-    async def read_readiness(self, observation: Observation) -> Readiness:
+    async def read_readiness(self, observation: Observation) -> ReplicationState:
         table = observation.member_table
         if not table:
-            return Readiness()
+            return ReplicationState()
         shards = get_shard_map(table)
         groups = tuple(
             ReplicaGroup(
@@ -188,7 +188,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         )
         # A replica does not inherit the open slots of its primary, and can be elected only if the primaries know it.
         problem = table.in_progress if shards.interrupted or shards.resharding else shards.unsettled
-        return Readiness(
+        return ReplicationState(
             groups, active=table.running_member_names.intersection(shards.slot_counts_by_primary), problem=problem
         )
 
@@ -199,7 +199,9 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             raise CommandRefusedError(f"{member} has no replica that is in sync")
         try:
             obstacle = await self._lock_cluster()
-            outcome = Failed(obstacle.detail) if obstacle else await self._create_changer(self.table).fail_over(heir)
+            outcome = (
+                Failed(obstacle.detail) if obstacle else await self._create_cluster_changer(self.table).fail_over(heir)
+            )
         finally:
             await self._nodes.unlock_cluster()
         if not isinstance(outcome, Done):
@@ -227,9 +229,9 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         deadline = now() + GOSSIP
         while True:
             obstacle = self._rules.why_step_is_unsafe(action, await self.observe(self._desired, lambda _name: True))
-            if action.kind == PRUNE and _look_up_member_id_and_dead_flag(
-                self.table, action.node
-            ) != _look_up_member_id_and_dead_flag(self._planned_on, action.node):
+            if action.kind == PRUNE and _member_id_and_is_dead(self.table, action.node) != _member_id_and_is_dead(
+                self._planned_on, action.node
+            ):
                 return ReasonToRefuse(
                     Reason.CHANGING, f"the id or state of {action.node} has changed since its removal was planned"
                 )
@@ -237,11 +239,11 @@ class RedisClusterDriver(TableDriver[NodeReport]):
                 return obstacle
             await asyncio.sleep(_POLL)
 
-    def _create_changer(self, table: MemberTable) -> ClusterChanger:
+    def _create_cluster_changer(self, table: MemberTable) -> ClusterChanger:
         return ClusterChanger(self._nodes, self._rules, table, self._responding, self._jobs)
 
     async def _perform_step(self, action: Action, table: MemberTable) -> Outcome:
-        changes, name, interrupted = self._create_changer(table), action.node, get_shard_map(table).interrupted
+        changes, name, interrupted = self._create_cluster_changer(table), action.node, get_shard_map(table).interrupted
         if action.kind == PRUNE:
             return await changes.remove_member(name)
         if action.operation == Operation.MEET:
@@ -257,7 +259,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         return await (changes.finish_migration(interrupted) if interrupted else changes.rebalance_slots(name))
 
 
-def _look_up_member_id_and_dead_flag(table: Optional[MemberTable], name: str) -> Optional[tuple[str, bool]]:
+def _member_id_and_is_dead(table: Optional[MemberTable], name: str) -> Optional[tuple[str, bool]]:
     """Return a member's id and whether it is dead, or None if the table has no member of this name.
 
     If either value has changed since planning, the member's removal must not go ahead.

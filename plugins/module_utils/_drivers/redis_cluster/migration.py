@@ -13,7 +13,7 @@ from typing import Iterator, Mapping, NamedTuple, Optional, Sequence
 
 from ..._model.shards import describe_slots, slot_count, slot_list, slot_ranges, take_highest_numbered_slots
 from .connection import Command, CommandRefusedError, ConnectionSettings, NodeConnection, NoReplyError
-from .replies import MigrationJob, find_line_flagged_myself, parse_keys, parse_migration_jobs, parse_nodes
+from .replies import MigrationJob, parse_cluster_nodes, parse_keys, parse_migration_jobs, parse_own_node_line
 from .table_builder import BATCH
 
 _KEYS_PER_CALL = 100
@@ -61,10 +61,10 @@ class KeyMigration:
         source_view, target_view = await asyncio.gather(
             source.call("CLUSTER", "NODES"), target.call("CLUSTER", "NODES")
         )
-        lines = {line.id: line for line in parse_nodes(source_view)}
+        lines = {line.id: line for line in parse_cluster_nodes(source_view)}
         giver, taker, address = (
-            find_line_flagged_myself(source_view),
-            find_line_flagged_myself(target_view),
+            parse_own_node_line(source_view),
+            parse_own_node_line(target_view),
             lines.get(self._target.id),
         )
         is_open = any((giver.migrating, giver.importing, taker.migrating, taker.importing))
@@ -86,19 +86,19 @@ class KeyMigration:
         closing = [("CLUSTER", "SETSLOT", slot, "NODE", taker.id) for slot in slot_list(slots)[::-1]]
         await target.run_status_commands(closing, self._setslot_timeout)
         try:
-            await self._release_on_source(closing)
+            await self._finish_migration_on_source(closing)
         except NoReplyError as error:
             # Valkey 8 disconnects a waiting client when the node turns into a replica. The next observation checks it.
             if error.silent or giver.slots & ~slots:
                 raise
 
-    async def _release_on_source(self, commands: Sequence[Command]) -> None:
+    async def _finish_migration_on_source(self, commands: Sequence[Command]) -> None:
         source = self._source.connection
         try:
             await source.run_status_commands(commands, self._setslot_timeout)
         except CommandRefusedError:
             # A primary turns into a replica when it hears that it has lost its last slot.
-            if not find_line_flagged_myself(await source.call("CLUSTER", "NODES")).primary:
+            if not parse_own_node_line(await source.call("CLUSTER", "NODES")).primary:
                 raise
 
     @property
@@ -173,7 +173,7 @@ class AtomicMigration:
             if now() > deadline:
                 return False
             await asyncio.sleep(_JOB_POLL)
-        if not find_line_flagged_myself(await self._source.call("CLUSTER", "NODES")).slots & self._slots:
+        if not parse_own_node_line(await self._source.call("CLUSTER", "NODES")).slots & self._slots:
             return True
         if not jobs:
             raise NoReplyError(

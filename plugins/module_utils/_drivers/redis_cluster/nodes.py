@@ -18,7 +18,7 @@ from ..._model.nodes import Node
 from ..common.member_lists import node_host
 from ..common.tls_config import load_tls
 from .connection import CommandRefusedError, ConnectionSettings, NodeConnection, NoReplyError, build_client_class
-from .replies import NodeReport, build_node_report, list_migrations_command, parse_info, why_server_is_unsupported
+from .replies import NodeReport, build_node_report, command_to_list_migrations, parse_info, why_server_is_unsupported
 
 DEFAULT_PORT = 6379
 _LOCK_PREFIX = "selfheal-cluster-"
@@ -183,5 +183,5 @@ async def _read_node_report(connection: NodeConnection) -> NodeReport:
     problem = why_server_is_unsupported(info)
     if problem:
         raise CommandRefusedError(f"{connection}: {problem}")
-    command = list_migrations_command(info) if info.get("role") == "master" else None
+    command = command_to_list_migrations(info) if info.get("role") == "master" else None
     return build_node_report(info, nodes, state, await connection.call(*command) if command else [], connection.peer_ip)

@@ -115,11 +115,11 @@ class NodeReport(MemberReport):
         return int(self.info.get("master_repl_offset", 0))
 
     @property
-    def has_other_databases(self) -> bool:
+    def has_keys_outside_db0(self) -> bool:
         return any(key != "db0" for key in self.info if re.fullmatch("db[0-9]+", key))
 
 
-def parse_nodes(reply: Any) -> list[ClusterNodesLine]:
+def parse_cluster_nodes(reply: Any) -> list[ClusterNodesLine]:
     """Parse CLUSTER NODES."""
     lines = []
     for text in _decode_reply(reply).splitlines():
@@ -132,9 +132,9 @@ def parse_nodes(reply: Any) -> list[ClusterNodesLine]:
     return lines
 
 
-def find_line_flagged_myself(reply: Any) -> ClusterNodesLine:
+def parse_own_node_line(reply: Any) -> ClusterNodesLine:
     """Return a node's line about itself in CLUSTER NODES."""
-    return next(line for line in parse_nodes(reply) if "myself" in line.flags)
+    return next(line for line in parse_cluster_nodes(reply) if "myself" in line.flags)
 
 
 def parse_info(reply: Any) -> dict[str, str]:
@@ -166,13 +166,13 @@ def parse_keys(reply: Any) -> list[bytes]:
     return reply
 
 
-def has_migrateslots(info: Mapping[str, str]) -> bool:
+def supports_migrateslots(info: Mapping[str, str]) -> bool:
     return _parse_version(info.get("valkey_version", "0")) >= (9,)
 
 
-def list_migrations_command(info: Mapping[str, str]) -> Optional[tuple[str, ...]]:
+def command_to_list_migrations(info: Mapping[str, str]) -> Optional[tuple[str, ...]]:
     """Return the command that lists atomic slot migrations, or None if the server does not support them."""
-    if has_migrateslots(info):
+    if supports_migrateslots(info):
         return ("CLUSTER", "GETSLOTMIGRATIONS")
     return ("CLUSTER", "MIGRATION", "STATUS", "ALL") if _parse_version(info["redis_version"]) >= (8, 4) else None
 
@@ -191,7 +191,7 @@ def why_server_is_unsupported(info: Mapping[str, str]) -> str:
 
 def build_node_report(info: Mapping[str, str], nodes: Any, cluster_info: Any, jobs: Any, peer_ip: str) -> NodeReport:
     """Build a node's report from its replies."""
-    listed = parse_nodes(nodes)
+    listed = parse_cluster_nodes(nodes)
     own = next(line for line in listed if "myself" in line.flags)
     state = parse_info(cluster_info)
     if "cluster_state" not in state or not info.get("master_repl_offset", "").isdigit():

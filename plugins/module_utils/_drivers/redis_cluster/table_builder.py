@@ -63,7 +63,7 @@ def merge_member_lists(reports: Iterable[NodeReport]) -> Optional[NodeReport]:
     return replace(best[0], members=tuple(line.as_member_entry for line in lines.values()), lines=lines)
 
 
-def is_foreign_node(report: NodeReport, main: NodeReport) -> bool:
+def is_outside_managed_cluster(report: NodeReport, main: NodeReport) -> bool:
     """Return True if the reporting node is not a member of the managed cluster.
 
     A node that the cluster still lists can be foreign too: it may have been reset and joined another cluster.
@@ -106,7 +106,7 @@ def _line_with_current_address(number: str, reports: Sequence[NodeReport]) -> Cl
     return min(lines, key=lambda line: ("myself" in line.flags, "noaddr" in line.flags))
 
 
-def has_lost_address(number: str, reports: Iterable[NodeReport]) -> bool:
+def is_flagged_noaddr_by_majority(number: str, reports: Iterable[NodeReport]) -> bool:
     """Return True if most of the members that list the node with id ``number`` flag it as ``noaddr``.
 
     The flag means that a different node id now answers at that address, for example after a restart with an empty disk.
@@ -142,12 +142,12 @@ class TableBuilder:
     def build_table(self, table: MemberTable) -> MemberTable:
         entries = tuple(self._build_table_entry(entry) for entry in table.entries)
         pairs = find_unlinked_member_pairs(self._reports)
-        interrupted, resharding = self._find_open_migration()
+        interrupted, resharding = self._find_unfinished_migration()
         blank = {name: report for name, report in self._snapshot.foreign_nodes.items() if report.blank}
         joinable = {report.id: name for name, report in sorted(blank.items(), reverse=True) if name in table.missing}
         # A member that no other member lists was forgotten, and meeting it could bring back its old slots.
         known = {
-            number for number in self._reports if self._reports[number].blank or self._peer_reports_about_member(number)
+            number for number in self._reports if self._reports[number].blank or self._peer_lines_about_member(number)
         }
         shards = ShardMap(
             {entry.name: self._build_shard_member(entry) for entry in entries},
@@ -170,7 +170,7 @@ class TableBuilder:
             missing=table.missing.difference(blank).union(joinable.values()),
             joinable=frozenset(joinable.values()),
             foreign_nodes={
-                name: _describe_foreign_node(self._snapshot.foreign_nodes[name]) for name in table.foreign_nodes
+                name: _describe_non_member(self._snapshot.foreign_nodes[name]) for name in table.foreign_nodes
             },
             faults=tuple(self._describe_faults(shards, entries)) if shards.slot_counts_by_primary else (),
             in_progress=resharding
@@ -182,7 +182,7 @@ class TableBuilder:
             shards=shards,
         )
 
-    def _peer_reports_about_member(self, number: str) -> list[ClusterNodesLine]:
+    def _peer_lines_about_member(self, number: str) -> list[ClusterNodesLine]:
         """Return the CLUSTER NODES lines in which the other responding members describe this member."""
         return [one.lines[number] for one in self._reports.values() if one.id != number and number in one.lines]
 
@@ -191,7 +191,7 @@ class TableBuilder:
         return {
             number: self._reports[number].own_cluster_nodes_line.slots
             if number in self._reports
-            else _union_of_slot_sets(line.slots for line in self._peer_reports_about_member(number))
+            else _union_of_slot_sets(line.slots for line in self._peer_lines_about_member(number))
             for number in self._names
         }
 
@@ -202,14 +202,14 @@ class TableBuilder:
         entry = entry._replace(voter=bool(slots), names=names, peer_problem="", why=_NOT_FLAGGED)
         if number in self._reports:
             return entry._replace(state=RUNS)
-        lost = has_lost_address(number, self._reports.values())
+        lost = is_flagged_noaddr_by_majority(number, self._reports.values())
         # A primary that has already forgotten the member agrees that it is gone.
         votes = [
             number not in one.lines or not one.lines[number].flags.isdisjoint(("fail", "noaddr"))
             for one in self._reports.values()
             if one.own_cluster_nodes_line.slots
         ]
-        is_flagged = any("fail" in line.flags for line in self._peer_reports_about_member(number))
+        is_flagged = any("fail" in line.flags for line in self._peer_lines_about_member(number))
         has_failed = is_flagged and sum(votes) >= quorum_size(sum(map(bool, self._slots_by_member_id.values())))
         return entry._replace(
             state=DEAD if lost or has_failed else SILENT,
@@ -317,7 +317,7 @@ class TableBuilder:
                 if not report.is_ok:
                     yield f"{self._names[report.id]} does not yet report cluster_state:ok. {wait}"
 
-    def _find_open_migration(self) -> tuple[Optional[Migration], str]:
+    def _find_unfinished_migration(self) -> tuple[Optional[Migration], str]:
         """Find an unfinished slot migration.
 
         Return the migration if an interrupted run of this driver started it, or else a message that explains why
@@ -402,7 +402,7 @@ def _describe_missing_quorum(entries: Sequence[MemberEntry]) -> str:
     )
 
 
-def _describe_foreign_node(report: NodeReport) -> str:
+def _describe_non_member(report: NodeReport) -> str:
     facts = {
         f"knows {len(report.lines) - 1 or 'some'} other nodes": len(report.lines) > 1
         or not (report.keys or report.own_cluster_nodes_line.slots),

@@ -20,7 +20,7 @@ from ..base import ReasonToRefuse, refuse_connect, unresponsive_member_message
 from .transitive import AutoConnectMeshRules, ConnectedNodeGroup, connect_separate_groups
 
 
-class DropPartlyLinkedNodeRules(AutoConnectMeshRules):
+class LeaveAndRejoinMeshRules(AutoConnectMeshRules):
     def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
         """Allow every removal, even of a node with a link that is still synchronising.
 

@@ -40,10 +40,11 @@ class SingleNodeJoinRules(Rules):
         yield from _JoinPlanner(discovery, observation, wanted, staying).plan_joins()
 
     def why_all_removals_are_blocked(self, observation: Observation) -> Optional[ReasonToRefuse]:
-        if not observation.disagreement:
+        if not observation.disagreement_message:
             return None
         return ReasonToRefuse(
-            Reason.PARTITIONED, f"no member is removed while {observation.disagreement}. Resolve the partition first"
+            Reason.PARTITIONED,
+            f"no member is removed while {observation.disagreement_message}. Resolve the partition first",
         )
 
     def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
@@ -81,7 +82,7 @@ class _JoinPlanner:
     ) -> None:
         self._discovery = discovery
         self._views = observation.views
-        self._parted, self._disagreement = observation.disagreeing_members, observation.disagreement
+        self._parted, self._disagreement = observation.disagreeing_members, observation.disagreement_message
         self._wanted = wanted
         self._staying = staying
         parts = self._parts = find_connected_groups(self._views, staying)
@@ -99,13 +100,9 @@ class _JoinPlanner:
             yield from self._join_empty_nodes(main)
             for part in self._clusters:
                 if part is not main:
-                    yield from (
-                        self._refuse_node_with_data_or_other_cluster(node) for node in part if self._may_join(node)
-                    )
+                    yield from (self._refuse_non_empty_node(node) for node in part if self._may_join(node))
         else:
-            yield from (
-                self._refuse_merging_equally_ranked_clusters(node) for node in sorted(self._wanted & self._views.keys())
-            )
+            yield from (self._refuse_join_on_size_tie(node) for node in sorted(self._wanted & self._views.keys()))
         yield from self._refuse_unreachable_nodes(main)
 
     def _refuse_partitioned_nodes(self) -> Iterator[Action]:
@@ -188,7 +185,7 @@ class _JoinPlanner:
             )
         return None
 
-    def _refuse_node_with_data_or_other_cluster(self, node: str) -> Action:
+    def _refuse_non_empty_node(self, node: str) -> Action:
         """Return the refusal for a node that has data or belongs to another cluster."""
         view = self._views[node]
         if not view.peers:
@@ -205,7 +202,7 @@ class _JoinPlanner:
             "merged. Move it by hand, or remove it from the source",
         )
 
-    def _refuse_merging_equally_ranked_clusters(self, node: str) -> Action:
+    def _refuse_join_on_size_tie(self, node: str) -> Action:
         largest = [part for part in self._clusters if len(part) == len(self._clusters[0])]
         tied = " and ".join(part[0] for part in largest)
         return refuse_connect(

@@ -27,7 +27,7 @@ class ConnectEveryPairRules(Rules):
     def plan_additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:
-        yield from self._refuse_connects_of_joining_or_leaving_nodes(wanted, observation)
+        yield from self._refuse_connects_while_syncing(wanted, observation)
         answering = sorted(wanted & frozenset(observation.views))
         yield from connect_pairs(answering, observation.views)
         for node in sorted(wanted - frozenset(observation.views)):
@@ -36,9 +36,7 @@ class ConnectEveryPairRules(Rules):
             observers = [name for name in answering if node not in observation.views[name].connected_peers]
             yield from plan_connects_for_unreachable_node(node, observers, observation)
 
-    def _predict_peer_lists_after_auto_connect(
-        self, views: Mapping[str, View], gone: frozenset[str]
-    ) -> Mapping[str, View]:
+    def _predict_automatic_links(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
         """Return the members' links unchanged, because in a pairwise mesh members never add links by themselves."""
         return views
 

@@ -24,9 +24,9 @@ class AutoConnectMeshRules(Rules):
         answering = sorted(wanted & frozenset(views))
         hidden = frozenset(name for name in views if views[name].hidden)
         mesh = [name for name in answering if name not in hidden]
-        mesh_islands = self._islands(mesh, views, staying - hidden)
+        mesh_islands = self._sorted_connected_groups(mesh, views, staying - hidden)
         hub = mesh_islands[0].sound[0] if mesh_islands else None
-        yield from self._refuse_connects_of_joining_or_leaving_nodes(wanted, observation)
+        yield from self._refuse_connects_while_syncing(wanted, observation)
         yield from self._connect_within_and_across_groups(mesh_islands, hub, views)
         if hidden:
             single_links = connect_pairs(answering, views)
@@ -34,7 +34,7 @@ class AutoConnectMeshRules(Rules):
         for node in sorted(wanted - frozenset(views)):
             yield from self._plan_connects_to_unreachable_node(node, hub, answering, observation)
 
-    def _islands(
+    def _sorted_connected_groups(
         self, mesh: Sequence[str], views: Mapping[str, View], staying: frozenset[str]
     ) -> list[ConnectedNodeGroup]:
         """Group the responding desired nodes into islands (connected groups), largest first.

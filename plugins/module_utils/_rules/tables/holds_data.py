@@ -18,7 +18,7 @@ from ..._model.observation import Observation
 from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Operation, Reason
 from ..base import ReasonToRefuse, is_data_loss_accepted, refuse_connect, why_removal_would_lose_data
-from .voting import VotingRules, choose_member_to_send_change_to
+from .voting import VotingRules, choose_request_target
 
 
 @dataclass(frozen=True)
@@ -55,9 +55,7 @@ class VotingWithReplicatedDataRules(VotingRules):
         for node in sorted((table.needs_replicas & wanted).difference(table.unjoinable)):
             obstacle = self.why_all_removals_are_blocked(observation)
             detail = f"some {self.replicated} have no replica on this member"
-            add_replicas = Action(
-                CONNECT, node, Reason.MISSING, choose_member_to_send_change_to(table, node), detail=detail
-            )
+            add_replicas = Action(CONNECT, node, Reason.MISSING, choose_request_target(table, node), detail=detail)
             yield refuse_connect(node, *obstacle) if obstacle else add_replicas
 
     def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:

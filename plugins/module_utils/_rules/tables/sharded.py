@@ -45,7 +45,7 @@ class ShardedRules(VotingRules):
     create: bool = False
     repair_command: str = "the system's repair tool"
 
-    def is_unanswered_request_over(self, called_member: str, observation: Observation) -> bool:
+    def is_unanswered_request_settled(self, called_member: str, observation: Observation) -> bool:
         """Return True if an unanswered command to ``called_member`` can no longer take effect.
 
         Nodes run commands as soon as they read them. Only a frozen node could still have the command waiting.
@@ -320,7 +320,7 @@ class ShardedRules(VotingRules):
                 f"the primary owns {describe_slots(shards.members[name].slots)}. To move them, set policy.drain: true"
             )
             return ReasonToRefuse(Reason.DRAIN, detail)
-        if name in shards.slot_counts_by_primary and not primaries_that_may_take_over_slots(table):
+        if name in shards.slot_counts_by_primary and not eligible_slot_receivers(table):
             detail = (
                 "no listed primary has slots, so none can take over this member's slots. Either list a primary in "
                 "the source again, or add a node and set driver_config.rebalance: true"
@@ -392,7 +392,7 @@ def get_shard_map(table: MemberTable) -> ShardMap:
     return table.shards or ShardMap({})
 
 
-def primaries_that_may_take_over_slots(table: MemberTable) -> frozenset[str]:
+def eligible_slot_receivers(table: MemberTable) -> frozenset[str]:
     """Return the primaries that may receive the slots and the replicas of a member that leaves."""
     shards = get_shard_map(table)
     return shards.desired.intersection(shards.slot_counts_by_primary, table.running_member_names)

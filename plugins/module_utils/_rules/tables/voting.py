@@ -35,7 +35,7 @@ class VotingRules(Rules):
     min_tolerance: int = 0
     drain: bool = False
 
-    def is_unanswered_request_over(self, called_member: str, observation: Observation) -> bool:
+    def is_unanswered_request_settled(self, called_member: str, observation: Observation) -> bool:
         """Return True if an unanswered membership change request to ``called_member`` can no longer take effect.
 
         The cluster must have committed a later request. ``called_member`` must also be running, dead or removed,
@@ -74,7 +74,7 @@ class VotingRules(Rules):
             else:
                 learner = node
                 why = "it is a learner" if entry else "it is not a member"
-                yield Action(CONNECT, node, Reason.MISSING, choose_member_to_send_change_to(table, node), detail=why)
+                yield Action(CONNECT, node, Reason.MISSING, choose_request_target(table, node), detail=why)
 
     def _peer_url_actions(
         self, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
@@ -95,7 +95,7 @@ class VotingRules(Rules):
                     CONNECT,
                     entry.name,
                     Reason.PEER_URL,
-                    choose_member_to_send_change_to(table, entry.name),
+                    choose_request_target(table, entry.name),
                     detail=detail,
                 )
 
@@ -158,7 +158,7 @@ class VotingRules(Rules):
         if obstacle:
             yield Action(REFUSE, name, obstacle.reason, refused=PRUNE, detail=obstacle.detail)
         else:
-            yield Action(PRUNE, name, Reason.NOT_DESIRED, choose_member_to_send_change_to(table, name), detail=detail)
+            yield Action(PRUNE, name, Reason.NOT_DESIRED, choose_request_target(table, name), detail=detail)
 
     def _why_running_member_must_stay(
         self, entry: MemberEntry, leaving: frozenset[str], table: MemberTable
@@ -276,7 +276,7 @@ def _append_removal_advice(detail: str, entry: MemberEntry) -> str:
     return f"{detail}. {entry.to_remove}" if entry.to_remove else detail
 
 
-def choose_member_to_send_change_to(table: Optional[MemberTable], node: str) -> Optional[str]:
+def choose_request_target(table: Optional[MemberTable], node: str) -> Optional[str]:
     """Choose the member that receives the request to change ``node``: the leader, or else another running voter."""
     if not table:
         return None

@@ -57,7 +57,7 @@ def _parse_node_from_mapping(option: str, entry: Mapping[str, Any], verbatim: bo
     node = _parse_node_from_name(f"{option}.name", given["name"], verbatim)
     if "address" in given:
         node = _set_node_address(f"{option}.address", node, given["address"], verbatim)
-    node = _set_node_port(f"{option}.port", node, _parse_port_key(option, given, "port"))
+    node = _set_node_port(f"{option}.port", node, _parse_port_field(option, given, "port"))
     state = given.get("state", READY)
     if state not in NODE_STATES:
         raise OptionError(f"{option}.state", f"{state!r} is not one of {', '.join(NODE_STATES)}")
@@ -65,12 +65,12 @@ def _parse_node_from_mapping(option: str, entry: Mapping[str, Any], verbatim: bo
     if not isinstance(attributes, Mapping):
         raise OptionError(f"{option}.attributes", f"{attributes!r} is not a dictionary")
     node = node._replace(
-        peer_port=_parse_port_key(option, given, "peer_port"), peer_address=_peer_address(option, given)
+        peer_port=_parse_port_field(option, given, "peer_port"), peer_address=_parse_peer_address(option, given)
     )
     return node._replace(state=state, attributes=dict(attributes))
 
 
-def _peer_address(option: str, given: Mapping[str, Any]) -> Optional[str]:
+def _parse_peer_address(option: str, given: Mapping[str, Any]) -> Optional[str]:
     """Validate a node entry's ``peer_address``, and return it as a comma-separated string; None if it is not set."""
     if "peer_address" not in given:
         return None
@@ -110,7 +110,7 @@ def _set_node_port(option: str, node: Node, port: Optional[int]) -> Node:
     return node._replace(port=port, port_is_hint=False) if port else node
 
 
-def _parse_port_key(option: str, given: Mapping[str, Any], key: str) -> Optional[int]:
+def _parse_port_field(option: str, given: Mapping[str, Any], key: str) -> Optional[int]:
     if key in given and parse_port(given[key]) is None:
         raise OptionError(f"{option}.{key}", "is not a number from 1 to 65535")
     return parse_port(given.get(key))

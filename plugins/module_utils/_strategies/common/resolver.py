@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Any, Mapping, NamedTuple, Optional, Sequence, 
 
 from ..._io.threads import start_daemon_thread
 from ..._model.errors import OptionError
-from ..._model.nodes import Discovery, Node, SourceAnswer
+from ..._model.nodes import Discovery, DnsAnswerMetadata, Node
 from ..._model.options import Option, duration_option, port_option
 from .nameservers import Nameserver, NameserverError, choose_nameservers, query_nameserver, require_dnspython
 
@@ -137,7 +137,10 @@ class QueryResult:
         discovery = Discovery.partial(nodes, reasons) if reasons else Discovery.complete(nodes)
         ttls = (answer.ttl for answer in self.answers.values() if answer.ttl is not None)
         return replace(
-            discovery, ttl=min(ttls, default=None), answers=self._cacheable_answers(), notes=self._answer_warnings()
+            discovery,
+            ttl=min(ttls, default=None),
+            answers=self._cacheable_answers(),
+            notes=self._record_limit_warnings(),
         )
 
     def send_follow_up_query(self, answered: str, query: str, rdtype: str, tcp: bool) -> tuple[Any, ...]:
@@ -150,12 +153,14 @@ class QueryResult:
 
         deadline = min(self.deadline, time.monotonic() + _OPTIONAL_TIMEOUT)
         try:
-            received = _follow_aliases(self.received[answered].server, dns.name.from_text(query), rdtype, deadline, tcp)
+            received = _query_following_cnames(
+                self.received[answered].server, dns.name.from_text(query), rdtype, deadline, tcp
+            )
         except NameserverError:
             return ()
         return received.answer.records
 
-    def _cacheable_answers(self) -> tuple[SourceAnswer, ...]:
+    def _cacheable_answers(self) -> tuple[DnsAnswerMetadata, ...]:
         """List the answers that a DNS cache may keep serving, with their TTLs.
 
         An empty answer is listed only if all answers are empty: a cached "no AAAA records" is irrelevant if the nodes
@@ -164,7 +169,7 @@ class QueryResult:
         holds_records = any(reply.answer.records for reply in self.received.values())
         what = "" if holds_records else ", no records"
         return tuple(
-            SourceAnswer(
+            DnsAnswerMetadata(
                 f"{self.name} {rdtype}{what}",
                 str(reply.server),
                 reply.at,
@@ -175,7 +180,7 @@ class QueryResult:
             if reply.answer.records or not holds_records
         )
 
-    def _answer_warnings(self) -> tuple[str, ...]:
+    def _record_limit_warnings(self) -> tuple[str, ...]:
         return tuple(
             f"DNS query {self.name} {rdtype}: {len(answer.records)} records may be at or over the nameserver's limit. "
             f"By default, BIND keeps serving the old zone when a name has more than {_BIND_RECORD_LIMIT} records of "
@@ -256,13 +261,13 @@ def _query_servers(
         now = time.monotonic()
         share = (deadline - now) / (len(servers) - index)
         try:
-            return _follow_aliases(server, name, rdtype, now + share, tcp)
+            return _query_following_cnames(server, name, rdtype, now + share, tcp)
         except NameserverError as error:
             failures.append(NameserverFailure(server, error))
     return failures
 
 
-def _follow_aliases(
+def _query_following_cnames(
     server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: bool
 ) -> DnsAnswerWithServerAndTime:
     import dns.name
@@ -270,7 +275,7 @@ def _follow_aliases(
     ttls = []
     for _alias in range(_MAX_ALIASES):
         response = _query_and_reject_stale(server, name, rdtype, deadline, tcp)
-        outcome = interpret_response(response)
+        outcome = parse_dns_response(response)
         ttls.append(outcome.ttl or 0)
         if isinstance(outcome, RecordsAnswer):
             return DnsAnswerWithServerAndTime(
@@ -299,7 +304,7 @@ def _is_stale(response: Message) -> bool:
     return any(int.from_bytes(error[:2], "big") in _STALE_CODES for error in errors)
 
 
-def interpret_response(response: Message) -> Union[RecordsAnswer, CnameTarget]:
+def parse_dns_response(response: Message) -> Union[RecordsAnswer, CnameTarget]:
     """Return the answer in a response, or the alias to follow if the response ends at a CNAME.
 
     :raises NameserverError: the response is an error, a referral or a CNAME loop.
@@ -324,7 +329,7 @@ def interpret_response(response: Message) -> Union[RecordsAnswer, CnameTarget]:
     if rrsets:
         records = tuple(dict.fromkeys(_record_data(rdtype, rdata) for rrset in rrsets for rdata in rrset))
         ttl = min(rrset.ttl for rrset in rrsets)
-        return RecordsAnswer(records, _additional_addresses(response), min([ttl, *ttls]), ttl)
+        return RecordsAnswer(records, _additional_section_addresses(response), min([ttl, *ttls]), ttl)
     if ttls:
         return CnameTarget(name.to_text().lower(), min(ttls))
     if _is_referral(response):
@@ -373,7 +378,7 @@ def _is_authoritative(response: Message) -> bool:
     return response.flags & (dns.flags.AA | dns.flags.RA) == dns.flags.AA
 
 
-def _additional_addresses(response: Message) -> dict[str, list[str]]:
+def _additional_section_addresses(response: Message) -> dict[str, list[str]]:
     """Return the IP addresses in a DNS response's additional section, by host name and without duplicates."""
     addresses: dict[str, list[str]] = {}
     for rdtype in ("A", "AAAA"):

@@ -84,7 +84,7 @@ class HeartbeatCollector:
         except UnreadablePacketError as error:
             self._ignore_packet(error.reason, address)
             return
-        self._add_name(name, address)
+        self._record_node_name(name, address)
 
     def build_discovery(self, where: str, seconds: float, dropped: int) -> Discovery:
         """Build the discovery from the packets collected so far.
@@ -128,7 +128,7 @@ class HeartbeatCollector:
             self._this_second[sender] = number
         return number > MAX_PACKETS_PER_SECOND
 
-    def _add_name(self, name: str, sender: str) -> None:
+    def _record_node_name(self, name: str, sender: str) -> None:
         senders = self._senders_by_name.get(name)
         if senders is None:
             if self._names_by_sender.get(sender, 0) >= MAX_NAMES_PER_SENDER:

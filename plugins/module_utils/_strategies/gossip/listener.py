@@ -50,7 +50,7 @@ class GossipChannel:
         return f"multicast group {self.address}, port {self.port}, {interface}"
 
 
-def parse_channel(config: Mapping[str, Any]) -> GossipChannel:
+def parse_gossip_address(config: Mapping[str, Any]) -> GossipChannel:
     """Validate the gossip options and return the address, port and interface to listen on.
 
     :raises OptionError: an address is not IPv4 or of the wrong kind, or options contradict each other.
@@ -62,7 +62,7 @@ def parse_channel(config: Mapping[str, Any]) -> GossipChannel:
         if config[option] not in (None, _ANY_ADDRESS)
     }
     if config["broadcast_only"]:
-        _check_broadcast(address, interfaces)
+        _validate_broadcast_options(address, interfaces)
         return GossipChannel(address, config["port"], is_group=False)
     if not ipaddress.IPv4Address(address).is_multicast:
         raise OptionError(
@@ -119,7 +119,7 @@ def _parse_ipv4_option(config: Mapping[str, Any], option: str) -> str:
         ) from None
 
 
-def _check_broadcast(address: str, interfaces: Mapping[str, str]) -> None:
+def _validate_broadcast_options(address: str, interfaces: Mapping[str, str]) -> None:
     if ipaddress.IPv4Address(address).is_multicast:
         raise OptionError(
             "config.multicast_addr",

@@ -18,7 +18,7 @@ from ..._model.errors import DiscoveryError, OptionError
 from ..._model.nodes import Discovery
 from ..._model.options import Option, StrategyOptions, duration_option, port_option
 from .collector import HeartbeatCollector
-from .listener import dropped_packets, open_socket, parse_channel
+from .listener import dropped_packets, open_socket, parse_gossip_address
 from .packet import MAX_BYTES, build_packet_parser
 
 
@@ -51,7 +51,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises MissingLibraryError: there is a secret, and cryptography is missing.
     :raises DiscoveryError: the socket failed, or no heartbeat was received.
     """
-    channel = parse_channel(config)
+    channel = parse_gossip_address(config)
     collector = HeartbeatCollector(build_packet_parser(config["secret"]))
     with open_socket(channel) as sock:
         try:

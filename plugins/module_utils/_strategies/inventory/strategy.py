@@ -22,13 +22,13 @@ _TEMPLATE = re.compile(r"\{[{%#]")
 _VARIABLE_OPTIONS = ("name_variable", "address_variable", "port_variable", "state_variable")
 
 
-def _check_pattern(option: str, pattern: str) -> None:
+def _validate_host_pattern(option: str, pattern: str) -> None:
     # Ansible would select all hosts for a pattern without a name, and read a file for one that starts with @.
     if not pattern.strip(",:!& \t\n") or re.search(r"(?:^|[,:\s])@", pattern):
         raise OptionError(option, f"{pattern!r} is not a host pattern such as 'chat' or 'chat:&prod'")
 
 
-def _check_variable(option: str, name: str) -> None:
+def _validate_variable_name(option: str, name: str) -> None:
     if _TEMPLATE.search(name) or name != name.strip():
         raise OptionError(option, "must be the name of a host variable, such as private_ip_address or tags.Name")
 
@@ -36,8 +36,8 @@ def _check_variable(option: str, name: str) -> None:
 OPTIONS = StrategyOptions(
     {
         "sources": Option("list", elements="str", required=True),
-        "hosts": Option(default="all", check=_check_pattern),
-        **{option: Option(check=_check_variable) for option in _VARIABLE_OPTIONS},
+        "hosts": Option(default="all", check=_validate_host_pattern),
+        **{option: Option(check=_validate_variable_name) for option in _VARIABLE_OPTIONS},
         **BASENAME_OPTIONS,
         "ansible_directory": Option("path"),
         "directory": Option("path"),
@@ -68,7 +68,7 @@ def discovery_from_hosts(
     for name, variables in hosts.items():
         label, host = f"host {name[:100]!r}", _Host(name, variables)
         try:
-            entry = host.as_static_entry(config, any_has_address)
+            entry = host.to_node_entry(config, any_has_address)
         except ValueError as error:
             reasons.append(f"{label} is skipped: {error}")
             continue
@@ -92,7 +92,7 @@ class _Host:
         self._variables = {**variables, _HOST_NAME: name}
         self._attributes: dict[str, Any] = {_HOST_NAME: name}
 
-    def as_static_entry(self, config: Mapping[str, Any], any_has_address: bool) -> dict[str, Any]:
+    def to_node_entry(self, config: Mapping[str, Any], any_has_address: bool) -> dict[str, Any]:
         """Convert the inventory host to a node entry as used by the strategy ``static``, leaving out the key ``state``.
 
         :param any_has_address: whether any selected host has ``ansible_host``.

@@ -96,10 +96,10 @@ def merge_pages(page_contents: Sequence[PageContent]) -> tuple[list[Node], list[
         for what, where in page_content.problems.items():
             merged.problems.setdefault(what, []).extend(where)
     listed = [endpoint for page_content in page_contents for endpoint in page_content.endpoints]
-    single, repeated = _split_unique_and_duplicate_endpoints(listed, [endpoint.instance for endpoint in listed])
+    single, repeated = _split_duplicate_endpoints(listed, [endpoint.instance for endpoint in listed])
     kept = [*single, *(one for endpoints in repeated for one in _merge_pod_endpoints(endpoints, merged))]
     # Names that differ in case only are one name (RFC 4343).
-    alone, sharing = _split_unique_and_duplicate_endpoints(kept, [endpoint.node.name.lower() for endpoint in kept])
+    alone, sharing = _split_duplicate_endpoints(kept, [endpoint.node.name.lower() for endpoint in kept])
     nodes = [endpoint.node for endpoint in alone]
     nodes += [_merge_same_name_endpoints(endpoints, merged).node for endpoints in sharing]
     nodes.sort(key=attrgetter("name"))
@@ -108,7 +108,7 @@ def merge_pages(page_contents: Sequence[PageContent]) -> tuple[list[Node], list[
     return nodes, [_problem_message(what, where) for what, where in sorted(merged.problems.items())]
 
 
-def _split_unique_and_duplicate_endpoints(
+def _split_duplicate_endpoints(
     endpoints: list[Endpoint], keys: Sequence[str]
 ) -> tuple[list[Endpoint], list[list[Endpoint]]]:
     """Split the endpoints into those with a unique key (nearly all) and groups that share a key.
@@ -131,7 +131,7 @@ def _merge_pod_endpoints(endpoints: Sequence[Endpoint], merged: PageContent) -> 
     address. Both are then kept and the discovery is partial, because either could be current.
     """
     if len({endpoint.node.name.partition("@")[0] for endpoint in endpoints if "@" in endpoint.node.name}) > 1:
-        merged.add_problem(SEVERAL_BASENAMES, min(map(_endpoint_location, endpoints)))
+        merged.add_problem(SEVERAL_BASENAMES, min(map(_endpoint_display_name, endpoints)))
     endpoints = [endpoint for endpoint in endpoints if not endpoint.is_ipv6] or endpoints
     if len(endpoints) == 1:
         return endpoints
@@ -140,7 +140,7 @@ def _merge_pod_endpoints(endpoints: Sequence[Endpoint], merged: PageContent) -> 
         by_address.setdefault(endpoint.node.address, []).append(endpoint)
     kept = [_merge_same_address_endpoints(same) for same in by_address.values()]
     if len(kept) > 1:
-        merged.add_problem(SEVERAL_ADDRESSES, min(map(_endpoint_location, kept)))
+        merged.add_problem(SEVERAL_ADDRESSES, min(map(_endpoint_display_name, kept)))
     return kept
 
 
@@ -229,7 +229,7 @@ def _report_fqdn_slices(page_contents: Sequence[PageContent], merged: PageConten
                 merged.add_problem(FQDN_SLICE_PROBLEM, one.where)
 
 
-def _endpoint_location(endpoint: Endpoint) -> str:
+def _endpoint_display_name(endpoint: Endpoint) -> str:
     node = endpoint.node
     return f"{node.attributes['namespace']}/{node.attributes['pod_name'] or node.address}"[:200]
 

@@ -180,7 +180,7 @@ def _container_ports(spec: Mapping[str, Any]) -> list[Any]:
         return []
 
 
-def _read_slice(slice_: Any, naming: NodeNamingRules, page_content: PageContent) -> None:
+def _read_endpoint_slice(slice_: Any, naming: NodeNamingRules, page_content: PageContent) -> None:
     metadata = slice_["metadata"]
     _check_endpoints_truncated(metadata, page_content)
     namespace, labels = metadata["namespace"], metadata.get("labels") or {}
@@ -327,7 +327,7 @@ def _check_endpoints_truncated(metadata: Mapping[str, Any], page_content: PageCo
 
 
 _READERS: Mapping[str, Callable[[Any, NodeNamingRules, PageContent], None]] = {
-    "endpoint_slices": _read_slice,
+    "endpoint_slices": _read_endpoint_slice,
     "endpoints": _read_endpoints,
     "pods": _read_pod,
 }

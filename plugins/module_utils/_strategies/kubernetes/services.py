@@ -142,7 +142,7 @@ def _ip_family(address: str) -> str:
     return _FAMILIES[":" in address]
 
 
-def service_suggestion(reader: ApiReader, namespace: str, selector: str) -> str:
+def suggest_service_name(reader: ApiReader, namespace: str, selector: str) -> str:
     """Return a message suffix that names the Services whose pods match ``selector``.
 
     The suffix is empty if there are no such Services or a request fails. Only the first page of each list is read.

@@ -20,10 +20,10 @@ from ..._kubernetes.stream import Backoff
 from ..._kubernetes.watch import WatchErrorReporter, run_until_first_error
 from ..._model.errors import DiscoveryError, OptionError
 from ..._model.nodes import Discovery
-from ..._model.options import BASENAME_OPTIONS, Option, StrategyOptions, count_option, duration_option
+from ..._model.options import BASENAME_OPTIONS, Option, StrategyOptions, duration_option, positive_int_option
 from .merge import PageContent, merge_pages, merge_services
 from .parse import NodeNamingRules, parse_page
-from .services import ApiReader, service_suggestion, unlisted_live_pods
+from .services import ApiReader, suggest_service_name, unlisted_live_pods
 
 _LABEL_KEY = re.compile(r"([a-z0-9.-]{1,253}/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?")
 _PODS = "pods"
@@ -66,7 +66,7 @@ OPTIONS = StrategyOptions(
         "namespaces": Option("list", elements="str"),
         **BASENAME_OPTIONS,
         "node_basename_label": Option(check=_check_label_key),
-        "page_size": count_option(500),
+        "page_size": positive_int_option(500),
         "port_name": Option(),
         "selector": Option(),
         "service_name": Option(),
@@ -107,7 +107,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises OptionError: an option is wrong: the kubeconfig, its context, a selector, a name, a certificate file.
     :raises MissingLibraryError: the kubernetes client is not installed.
     """
-    _check_names(config)
+    _validate_kubernetes_names(config)
     reader = ApiReader(build_api_connection(config), config)
     page_contents: list[PageContent] = []
     failures: list[str] = []
@@ -155,7 +155,7 @@ def _cross_check_with_pods(reader: ApiReader, discovery: Discovery, page_content
     return replace(discovery, still_running=running)
 
 
-def _check_names(config: Mapping[str, Any]) -> None:
+def _validate_kubernetes_names(config: Mapping[str, Any]) -> None:
     for option in ("namespace", "service_name"):
         if config[option] and not is_dns_label(config[option]):
             raise OptionError(f"config.{option}", f"{config[option]!r} is not a valid Kubernetes name")
@@ -182,7 +182,7 @@ def _read_namespace(reader: ApiReader, namespace: str) -> list[PageContent]:
     """
     connection, config = reader
     lookup, naming = config["lookup"], _naming_rules(config)
-    listing = _list_request(config, namespace)
+    listing = _build_list_request(config, namespace)
     page_contents = list_all_pages(connection, config, listing, lambda items: parse_page(lookup, items, naming))
     if lookup != "pods" and not any(page_content.objects for page_content in page_contents):
         raise DiscoveryError(_empty_namespace_reason(reader, namespace, listing.resource.plural))
@@ -204,14 +204,14 @@ def _empty_namespace_reason(reader: ApiReader, namespace: str, plural: str) -> s
         return (
             f"namespace {namespace!r} has no {plural} that match config.selector {selector!r}. The selector is matched "
             "against the labels of the Service, not of its pods. Label the Service, set config.service_name, or "
-            f"set config.lookup to 'pods'{service_suggestion(reader, namespace, selector)}"
+            f"set config.lookup to 'pods'{suggest_service_name(reader, namespace, selector)}"
         )
     fields = reader.config["field_selector"]
     which = f" that config.field_selector {fields!r} selects" if fields else ""
     return f"namespace {namespace!r} has no {plural}{which}; check the namespace's name and that the Service exists"
 
 
-def _list_request(config: Mapping[str, Any], namespace: str) -> ListRequest:
+def _build_list_request(config: Mapping[str, Any], namespace: str) -> ListRequest:
     lookup, service = config["lookup"], config["service_name"]
     label_selector, field_selector = config["selector"], config["field_selector"]
     if service and lookup == "endpoint_slices":
@@ -230,10 +230,12 @@ async def watch(config: Mapping[str, Any], changed: Callable[[], None], on_messa
 
     See :func:`registry.watch` for the callbacks.
     """
-    _check_names(config)
+    _validate_kubernetes_names(config)
     reporter = WatchErrorReporter(on_message)
     connection = await _connect_with_retries(config, reporter)
-    listings = [replace(_list_request(config, namespace), page_size=1) for namespace in connection.namespaces(config)]
+    listings = [
+        replace(_build_list_request(config, namespace), page_size=1) for namespace in connection.namespaces(config)
+    ]
     await run_until_first_error(watch_list(config, listing, changed, reporter) for listing in listings)
 
 

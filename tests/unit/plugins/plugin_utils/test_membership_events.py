@@ -87,7 +87,7 @@ def test_failed_discovery_is_reported_once_and_removes_no_node() -> None:
         "meta": HOSTS,
     }
     assert diff.record_discovery(Discovery.failed(["still no answer"])) is None
-    assert diff.build_event_repeating_known_nodes() is None
+    assert diff.build_unchanged_event() is None
 
 
 def test_changes_during_an_outage_are_reported_on_recovery() -> None:
@@ -166,7 +166,7 @@ def test_suddenly_empty_source_is_reported_and_removes_no_node() -> None:
         "meta": HOSTS,
     }
     assert diff.record_discovery(_complete()) is None
-    again = diff.build_event_repeating_known_nodes()
+    again = diff.build_unchanged_event()
     assert again is not None
     assert (again["event"], again["empty"], again["desired"]) == ("unchanged", True, ["a@h1", "b@h2"])
 
@@ -213,13 +213,13 @@ def test_non_authoritative_source_is_never_reported_as_empty() -> None:
 
 
 def test_unchanged_event_repeats_the_known_nodes() -> None:
-    event = _diff_after("a@h1").build_event_repeating_known_nodes()
+    event = _diff_after("a@h1").build_unchanged_event()
     assert event is not None
     assert (event["event"], event["desired"]) == ("unchanged", ["a@h1"])
 
 
 def test_no_unchanged_event_before_the_first_discovery() -> None:
-    assert MembershipDiff("chat", True).build_event_repeating_known_nodes() is None
+    assert MembershipDiff("chat", True).build_unchanged_event() is None
 
 
 def test_events_contain_no_templates_from_the_source() -> None:

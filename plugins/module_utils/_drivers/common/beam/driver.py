@@ -14,13 +14,13 @@ from ...._model.observation import Observation
 from ...._model.options import (
     Option,
     StrategyOptions,
-    count_option,
     duration_option,
     overridden_port_warnings,
     port_option,
+    positive_int_option,
 )
 from ...base import Driver
-from ..polling import observe_until_done_or_unchanging
+from ..polling import observe_until_settled
 from ..tls_config import TLS
 from .members import BeamMembers
 from .node_transports import PORT_FORWARD
@@ -30,7 +30,7 @@ BEAM_OPTIONS: Mapping[str, Option] = {
     "cookie_file": Option("path"),
     "epmd_port": port_option(4369),
     "node_name": Option(check=check_node_name),
-    "parallel": count_option(64),
+    "parallel": positive_int_option(64),
     "port": port_option(),
     "timeout": duration_option(5.0),
     "tls": TLS,
@@ -74,7 +74,7 @@ class BeamDriver(Driver):
     async def settle(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
     ) -> Observation:
-        return await observe_until_done_or_unchanging(
+        return await observe_until_settled(
             lambda: self._observe(desired, in_scope, retry_unreachable=False), done, self._poll
         )
 

@@ -77,7 +77,7 @@ class BeamMembers:
     async def read_views(self, nodes: Sequence[Node], desired: frozenset[str]) -> dict[str, View]:
         """Query the nodes, and return the peer list of each node that responds."""
         to_query = [node for node in nodes if node.name not in self._unreachable]
-        await self.build_query_and_look_up_ports(to_query, desired)
+        await self.prepare_peer_list_queries(to_query, desired)
         results = await asyncio.gather(*map(self._read_peer_list_or_mark_unreachable, to_query))
         return {view.observer: view for view in results if view}
 
@@ -97,14 +97,14 @@ class BeamMembers:
         for name in self._connections.keys() - names:
             self._connections.pop(name).close()
 
-    async def build_query_and_look_up_ports(self, nodes: Sequence[Node], desired: frozenset[str]) -> None:
+    async def prepare_peer_list_queries(self, nodes: Sequence[Node], desired: frozenset[str]) -> None:
         """Prepare to read the nodes' peer lists concurrently: build the query, and look up the nodes' ports in epmd."""
         if self._query.desired != desired:
             self._query = self._query_for(desired)
         await self._opener.look_up_ports([node for node in nodes if not self.is_responding(node.name)])
         self._slots = asyncio.Semaphore(self._parallel)
 
-    async def read_peer_list_or_disconnect(self, node: Node) -> View:
+    async def read_peer_list_closing_on_error(self, node: Node) -> View:
         """Return one node's peer list. If the query fails, close the connection to the node.
 
         :raises UnreachableError: the node returned no peer list.
@@ -156,7 +156,7 @@ class BeamMembers:
 
     async def _read_peer_list_or_mark_unreachable(self, node: Node) -> Optional[View]:
         try:
-            return await self.read_peer_list_or_disconnect(node)
+            return await self.read_peer_list_closing_on_error(node)
         except UnreachableError as error:
             self._unreachable[node.name] = Unreachable(
                 error.reason, error.silent, error.answers_as, error.is_down, error.phase

@@ -10,14 +10,14 @@ nor heals a partition, although it is harmless for Mnesia.
 
 from __future__ import annotations
 
-from ...._model.member_table import SystemWithOwnMemberTable
+from ...._model.member_table import EmbeddedDatabase
 
 _RESTART = (
     "run rabbitmqctl stop_app and start_app on one side of the partition: the side whose changes since "
     "the partition you can afford to lose"
 )
 
-RABBITMQ = SystemWithOwnMemberTable(
+RABBITMQ = EmbeddedDatabase(
     "RabbitMQ",
     allows_connects=False,
     to_leave="use driver rabbitmq to remove the node safely",
@@ -25,7 +25,7 @@ RABBITMQ = SystemWithOwnMemberTable(
     to_configure="set driver: rabbitmq; until then, this cluster is only monitored and never changed",
     to_heal=_RESTART,
 )
-MNESIA = SystemWithOwnMemberTable(
+MNESIA = EmbeddedDatabase(
     "Mnesia",
     allows_connects=True,
     to_leave="to remove the node, stop Mnesia on it, then run mnesia:del_table_copy(schema, Node) on another member",

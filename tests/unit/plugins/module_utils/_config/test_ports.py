@@ -10,7 +10,10 @@ from typing import Any
 import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology, source_params
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import (
+    discovery_options_with_defaults,
+    parse_topology,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
@@ -83,7 +86,7 @@ def test_commands_and_task_files_get_names_and_addresses_as_written() -> None:
         ("b", "http://b:80/api", None),
     ]
     options = {"strategy": "static", "config": {"nodes": nodes}, "list_nodes_tasks": "list.yml"}
-    assert source_params(options)["config"] == {"nodes": nodes, "verbatim": True}
+    assert discovery_options_with_defaults(options)["config"] == {"nodes": nodes, "verbatim": True}
 
 
 @pytest.mark.parametrize(

@@ -13,8 +13,8 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import (
     run_concurrently,
-    run_then_finish_even_if_interrupted,
     run_uninterrupted,
+    run_with_protected_final_step,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import create_driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.table_driver import TableDriver
@@ -110,7 +110,7 @@ def test_final_step_runs_after_an_interruption(at: tuple[float, ...], end: float
     async def finish() -> None:
         await log.part("end of " + "".join(started))
 
-    assert run_interrupted(partial(run_then_finish_even_if_interrupted, begin, finish), *at) == end
+    assert run_interrupted(partial(run_with_protected_final_step, begin, finish), *at) == end
     assert log.ended == ended
 
 

@@ -16,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.v
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import create_driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import EmbeddedDatabaseReport
 
 STATIC = {
     "topology": "queue",
@@ -30,10 +30,10 @@ STATIC = {
     ("answer", "table"),
     [
         (Atom("false"), None),
-        (Atom("mnesia"), TableReport(MNESIA)),
-        ([], TableReport(RABBITMQ)),
-        ([Atom("app@10.0.0.2")], TableReport(RABBITMQ, frozenset({"app@10.0.0.2"}))),
-        (Atom("unknown"), TableReport(RABBITMQ, None)),
+        (Atom("mnesia"), EmbeddedDatabaseReport(MNESIA)),
+        ([], EmbeddedDatabaseReport(RABBITMQ)),
+        ([Atom("app@10.0.0.2")], EmbeddedDatabaseReport(RABBITMQ, frozenset({"app@10.0.0.2"}))),
+        (Atom("unknown"), EmbeddedDatabaseReport(RABBITMQ, None)),
     ],
 )
 def test_valid_probe_reply_is_parsed_into_a_table_report(answer, table) -> None:

@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.member_lists import (
     ClusterSnapshot,
     Member,
-    authoritative_report,
+    choose_trusted_report,
     is_foreign_node,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.driver import OPTIONS
@@ -53,7 +53,7 @@ def report(
 
 def snapshot_of(reports: Mapping[str, MemberStatus], *more: Any, **named: Any) -> Snapshot:
     snapshot = ClusterSnapshot(report(1), reports, *more, **named)
-    main = authoritative_report([*reports.values(), *snapshot.foreign_nodes.values()])
+    main = choose_trusted_report([*reports.values(), *snapshot.foreign_nodes.values()])
     assert main
     return replace(snapshot, main=main)
 
@@ -214,7 +214,7 @@ def test_larger_cluster_is_chosen_even_during_an_election() -> None:
     assert names(found)["3"] == "c"
     assert found.foreign_nodes.keys() == {"c"}
     assert "2 of 3 voters" in found.blocker
-    assert authoritative_report([report(1, (listed(1),)), alone]) is None
+    assert choose_trusted_report([report(1, (listed(1),)), alone]) is None
 
 
 def test_removed_member_that_still_runs_is_a_foreign_node() -> None:

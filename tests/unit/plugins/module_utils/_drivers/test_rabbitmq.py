@@ -37,8 +37,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
     RabbitNodeStatus,
     ReplicaProblem,
     ReplicaStatus,
-    add_reachable_peers_to_status,
-    add_standalone_node_data_to_status,
+    merge_quorum_check_result,
+    merge_standalone_node_data,
     parse_node_status,
     parse_queue_names,
     parse_replica_status,
@@ -47,7 +47,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import EmbeddedDatabaseReport
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import READY, TERMINATING, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed, Unknown
@@ -68,7 +68,7 @@ MESSAGES = frozenset({"queue orders in /"})
 
 def clustered(*names: str, **fields: Any) -> dict[str, RabbitNodeStatus]:
     """Return the views of one cluster, or of one lone node. Each call creates another cluster ID by default."""
-    fields = {"cluster_id": "".join(names), "version": "4.0.5", "table": TableReport(RABBITMQ), **fields}
+    fields = {"cluster_id": "".join(names), "version": "4.0.5", "table": EmbeddedDatabaseReport(RABBITMQ), **fields}
     if len(names) == 1:
         fields.setdefault("definitions", frozenset())
     return {name: RabbitNodeStatus(name, frozenset(names) - {name}, **fields) for name in names}
@@ -100,7 +100,7 @@ class Queries:
     async def read_definitions(self, member: RabbitNodeStatus) -> frozenset[Definition]:
         return self._reply("definitions", frozenset(() if member.observer in self.without_queues else [ORDERS]))
 
-    async def replica_status(self, *_arguments: Any) -> ReplicaStatus:
+    async def read_replica_status(self, *_arguments: Any) -> ReplicaStatus:
         return self._reply("replica_status", self.replicas)
 
     async def find_queues_at_risk(self, *_arguments: Any) -> tuple[str, ...]:
@@ -199,8 +199,8 @@ def test_missing_replicas_are_added_unless_the_member_lists_differ() -> None:
 @pytest.mark.parametrize(
     ("change", "blocker"),
     [
-        ({"table": TableReport(RABBITMQ, frozenset({C}))}, "reports a partition"),
-        ({"table": TableReport(RABBITMQ, None)}, "did not report in time"),
+        ({"table": EmbeddedDatabaseReport(RABBITMQ, frozenset({C}))}, "reports a partition"),
+        ({"table": EmbeddedDatabaseReport(RABBITMQ, None)}, "did not report in time"),
         ({"peers": frozenset({A})}, "list different members"),
         ({"down": frozenset({A})}, "partitioned from each other"),
         ({"store": KHEPRI}, "metadata in khepri"),
@@ -279,7 +279,7 @@ def test_surviving_member_is_reported_as_the_only_copy_if_its_peers_formed_a_new
 def test_wiped_node_that_khepri_readmitted_is_a_member_despite_a_different_cluster_id() -> None:
     views = clustered(A, B, C, cluster_id="old")
     grouping = NodesGroupedByCluster({**views, A: replace(views[A], cluster_id="new")})
-    assert (grouping.running_member_names, grouping.status_of_node_in_rival_cluster, grouping.cluster_id) == (
+    assert (grouping.running_member_names, grouping.competing_cluster_node, grouping.cluster_id) == (
         {A, B, C},
         None,
         "old",
@@ -340,7 +340,7 @@ def test_valid_rabbitmq_replies_are_parsed() -> None:
     view = parse_node_status(A, STATUS)
     assert (view.peers, view.down, view.release_series, view.cluster_id) == ({B}, {B}, "3.10", "id")
     assert not view.table.partitions  # C is not a member
-    own = add_standalone_node_data_to_status(view, ([(b"queue", b"orders in /")], [(b"user", b"ann", 7)], [9]))
+    own = merge_standalone_node_data(view, ([(b"queue", b"orders in /")], [(b"user", b"ann", 7)], [9]))
     assert (own.data, own.definitions, own.fingerprints) == (MESSAGES, {Definition("user", "ann", 7)}, (9,))
     replicas = parse_replica_status(([Atom(A)], [("stopped", Atom(B), (b"queue", b"/", b"orders"))], [(Atom(B), 7, 1)]))
     assert replicas == ReplicaStatus(frozenset({A}), (ReplicaProblem("stopped", B, "queue://orders"),))
@@ -352,10 +352,10 @@ def test_valid_rabbitmq_replies_are_parsed() -> None:
     [
         (lambda reply: parse_node_status(A, reply), ["stopped", ("other", []), STATUS[:-1], (7, *STATUS[1:])]),
         (
-            lambda reply: add_standalone_node_data_to_status(parse_node_status(A, STATUS), reply),
+            lambda reply: merge_standalone_node_data(parse_node_status(A, STATUS), reply),
             ["joined", ([], [], 1), ([b"orders"], [], []), ([], [(b"user", b"ann", b"7")], [])],
         ),
-        (lambda reply: add_reachable_peers_to_status(parse_node_status(A, STATUS), reply), [(["x"], "true")]),
+        (lambda reply: merge_quorum_check_result(parse_node_status(A, STATUS), reply), [(["x"], "true")]),
         (parse_queue_names, [[(b"queue", b"/")]]),
         (
             parse_replica_status,

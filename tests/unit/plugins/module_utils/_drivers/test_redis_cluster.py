@@ -270,7 +270,7 @@ def test_cluster_nodes_lines_with_ipv6_host_names_or_no_address_are_parsed():
         f"{id_of(2)} :0@0 master,noaddr - 17 0 2 disconnected\n"
         f"{id_of(3)} :0@0, slave,noaddr {id_of(1)} 0 0 1 disconnected\n"
     )
-    own, lost, other = replies.parse_nodes(text.encode())
+    own, lost, other = replies.parse_cluster_nodes(text.encode())
     assert own.as_member_entry.clients == ("[fd00::1]:7000", "pod-0.redis:7000")
     assert (slot_ranges(own.slots), own.migrating) == ([(0, 5), (7, 7)], {7: id_of(2)})
     assert (lost.as_member_entry.clients, lost.has_bus_link, other.primary) == ((), False, id_of(1))
@@ -279,7 +279,7 @@ def test_cluster_nodes_lines_with_ipv6_host_names_or_no_address_are_parsed():
 @pytest.mark.parametrize("end", ["16384", "9-3", "x", "[1->-short]", "0-99999"])
 def test_malformed_slots_are_an_error(end):
     with pytest.raises(ValueError, match="slot"):
-        replies.parse_nodes(f"{id_of(1)} :1@2 myself,master - 0 0 1 connected {end}".encode())
+        replies.parse_cluster_nodes(f"{id_of(1)} :1@2 myself,master - 0 0 1 connected {end}".encode())
 
 
 @pytest.mark.parametrize(

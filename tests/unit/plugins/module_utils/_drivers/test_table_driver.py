@@ -12,7 +12,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.member_lists import (
     Member,
     MemberReport,
-    authoritative_report,
+    choose_trusted_report,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.table_driver import (
     MembershipChange,
@@ -125,8 +125,8 @@ def test_node_may_join_only_if_it_belongs_to_no_other_cluster() -> None:
 
 def test_without_cluster_ids_disjoint_lists_are_different_clusters() -> None:
     one, other = MemberReport("1", FIVE[:2]), MemberReport("3", FIVE[2:4], proven=True)
-    assert authoritative_report([one, other]) is None
-    assert authoritative_report([MemberReport("1", (*FIVE[:2], FIVE[4])), other]).id == "1"
+    assert choose_trusted_report([one, other]) is None
+    assert choose_trusted_report([MemberReport("1", (*FIVE[:2], FIVE[4])), other]).id == "1"
 
 
 @pytest.mark.parametrize(

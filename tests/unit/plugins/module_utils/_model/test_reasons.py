@@ -56,7 +56,7 @@ def test_results_events_and_stored_verdict_are_plain_strings(max_prune: str) -> 
             [
                 record.membership_result(),
                 record.info_result(),
-                record.end_state_to_compare_with_next_run.verdict,
+                record.baseline_for_next_run.verdict,
                 record.applicable_verdicts,
             ]
         )

@@ -10,12 +10,12 @@ import dataclasses
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import DropPartlyLinkedNodeRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import LeaveAndRejoinMeshRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import SingleNodeJoinRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import ConnectEveryPairRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import AutoConnectMeshRules
 
-EXCLUSIVE = DropPartlyLinkedNodeRules(reversible=True, leaves_itself=True)
+EXCLUSIVE = LeaveAndRejoinMeshRules(reversible=True, leaves_itself=True)
 TRANSITIVE = AutoConnectMeshRules(reversible=True)
 PAIRWISE = ConnectEveryPairRules(reversible=True)
 IRREVERSIBLE = ConnectEveryPairRules(reversible=False)

@@ -23,7 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import DropPartlyLinkedNodeRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import LeaveAndRejoinMeshRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import SingleNodeJoinRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import ConnectEveryPairRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import AutoConnectMeshRules
@@ -35,7 +35,7 @@ _RULES: dict[str, Rules] = {
     "pairwise": ConnectEveryPairRules(reversible=True),
     "pairwise, irreversible": ConnectEveryPairRules(reversible=False),
     "transitive": AutoConnectMeshRules(reversible=True),
-    "exclusive": DropPartlyLinkedNodeRules(reversible=True, leaves_itself=True),
+    "exclusive": LeaveAndRejoinMeshRules(reversible=True, leaves_itself=True),
     "joins alone": SingleNodeJoinRules(reversible=False, leaves_itself=True, spreads=True),
 }
 

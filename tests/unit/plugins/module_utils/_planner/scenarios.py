@@ -24,7 +24,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared i
     UserDeclaredClusterBehaviour,
     rules_from_facts_option,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import DropPartlyLinkedNodeRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import LeaveAndRejoinMeshRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import SingleNodeJoinRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import AutoConnectMeshRules
 from hypothesis import strategies as st
@@ -185,13 +185,13 @@ def _clusters(draw: Any, rules: Rules, steady: bool) -> Observation:
             listed, down = listed - down, frozenset()
         unsynced = (
             own & frozenset(draw(few_names))
-            if isinstance(rules, DropPartlyLinkedNodeRules) and not steady
+            if isinstance(rules, LeaveAndRejoinMeshRules) and not steady
             else frozenset()
         )
         views[observer] = View(
             observer,
             listed,
-            synced=listed - unsynced if isinstance(rules, DropPartlyLinkedNodeRules) else None,
+            synced=listed - unsynced if isinstance(rules, LeaveAndRejoinMeshRules) else None,
             down=down & listed,
             stopping=not steady and draw(st.integers(0, 5)) == 0,
             holds=frozenset(draw(st.sets(st.just("passwd")))) if is_table else frozenset(),

@@ -9,13 +9,13 @@ import dataclasses
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, SourceAnswer
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, DnsAnswerMetadata
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import AbsenceCounter
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import (
     CachedDnsAnswerDetector,
-    merge_discoveries_if_answers_are_partial,
+    merge_partial_discoveries,
     seconds_until_cache_expires,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
@@ -27,7 +27,7 @@ FIVE_MINUTES = dataclasses.replace(AT_ONCE, absent_for=300.0, absent_for_live=30
 
 
 def answered(asked, ttl, *numbers, question="app.example.test A", server="127.0.0.53:53"):
-    return dataclasses.replace(discovered(*numbers), answers=(SourceAnswer(question, server, asked, ttl),))
+    return dataclasses.replace(discovered(*numbers), answers=(DnsAnswerMetadata(question, server, asked, ttl),))
 
 
 def reason_for(number, discovery, absences, now, observation=FIVE, policy=FIVE_MINUTES):
@@ -216,9 +216,9 @@ def test_absent_for_zero_disables_the_detection_of_partial_dns_answers() -> None
 
 
 def test_answers_count_as_random_subsets_only_if_each_omits_a_node_that_the_other_lists() -> None:
-    assert merge_discoveries_if_answers_are_partial([discovered(1, 2), discovered(1, 2, 3)]) is None
-    assert merge_discoveries_if_answers_are_partial([discovered(1, 2, 3), discovered(1, 2)]) is None
-    union = merge_discoveries_if_answers_are_partial([discovered(1, 2, 3), discovered(1, 2, 3, 4), discovered(1, 2, 4)])
+    assert merge_partial_discoveries([discovered(1, 2), discovered(1, 2, 3)]) is None
+    assert merge_partial_discoveries([discovered(1, 2, 3), discovered(1, 2)]) is None
+    union = merge_partial_discoveries([discovered(1, 2, 3), discovered(1, 2, 3, 4), discovered(1, 2, 4)])
     assert union is not None
     assert (union.status, union.names) == ("partial", names(1, 2, 3, 4))
     found = plan(union, FIVE, AT_ONCE, EXCLUSIVE)
@@ -248,7 +248,7 @@ def test_cached_answer_is_detected_from_its_ttl(again, longest, older) -> None:
     caches, first = CachedDnsAnswerDetector(), answered(0, 30, 1)
     for one in (answered(-9999, longest, 1), first, again):
         caches.record_answers(one.answers)
-    assert caches.may_be_cached_before_earlier_queries(again.answers, first.answers) == older
+    assert caches.may_predate_earlier_queries(again.answers, first.answers) == older
 
 
 @pytest.mark.parametrize(
@@ -265,7 +265,7 @@ def test_short_constant_ttl_is_treated_as_possibly_stale(ttl, longest, seen, old
     caches, first, again = CachedDnsAnswerDetector(), answered(0, ttl, 1), answered(2, ttl, 1)
     for one in (first, answered(-seen, longest, 1), again):
         caches.record_answers(one.answers)
-    assert caches.may_be_cached_before_earlier_queries(again.answers, first.answers) == older
+    assert caches.may_predate_earlier_queries(again.answers, first.answers) == older
 
 
 def test_unknown_original_ttl_is_assumed_to_be_at_least_30_seconds() -> None:
@@ -273,7 +273,7 @@ def test_unknown_original_ttl_is_assumed_to_be_at_least_30_seconds() -> None:
     caches, first, again = CachedDnsAnswerDetector(), answered(0, 10, 1), answered(2, 25, 1)
     caches.record_answers(first.answers)
     caches.record_answers(again.answers)
-    assert caches.may_be_cached_before_earlier_queries(again.answers, first.answers)
+    assert caches.may_predate_earlier_queries(again.answers, first.answers)
 
 
 def test_next_query_waits_until_a_fresh_answer_is_possible() -> None:

@@ -12,11 +12,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
     MNESIA,
     RABBITMQ,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import EmbeddedDatabaseReport
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import (
-    _do_members_agree_and_link_fully,
+    _has_cluster_settled,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import draw_mesh_diagram
 
@@ -32,11 +32,11 @@ from .plans import (
 )
 
 ALL_RULES = [EXCLUSIVE, TRANSITIVE, PAIRWISE]
-RABBIT = TableReport(RABBITMQ)
-SHARED = TableReport(MNESIA)
+RABBIT = EmbeddedDatabaseReport(RABBITMQ)
+SHARED = EmbeddedDatabaseReport(MNESIA)
 
 
-def with_tables(observation: Observation, tables: dict[int, TableReport]) -> Observation:
+def with_tables(observation: Observation, tables: dict[int, EmbeddedDatabaseReport]) -> Observation:
     changed = {name(n): replace(observation.views[name(n)], table=table) for n, table in tables.items()}
     return replace(observation, views={**observation.views, **changed})
 
@@ -90,7 +90,7 @@ def test_mnesia_allows_connects_but_not_rejoins() -> None:
     assert refused(planned) == [("connect", name(2), "other_membership")]
     assert not planned.connects
     # The run still waits, because the mesh may be about to complete itself.
-    assert not _do_members_agree_and_link_fully(planned)
+    assert not _has_cluster_settled(planned)
 
 
 @pytest.mark.parametrize("table", [RABBIT, SHARED])
@@ -115,7 +115,12 @@ def test_custom_function_lifts_the_member_table_refusal_only_for_its_own_operati
 
 
 def test_partitions_are_reported_for_each_member() -> None:
-    tables = {1: TableReport(RABBITMQ, names(2)), 2: TableReport(RABBITMQ, None), 3: RABBIT, 4: SHARED}
+    tables = {
+        1: EmbeddedDatabaseReport(RABBITMQ, names(2)),
+        2: EmbeddedDatabaseReport(RABBITMQ, None),
+        3: RABBIT,
+        4: SHARED,
+    }
     observation = with_tables(mesh((1, 2, 3, 4)), tables)
     planned = plan(discovered(1, 2, 3, 4), observation, AT_ONCE, TRANSITIVE)
     first, *partitions = planned.blockers

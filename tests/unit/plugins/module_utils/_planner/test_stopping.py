@@ -18,7 +18,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.readiness import Readiness, ReplicaGroup
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.readiness import ReplicaGroup, ReplicationState
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.stopping import StopRules
 
 
@@ -44,7 +44,7 @@ def mesh(*links: str, alone: str = "") -> Observation:
 def rules(
     observation: Observation, *groups: ReplicaGroup, recorded: str = "", drained: str = "", **policy: Any
 ) -> StopRules:
-    readiness = Readiness(groups, drained=frozenset(drained))
+    readiness = ReplicationState(groups, drained=frozenset(drained))
     records = {name: f"{name} is in maintenance" for name in recorded}
     return StopRules(observation.members, observation, readiness, Policy(**policy), records)
 
@@ -98,7 +98,7 @@ def test_without_quorum_only_a_member_that_refuses_connections_is_known_to_be_do
 
 def test_no_member_may_stop_if_none_responds() -> None:
     observation = Observation({}, {"a": Unreachable("refused", is_down=True, refused=True)})
-    decider = StopRules(frozenset("a"), observation, Readiness(), Policy(), {})
+    decider = StopRules(frozenset("a"), observation, ReplicationState(), Policy(), {})
     assert reasons(decider) == {"a": ["no_answer"]}
 
 
@@ -108,7 +108,7 @@ def test_partition_blocks_every_stop() -> None:
 
 
 def test_no_member_may_stop_if_replica_status_is_unknown_or_a_change_is_pending() -> None:
-    decider = StopRules(HEALTHY.members, HEALTHY, Readiness(problem="timeout"), Policy(), {}, "a removal")
+    decider = StopRules(HEALTHY.members, HEALTHY, ReplicationState(problem="timeout"), Policy(), {}, "a removal")
     assert reasons(decider) == {name: ["unknown", "no_answer"] for name in "abc"}
 
 

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import RABBITMQ
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import EmbeddedDatabaseReport
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
     FAILED,
     NOT_READY,
@@ -106,7 +106,7 @@ def test_members_that_disagree_are_partitioned() -> None:
 
 def test_partition_reported_by_a_member_table_gives_the_partitioned_verdict() -> None:
     views = dict(mesh((1, 2, 3)).views)
-    views[name(1)] = replace(views[name(1)], table=TableReport(RABBITMQ, frozenset({name(2)})))
+    views[name(1)] = replace(views[name(1)], table=EmbeddedDatabaseReport(RABBITMQ, frozenset({name(2)})))
     assert found(discovered(1, 2, 3), Observation(views)) == ("partitioned", "not_whole")
 
 

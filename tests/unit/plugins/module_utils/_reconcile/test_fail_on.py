@@ -8,13 +8,13 @@ from __future__ import annotations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import run_and_apply_fail_on_option
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import run_with_fail_on_check
 
 
 @pytest.mark.parametrize(("words", "failed_on"), [(["busy"], ["busy"]), (["split"], ["split"])])
 def test_fail_on_error_carries_the_full_result_and_warnings(words, failed_on) -> None:
     values = {"verdict": "split", "verdict_reasons": ["split"], "busy": "process 7 changes this cluster"}
     with pytest.raises(RoundError, match="^fail_on: ") as caught:
-        run_and_apply_fail_on_option(words, lambda: ModuleResult(values, ["a member is silent"]))
+        run_with_fail_on_check(words, lambda: ModuleResult(values, ["a member is silent"]))
     assert caught.value.result == {**values, "failed_on": failed_on}
     assert caught.value.warnings == ["a member is silent"]

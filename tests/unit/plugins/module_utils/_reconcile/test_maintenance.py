@@ -29,7 +29,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.readiness import Readiness
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.readiness import ReplicationState
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import (
     MaintenanceRequest,
     MaintenanceRun,
@@ -70,9 +70,9 @@ class Brokers(Driver):
         self.members.remove(stage[0].node)
         report(stage[0], Done())
 
-    async def read_readiness(self, observation: Observation) -> Readiness:
+    async def read_readiness(self, observation: Observation) -> ReplicationState:
         active = observation.views.keys() - (set() if self.problem else self.drained)
-        return Readiness(active=frozenset(active), drained=frozenset(self.drained - self.down))
+        return ReplicationState(active=frozenset(active), drained=frozenset(self.drained - self.down))
 
     async def hand_over(self, member: str) -> None:
         await asyncio.sleep(2)

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, SourceAnswer
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, DnsAnswerMetadata
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import ReconcileLoop
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import LoopTiming
@@ -46,11 +46,11 @@ def pruned_in_two_hours(before, after, from_source=False, interval=60, **policy)
         if now < HOUR:
             found, answered = (
                 discovered(1, 2, 3, 4, 5),
-                SourceAnswer("app.example.test A", "127.0.0.53:53", now, before(now)),
+                DnsAnswerMetadata("app.example.test A", "127.0.0.53:53", now, before(now)),
             )
         else:
             found = discovered(1, 2, 3, 4)
-            answered = SourceAnswer("app.example.test A", "127.0.0.53:53", now, after(now), from_source)
+            answered = DnsAnswerMetadata("app.example.test A", "127.0.0.53:53", now, after(now), from_source)
         return replace(found, ttl=answered.ttl, answers=(answered,))
 
     return pruned("dns", {"query": "app.example.test"}, poll, interval, **policy)

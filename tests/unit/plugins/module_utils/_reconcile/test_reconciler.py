@@ -11,7 +11,7 @@ import dataclasses
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, SourceAnswer
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, DnsAnswerMetadata
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import runs as _reconcile
 
 from tests.harness.simulation import virtual_time
@@ -78,7 +78,7 @@ def test_member_is_pruned_only_if_every_confirmation_omits_it(run, answers, prun
 
 def test_member_listed_by_one_nameserver_is_kept_even_with_identical_ttls(run) -> None:
     def answer(discovery, server):
-        answers = (SourceAnswer("app.example.test A", server, 100.0, 30.0),)
+        answers = (DnsAnswerMetadata("app.example.test A", server, 100.0, 30.0),)
         return dataclasses.replace(discovery, answers=answers)
 
     answers = [answer(GONE[0], "127.0.0.53:53"), answer(BACK[0], "127.0.0.54:53"), answer(GONE[0], "127.0.0.53:53")]

@@ -8,13 +8,13 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node, SourceAnswer
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, DnsAnswerMetadata, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.discovery_data import (
     discovery_from_result,
     discovery_to_result,
 )
 
-ANSWERED = SourceAnswer("app.test A", "10.0.0.53:53", 12.5, 30.0)
+ANSWERED = DnsAnswerMetadata("app.test A", "10.0.0.53:53", 12.5, 30.0)
 NODES = [Node("a@h"), Node("b@h", "10.0.0.1", "terminating", {"zone": "x"})]
 
 

@@ -19,8 +19,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
     ADDRESSES,
     Discovery,
+    DnsAnswerMetadata,
     Node,
-    SourceAnswer,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan
@@ -59,7 +59,7 @@ def _explain(query: str, sight: RunSnapshot) -> dict[str, str]:
 
 
 def test_healthy_node_passes_all_phases_and_needs_no_action() -> None:
-    answered = SourceAnswer("app.test. A", "127.0.0.1", 0, 5)
+    answered = DnsAnswerMetadata("app.test. A", "127.0.0.1", 0, 5)
     lines = _explain(A, _sight(discovery=replace(_sight().discovery, answers=(answered,))))
     assert lines == {
         "node": f"{A} is in the cluster",

@@ -102,12 +102,9 @@ def test_verdict_is_compared_with_the_earlier_runs_verdict() -> None:
             discovered(1, 2), mesh((1, 2)), plan(discovered(1, 2), mesh((1, 2)), AT_ONCE, EXCLUSIVE), EXCLUSIVE
         )
         assert [event["reason"] for event in record.membership_result()["events"]] == expected
-        assert record.end_state_to_compare_with_next_run.verdict == "whole"
+        assert record.baseline_for_next_run.verdict == "whole"
     assert (
-        RunRecord(
-            "chat", False, earlier=PreviousRunEndState(verdict="split")
-        ).end_state_to_compare_with_next_run.verdict
-        == "split"
+        RunRecord("chat", False, earlier=PreviousRunEndState(verdict="split")).baseline_for_next_run.verdict == "split"
     ), "no observation"
 
 

@@ -16,7 +16,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node, SourceAnswer
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, DnsAnswerMetadata, Node
 
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Runs, pruned, refusals
@@ -203,7 +203,7 @@ def test_nodes_stay_protected_from_other_topologies_while_their_source_fails(tmp
 
 def answered(asked: float, ttl: float, *listed: int) -> Discovery:
     """Build a discovery from a nameserver that may cache its answers."""
-    return replace(discovered(*listed), answers=(SourceAnswer("app.example.test A", "127.0.0.53:53", asked, ttl),))
+    return replace(discovered(*listed), answers=(DnsAnswerMetadata("app.example.test A", "127.0.0.53:53", asked, ttl),))
 
 
 @pytest.mark.parametrize(

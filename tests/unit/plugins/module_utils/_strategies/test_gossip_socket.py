@@ -8,12 +8,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.listener import (
     GossipChannel,
-    parse_channel,
+    parse_gossip_address,
 )
 
 
 def channel(**config: object) -> GossipChannel:
-    return parse_channel(parse_source({"topology": "chat", "strategy": "gossip", "config": config}).config)
+    return parse_gossip_address(parse_source({"topology": "chat", "strategy": "gossip", "config": config}).config)
 
 
 @pytest.mark.parametrize(

@@ -53,7 +53,7 @@ def response(*answer: str, authority: str = "", additional: str = "", flags: int
 
 
 def interpret(message: dns.message.Message) -> RecordsAnswer | CnameTarget:
-    return resolver.interpret_response(parse_response(QUERY, message.to_wire()))
+    return resolver.parse_dns_response(parse_response(QUERY, message.to_wire()))
 
 
 def addresses(answer: object) -> list[str]:
@@ -153,7 +153,7 @@ def test_damaged_message_is_parsed_or_rejected(data: st.DataObject) -> None:
         wire[data.draw(st.integers(0, len(wire) - 1))] = data.draw(st.integers(0, 255))
     cut = bytes(wire[: data.draw(st.integers(0, len(wire)))])
     try:
-        resolver.interpret_response(parse_response(QUERY, cut))
+        resolver.parse_dns_response(parse_response(QUERY, cut))
     except NameserverError:
         return
     assert len(cut) == len(good)
@@ -179,7 +179,7 @@ def test_truncated_message_may_end_inside_a_record() -> None:
 
 def test_ttl_with_the_highest_bit_set_is_zero() -> None:
     wire = ONE_RECORD.replace(b"\0\0\0\x1e", b"\x80\0\0\x1e")
-    assert resolver.interpret_response(parse_response(QUERY, wire)) == RecordsAnswer(("10.0.0.1",), ttl=0)
+    assert resolver.parse_dns_response(parse_response(QUERY, wire)) == RecordsAnswer(("10.0.0.1",), ttl=0)
 
 
 def test_srv_target_may_be_compressed() -> None:
@@ -188,7 +188,7 @@ def test_srv_target_may_be_compressed() -> None:
     message = dns.message.make_response(query)
     message.answer.append(dns.rrset.from_text("app.example.test.", 30, "IN", "SRV", "0 5 4369 ."))
     wire = message.to_wire()[:-9] + b"\0\x0a\0\0\0\x05\x11\x11\x01a\xc0\x0c"
-    answer = resolver.interpret_response(parse_response(query, wire))
+    answer = resolver.parse_dns_response(parse_response(query, wire))
     assert answer == RecordsAnswer((resolver.SrvRecord(0, 5, 4369, "a.app.example.test."),), ttl=30, cache_ttl=30)
 
 
