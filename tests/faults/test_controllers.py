@@ -15,7 +15,7 @@ from tests.harness.erlang.beam import is_whole, wait_whole
 REPETITIONS = 5
 
 
-def test_two_concurrent_controllers_drop_no_healthy_link(rows: list[Row]) -> None:
+def test_two_concurrent_controllers_do_not_disconnect_healthy_nodes(rows: list[Row]) -> None:
     with members(rows, 5, 1) as six:
         six.group = "controllers"
         *staying, one, other = six.nodes

@@ -92,7 +92,7 @@ def test_nxdomain_fails_the_discovery(five: DnsScene) -> None:
     assert_failed(five, "NXDOMAIN")
 
 
-def test_runs_recover_after_one_nxdomain(five: DnsScene) -> None:
+def test_discovery_recovers_in_the_run_after_an_nxdomain(five: DnsScene) -> None:
     with five.scene.fault("NXDOMAIN in one round of several", rounds=2):
         five.zone.remove(QUERY)
         failed_run = five.scene.run()
@@ -101,7 +101,7 @@ def test_runs_recover_after_one_nxdomain(five: DnsScene) -> None:
     assert [result["status"] for result in five.scene.results] == ["failed", "complete", "complete"]
 
 
-def test_empty_answer_is_not_converged(five: DnsScene) -> None:
+def test_empty_dns_answer_is_reported_as_not_converged(five: DnsScene) -> None:
     with five.scene.fault("empty NOERROR"):
         five.zone.replace(QUERY, TXT=['"nothing"'])
     # An empty list must not count as a whole cluster.
@@ -138,7 +138,7 @@ FAULTS: dict[str, tuple[Fault, list[str], str]] = {
 
 
 @pytest.mark.parametrize("name", FAULTS)
-def test_bad_response_fails_the_discovery(five: DnsScene, name: str) -> None:
+def test_bad_dns_response_fails_the_discovery(five: DnsScene, name: str) -> None:
     fault, transports, pattern = FAULTS[name]
     with faulty_nameserver(fault) as broken, five.scene.fault(name):
         five.use_nameservers(broken.spec)
@@ -154,7 +154,7 @@ def test_truncated_response_without_tcp_fails_the_discovery(five: DnsScene) -> N
 
 
 @pytest.mark.parametrize("gone", [2, 3])
-def test_max_prune_keeps_nodes_when_many_records_are_missing(five: DnsScene, gone: int) -> None:
+def test_max_prune_refuses_the_prunes_when_many_dns_records_disappear(five: DnsScene, gone: int) -> None:
     with five.scene.fault(f"{gone} of 5 records gone (above max_prune)"):
         five.set_nodes(5 - gone)
     assert all(not result["pruned"] for result in five.scene.results)
@@ -169,7 +169,7 @@ def test_node_without_a_record_is_pruned(five: DnsScene) -> None:
     assert not gone.peers()
 
 
-def test_cname_to_the_same_records_changes_nothing(five: DnsScene) -> None:
+def test_cname_to_the_same_addresses_leaves_the_cluster_converged(five: DnsScene) -> None:
     with five.scene.fault("CNAME to the same records"):
         five.zone.set_addresses("real.example.test", [node.address for node in five.scene.nodes])
         five.zone.replace(QUERY, CNAME=["real.example.test."])
@@ -178,7 +178,7 @@ def test_cname_to_the_same_records_changes_nothing(five: DnsScene) -> None:
 
 
 @pytest.mark.parametrize("answer", ["NXDOMAIN", "4 of the 5 records"])
-def test_one_wrong_nameserver_of_two_prunes_nothing(five: DnsScene, answer: str) -> None:
+def test_no_node_is_pruned_if_one_of_two_nameservers_is_wrong(five: DnsScene, answer: str) -> None:
     fault = rcode("NXDOMAIN") if answer == "NXDOMAIN" else records({"A": [n.address for n in five.scene.nodes[:4]]})
     with faulty_nameserver(fault) as wrong, five.scene.fault(f"one nameserver of two answers: {answer}"):
         five.use_nameservers(wrong.spec, five.zone.spec)

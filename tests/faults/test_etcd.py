@@ -146,7 +146,7 @@ def test_source_that_lists_one_of_three_members_removes_no_member(rows: list[Row
         setup.record("1 of etcd's 3 members listed, any number may go", before)
 
 
-def test_frozen_listed_follower_stays(rows: list[Row], tmp_path: Any) -> None:
+def test_frozen_follower_is_not_removed_while_discovery_lists_it(rows: list[Row], tmp_path: Any) -> None:
     with fault_setup(rows, tmp_path) as setup:
         before = hex_ids(setup.members[0])
         frozen = next(member for member in setup.members if not member.leads())
@@ -158,7 +158,7 @@ def test_frozen_listed_follower_stays(rows: list[Row], tmp_path: Any) -> None:
         setup.record("a member of etcd is frozen", before)
 
 
-def test_unlisted_member_is_removed_while_a_listed_member_is_dead(rows: list[Row], tmp_path: Any) -> None:
+def test_member_dropped_by_discovery_is_removed_while_another_member_is_dead(rows: list[Row], tmp_path: Any) -> None:
     """With five members, the quorum survives both. The dead member is still listed, so it stays."""
     with fault_setup(rows, tmp_path, 5) as setup:
         before = hex_ids(setup.members[0])
@@ -172,7 +172,7 @@ def test_unlisted_member_is_removed_while_a_listed_member_is_dead(rows: list[Row
         setup.record("1 of etcd's 5 members off the list, another one dead", before, [going])
 
 
-def test_removal_is_refused_if_its_intent_cannot_be_stored(rows: list[Row], tmp_path: Any) -> None:
+def test_removal_is_refused_if_it_cannot_first_be_recorded_on_disk(rows: list[Row], tmp_path: Any) -> None:
     with fault_setup(rows, tmp_path) as setup:
         before = hex_ids(setup.members[0])
         unlisted = next(member for member in setup.members if not member.leads())

@@ -160,7 +160,7 @@ def test_refused_connection_fails_the_discovery(five: KubeScene) -> None:
     five.assert_failed("Connection refused")
 
 
-def test_list_restarts_after_one_expired_continue_token(five: KubeScene) -> None:
+def test_list_request_starts_over_if_its_continue_token_expires_once(five: KubeScene) -> None:
     with five.fault("continue token expired once (410)"):
         use_small_pages(five)
         five.api.fail(410, page=2, times=1)
@@ -168,7 +168,7 @@ def test_list_restarts_after_one_expired_continue_token(five: KubeScene) -> None
     assert all(result["converged"] for result in five.scene.results)
 
 
-def test_empty_list_drops_no_link(five: KubeScene) -> None:
+def test_empty_pod_list_disconnects_no_node(five: KubeScene) -> None:
     with five.fault("200 with no items"):
         five.use_lookup("pods", selector="app=chat,tier=none")
     assert [result["desired"] for result in five.scene.results] == [[]] * RUNS_PER_FAULT
@@ -183,7 +183,7 @@ def test_endpoints_over_capacity_make_the_discovery_partial(five: KubeScene) -> 
 
 
 @pytest.mark.parametrize("gone", [2, 3])
-def test_max_prune_keeps_nodes_when_many_addresses_are_missing(five: KubeScene, gone: int) -> None:
+def test_max_prune_refuses_the_prunes_when_many_endpoints_disappear(five: KubeScene, gone: int) -> None:
     with five.fault(f"{gone} of 5 addresses gone (above max_prune)"):
         five.api.set_slice("chat", [five.endpoint(number) for number in range(5 - gone)])
         five.use_lookup("endpoint_slices")
@@ -198,7 +198,7 @@ def test_node_of_a_deleted_pod_is_pruned(five: KubeScene) -> None:
     assert not gone.peers()
 
 
-def test_address_without_target_ref_is_listed(five: KubeScene) -> None:
+def test_endpoint_address_without_a_target_ref_is_discovered(five: KubeScene) -> None:
     with five.fault("an address without targetRef"):
         five.api.set_endpoints("chat", [five.api.address(node.address) for node in five.nodes])
         five.use_lookup("endpoints")
@@ -222,7 +222,7 @@ def test_terminating_endpoint_keeps_its_links(five: KubeScene) -> None:
     assert five.states()[five.nodes[4].name] == "terminating"
 
 
-def test_address_reused_by_a_new_pod_is_ready(five: KubeScene) -> None:
+def test_node_is_ready_if_a_new_pod_reuses_the_address_of_a_terminating_pod(five: KubeScene) -> None:
     with five.fault("an address taken over by a new pod"):
         new = five.api.endpoint(five.nodes[4].address, "chat-4-new")
         old = five.endpoint(4, ready=False, serving=True, terminating=True)
@@ -234,7 +234,7 @@ def test_address_reused_by_a_new_pod_is_ready(five: KubeScene) -> None:
     assert [endpoint["addresses"] for endpoint in slice_["endpoints"]].count([five.nodes[4].address]) == 2
 
 
-def test_running_pod_of_a_deleted_node_object_is_kept(five: KubeScene) -> None:
+def test_running_pod_is_not_pruned_when_its_kubernetes_node_is_deleted(five: KubeScene) -> None:
     """Kubernetes removes the pod from the EndpointSlices, although the member still runs."""
     with five.fault("a Node object deleted while its pods run"):
         five.api.set_slice("chat", [five.endpoint(number) for number in range(4)])

@@ -51,7 +51,7 @@ def test_unlisted_rabbitmq_member_is_not_disconnected(
     assert_unchanged(setup, two)
 
 
-def test_busy_rabbitmq_member_is_not_made_to_rejoin(rows: list[Row], two: list[Rabbit]) -> None:
+def test_rabbitmq_member_with_a_hung_global_name_server_is_not_disconnected(rows: list[Row], two: list[Rabbit]) -> None:
     """The member's ``global`` process is suspended, and ``prevent_overlapping_partitions`` is on."""
     (address,) = loopback_addresses(1)
     sleeper = two[1]

@@ -53,7 +53,7 @@ def test_frozen_member_is_unreachable_and_keeps_its_links(rows: list[Row]) -> No
         wait_whole(five.nodes)
 
 
-def test_frozen_unlisted_member_is_not_pruned(rows: list[Row]) -> None:
+def test_frozen_member_that_discovery_no_longer_lists_is_not_pruned(rows: list[Row]) -> None:
     with members(rows, 5) as five:
         frozen = five.nodes[4]
         want(five, [node.name for node in five.nodes[:4]])
@@ -138,7 +138,7 @@ def use_nameserver(scene: FaultSetup, nameserver: FaultyNameserver) -> None:
     scene.topology["config"].update(nameserver.config)
 
 
-def test_node_that_joins_during_a_run_stays(rows: list[Row]) -> None:
+def test_node_that_joins_during_a_run_is_not_pruned(rows: list[Row]) -> None:
     with members(rows, 5, 1) as five:
         *staying, stray, newcomer = five.nodes
 
@@ -190,7 +190,7 @@ def test_mesh_is_fully_connected_after_ten_restarts(rows: list[Row]) -> None:
         assert is_whole([*staying, *running.values()])
 
 
-def test_listed_name_with_a_port_matches_its_member(rows: list[Row]) -> None:
+def test_discovered_name_with_a_port_suffix_matches_the_member_without_it(rows: list[Row]) -> None:
     with members(rows, 5) as five:
         five.group = "input"
         *others, last = five.nodes
@@ -207,7 +207,9 @@ def test_listed_name_with_a_port_matches_its_member(rows: list[Row]) -> None:
         ("protect as a bare host", "{host}"),
     ],
 )
-def test_protect_option_matches_any_spelling_of_a_node_name(rows: list[Row], fault: str, protect: str) -> None:
+def test_protect_option_matches_a_node_name_written_in_different_forms(
+    rows: list[Row], fault: str, protect: str
+) -> None:
     with members(rows, 5) as five:
         five.group = "input"
         *others, last = five.nodes
@@ -218,7 +220,7 @@ def test_protect_option_matches_any_spelling_of_a_node_name(rows: list[Row], fau
         assert is_whole(five.nodes)
 
 
-def test_scope_as_one_string_is_split_at_commas(rows: list[Row]) -> None:
+def test_scope_option_accepts_a_comma_separated_string(rows: list[Row]) -> None:
     with members(rows, 5) as five:
         five.group = "input"
         *others, stray = five.nodes

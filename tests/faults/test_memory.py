@@ -22,7 +22,7 @@ def five_with_state(rows: list[Row], folder: Path) -> Iterator[FaultSetup]:
         yield five
 
 
-def test_max_prune_counts_over_several_runs(rows: list[Row], tmp_path: Path) -> None:
+def test_max_prune_limit_includes_the_prunes_of_earlier_runs(rows: list[Row], tmp_path: Path) -> None:
     with five_with_state(rows, tmp_path) as five:
         five.topology["policy"] |= {"max_prune": "1"}
         names = [node.name for node in five.nodes]
@@ -63,7 +63,7 @@ def test_pruned_node_that_reconnects_is_reported(rows: list[Row], tmp_path: Path
         assert events == ["left", "came_back", "came_back"]
 
 
-def test_absent_for_never_expires_without_a_state_directory(rows: list[Row]) -> None:
+def test_no_node_is_pruned_if_absent_for_is_set_without_a_state_directory(rows: list[Row]) -> None:
     with members(rows, 5) as five:
         five.group = "memory"
         five.topology["policy"] |= {"absent_for": 600}

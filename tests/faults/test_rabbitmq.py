@@ -91,7 +91,7 @@ def test_source_that_lists_one_of_three_members_removes_no_member(brokers: Fault
     brokers.run_during("1 of RabbitMQ's 3 members listed, any number may go", brokers.nodes[:1])
 
 
-def test_removal_is_refused_if_its_intent_cannot_be_stored(brokers: FaultSetup) -> None:
+def test_removal_is_refused_if_it_cannot_first_be_recorded_on_disk(brokers: FaultSetup) -> None:
     with disk_full_at_intent():
         # A state directory of its own, in which no other topology claims the member.
         results = brokers.run_during(

@@ -88,7 +88,7 @@ def heal_until_whole(cluster: Cluster, nodes: Sequence[RedisNode], **config: Any
     return results
 
 
-def test_wrong_source_removes_no_member(rows: list[Row]) -> None:
+def test_failed_empty_or_incomplete_discovery_removes_no_redis_member(rows: list[Row]) -> None:
     with redis_cluster() as cluster:
         config = {"query": "cache.test", "nameservers": ["127.0.0.1"], "port": 1, "timeout": 1}
         failing = parse_topology({**cluster.topology([], ANY_NUMBER), "strategy": "dns", "config": config})
@@ -126,7 +126,7 @@ def test_drain_is_resumed_by_another_controller_after_the_first_is_killed(rows: 
         add_row(rows, "the controller is killed in mid-drain", cluster, results, [leaving])
 
 
-def test_interrupted_drain_leaves_no_slot_open() -> None:
+def test_interrupted_drain_leaves_no_redis_slot_half_migrated() -> None:
     with redis_cluster(replicas=0, first_slots=600) as cluster:
         with at_call(MOVES_KEYS, lambda: os.kill(os.getpid(), signal.SIGINT), is_after=True):
             result = cluster.heal(cluster[1:], LIVE)
@@ -136,7 +136,7 @@ def test_interrupted_drain_leaves_no_slot_open() -> None:
         assert cluster.missing() == []
 
 
-def test_target_that_dies_in_mid_migration_loses_no_key(rows: list[Row]) -> None:
+def test_no_key_is_lost_if_the_target_node_dies_during_a_slot_migration(rows: list[Row]) -> None:
     with redis_cluster(keys=20000, first_slots=600) as cluster:
         leaving, target = cluster[0], cluster[1]  # the primary with the fewest slots receives first
         staying = [node for node in cluster if node is not leaving]
@@ -157,7 +157,7 @@ def test_target_that_dies_in_mid_migration_loses_no_key(rows: list[Row]) -> None
         add_row(rows, "the target dies in mid-migration", cluster, [first, *results], [leaving, target])
 
 
-def test_removal_completes_in_a_later_run_if_a_member_freezes_during_cluster_forget(rows: list[Row]) -> None:
+def test_later_run_finishes_a_removal_if_a_member_freezes_during_cluster_forget(rows: list[Row]) -> None:
     with redis_cluster() as cluster:
         dead, frozen, staying = cluster[5], cluster[4], cluster[:5]
         dead.kill()

@@ -19,7 +19,9 @@ RUNS = 8
 
 
 @pytest.mark.parametrize(("members", "via_cache"), [(9, ""), (12, ""), (12, ", from a cache")])
-def test_partial_answers_prune_nothing(rows: list[Row], members: int, via_cache: str) -> None:
+def test_dns_answers_with_random_subsets_of_the_nodes_cause_no_prune(
+    rows: list[Row], members: int, via_cache: str
+) -> None:
     with beams(members) as nodes:
         join(nodes)
         scene = FaultSetup(nodes, options(nodes, "dns"), rows, "DNS")

@@ -21,12 +21,12 @@ def corpus_of(name: str) -> list[bytes]:
     return [path.read_bytes() for path in sorted((CORPUS / name).iterdir())]
 
 
-def test_each_decoder_has_a_corpus_and_each_corpus_a_decoder() -> None:
+def test_fuzz_targets_and_corpus_directories_match_one_to_one() -> None:
     assert {path.name for path in CORPUS.iterdir()} == set(TARGETS)
 
 
 @pytest.mark.parametrize("name", TARGETS)
-def test_decoder_accepts_its_corpus(name: str) -> None:
+def test_decoder_accepts_every_sample_of_its_fuzz_corpus(name: str) -> None:
     found = {path.name: TARGETS[name](path.read_bytes()) for path in sorted((CORPUS / name).iterdir())}
     assert found
     assert all(found.values()), found

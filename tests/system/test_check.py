@@ -66,7 +66,7 @@ def inventory(tmp_path: Path, topologies: Mapping[str, Any]) -> str:
         ("all", "split,discovery_failed,no_node_answers", 0),
     ],
 )
-def test_exit_code_follows_the_worst_verdict_that_is_not_allowed(
+def test_check_exit_code_reflects_the_worst_verdict_not_in_check_allow(
     ansible: Ansible, inventory: str, limit: str, allow: str | None, code: int
 ) -> None:
     allowed = [] if allow is None else ["-e", allow if allow.startswith("{") else f"check_allow={allow}"]
@@ -132,7 +132,9 @@ def test_invalid_topology_exits_with_code_4(ansible: Ansible, tmp_path: Path) ->
     assert "did you mean driver?" in run.stdout
 
 
-def test_unwritable_output_and_unknown_verdict_are_errors(ansible: Ansible, inventory: str, tmp_path: Path) -> None:
+def test_check_fails_on_an_unwritable_output_file_or_a_misspelt_verdict(
+    ansible: Ansible, inventory: str, tmp_path: Path
+) -> None:
     for variables, expected in (
         (f"check_output={tmp_path}/no/such/place.json", "check_output: "),
         ("check_allow=spilt", "value of allow must be one or more of"),

@@ -29,7 +29,7 @@ def five_nodes(request: pytest.FixtureRequest) -> Iterator[list[Beam]]:
         yield nodes
 
 
-def test_isolated_nodes_form_a_mesh_and_a_prune_keeps_the_other_links(five_nodes: list[Beam]) -> None:
+def test_isolated_nodes_form_a_mesh_and_pruning_one_keeps_the_others_connected(five_nodes: list[Beam]) -> None:
     result = heal(five_nodes)
     assert (result["changed"], result["converged"]) == (True, True)
     assert is_whole(five_nodes)
@@ -58,7 +58,7 @@ def test_check_mode_predicts_the_new_links(five_nodes: list[Beam]) -> None:
     assert predicted["diff"]["after"] == result["diff"]["after"]
 
 
-def test_prune_and_join_complete_in_one_round(five_nodes: list[Beam]) -> None:
+def test_one_node_is_pruned_and_another_is_connected_in_the_same_round(five_nodes: list[Beam]) -> None:
     *old, newcomer = five_nodes
     assert heal(old)["converged"]
     clear_link_events(old)
@@ -137,7 +137,7 @@ def incomplete_mesh() -> Iterator[list[Beam]]:
         yield nodes
 
 
-def test_members_with_missing_links_leave_and_rejoin(incomplete_mesh: list[Beam]) -> None:
+def test_incomplete_mesh_is_repaired_by_making_members_leave_and_rejoin(incomplete_mesh: list[Beam]) -> None:
     one, other = incomplete_mesh[3:5]
     one.eval(f"erlang:set_cookie('{other.name}', erlang:get_cookie())")
     bystanders = [node for node in incomplete_mesh if node not in (one, other)]
@@ -162,7 +162,7 @@ def test_members_that_reject_each_other_are_reported_and_not_rejoined_repeatedly
     assert lost_links(incomplete_mesh) == {}
 
 
-def test_before_otp_25_1_a_node_leaves_with_global_suspended(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_node_is_pruned_safely_on_otp_older_than_25_1(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(pruner, "_LEAVE", RemoteCall("global", "not_there_yet", []))
     with beams(6) as nodes:
         join(nodes)
@@ -200,7 +200,7 @@ def test_a_frozen_member_is_kept_as_long_as_discovery_lists_it() -> None:
         assert lost_links(nodes) == {}
 
 
-def test_node_that_reconnects_itself_is_reported_after_one_round() -> None:
+def test_pruned_node_that_keeps_reconnecting_is_reported_after_one_round() -> None:
     with beams(4) as nodes:
         join(nodes)
         *staying, stray = nodes
@@ -212,7 +212,7 @@ def test_node_that_reconnects_itself_is_reported_after_one_round() -> None:
         assert lost_links(staying, but=[stray]) == {}
 
 
-def test_unresponsive_nodes_share_one_timeout_and_the_others_converge() -> None:
+def test_unresponsive_nodes_time_out_in_parallel_and_the_others_converge() -> None:
     with beams(4) as nodes:
         holes = [socket.create_server((address, nodes[0].port)) for address in loopback_addresses(10)]
         try:
@@ -254,7 +254,7 @@ def test_wrong_cookie_is_reported_for_each_member() -> None:
         assert list(result["unreachable_nodes"]) == [foreign_node.name]
 
 
-def test_no_node_is_pruned_above_max_prune() -> None:
+def test_no_node_is_pruned_if_the_plan_exceeds_max_prune() -> None:
     with beams(5) as nodes:
         join(nodes)
         result = heal(nodes[2:])
@@ -264,7 +264,7 @@ def test_no_node_is_pruned_above_max_prune() -> None:
         assert lost_links(nodes) == {}
 
 
-def test_libcluster_default_functions_use_the_safe_prune() -> None:
+def test_prune_with_libcluster_default_functions_keeps_other_nodes_connected() -> None:
     with beams(4) as nodes:
         join(nodes)
         *staying, stray = nodes
@@ -278,7 +278,7 @@ def test_libcluster_default_functions_use_the_safe_prune() -> None:
         assert lost_links(staying, but=[stray]) == {}
 
 
-def test_custom_functions_are_called_for_each_pair() -> None:
+def test_custom_connect_and_disconnect_functions_are_called_per_pair_of_nodes() -> None:
     with beams(3) as nodes:
         custom: dict[str, Any] = {
             "connect": ["net_kernel", "hidden_connect_node", []],
@@ -316,7 +316,7 @@ def test_custom_function_that_fails_internally_is_not_reported_as_missing() -> N
         assert not any("has no function" in warning for warning in result["warnings"])
 
 
-def test_observing_leaks_no_atoms_on_the_members() -> None:
+def test_repeated_runs_leak_no_atoms_on_the_members() -> None:
     with beams(2) as nodes:
 
         def atoms() -> str:
@@ -328,7 +328,7 @@ def test_observing_leaks_no_atoms_on_the_members() -> None:
         assert atoms() == atoms()
 
 
-def test_hidden_members_are_linked_in_pairs_and_visible_members_keep_their_links() -> None:
+def test_hidden_and_visible_nodes_form_a_full_mesh_that_a_second_run_keeps() -> None:
     with beams(2) as visible, beams(2, port=visible[0].port, arguments=["-hidden"]) as hidden:
         nodes = [*visible, *hidden]
         result = heal(nodes)
@@ -340,7 +340,7 @@ def test_hidden_members_are_linked_in_pairs_and_visible_members_keep_their_links
         assert lost_links(nodes) == {}
 
 
-def test_a_member_that_discovery_knows_by_another_name_is_not_pruned() -> None:
+def test_member_that_is_discovered_under_another_name_is_not_pruned() -> None:
     with beams(3) as nodes:
         join(nodes)
         *staying, misnamed = nodes
@@ -354,7 +354,7 @@ def test_a_member_that_discovery_knows_by_another_name_is_not_pruned() -> None:
         assert lost_links(nodes) == {}
 
 
-def test_prune_that_no_member_confirms_is_not_reported_as_done(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_prune_is_not_reported_as_done_if_no_member_can_confirm_it(monkeypatch: pytest.MonkeyPatch) -> None:
     with beams(3) as nodes:
         join(nodes)
         *staying, stray = nodes

@@ -172,7 +172,7 @@ def test_members_with_tls_distribution_converge(tmp_path: Path) -> None:
         assert pods.converge(port=nodes[0].port, tls=tls)["changed"] is False
 
 
-def test_nothing_changes_without_port_forward_permission_or_epmd(pods: Pods) -> None:
+def test_run_fails_without_changes_if_port_forward_is_denied_or_epmd_is_down(pods: Pods) -> None:
     pods.api.restrict([{"apiGroups": [""], "resources": ["pods"], "verbs": ["list"]}])
     with pytest.raises(RoundError) as raised:
         pods.converge()

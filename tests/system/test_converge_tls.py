@@ -36,7 +36,7 @@ def driver_config(authority: CertificateAuthority) -> dict[str, Any]:
     return {"tls": {"ca_cert": str(authority.certificate), "client_cert": str(authority.issue("ansible"))}}
 
 
-def test_split_is_healed_and_a_prune_keeps_the_other_links(
+def test_tls_cluster_is_healed_and_pruning_a_node_keeps_the_others_connected(
     authority: CertificateAuthority, driver_config: dict[str, Any]
 ) -> None:
     with beams(5, tls=NodeTls(authority)) as nodes:

@@ -52,7 +52,7 @@ def test_each_address_record_becomes_a_node_and_answers_are_not_cached(ns: Names
 @pytest.mark.parametrize(
     ("types", "found"), [(["A"], ["127.0.8.1", "127.0.8.2"]), (["AAAA"], ["::1"]), (["AAAA", "AAAA"], ["::1"])]
 )
-def test_types_option_selects_the_address_family(ns: Nameserver, types: list[str], found: list[str]) -> None:
+def test_dns_types_option_selects_ipv4_or_ipv6_addresses(ns: Nameserver, types: list[str], found: list[str]) -> None:
     assert hosts(read({**ns.config, "types": types})) == found
 
 
@@ -62,7 +62,7 @@ def test_records_beyond_the_udp_size_limit_are_all_returned(ns: Nameserver) -> N
     assert hosts(read(ns.config)) == many
 
 
-def test_discovery_records_the_server_time_and_ttl_of_each_answer(ns: Nameserver) -> None:
+def test_discovery_records_the_nameserver_query_time_and_ttl_of_each_answer(ns: Nameserver) -> None:
     """The confirmation of a prune uses these to detect that a cache repeated an answer."""
     before = time.monotonic()
     found = read(ns.config)
@@ -104,7 +104,7 @@ def test_nxdomain_fails_the_discovery(ns: Nameserver) -> None:
     assert found.reasons[1].startswith(f"DNS query {APP} AAAA: nameserver {ns.spec}: NXDOMAIN: ")
 
 
-def test_name_without_addresses_is_a_complete_empty_discovery(ns: Nameserver) -> None:
+def test_dns_discovery_succeeds_with_no_nodes_if_the_name_has_no_addresses(ns: Nameserver) -> None:
     ns.replace(APP, TXT=['"here I am"'])
     found = read(ns.config)
     assert (found.status, found.nodes, found.ttl) == (COMPLETE, (), TTL)
@@ -130,7 +130,7 @@ def test_discovery_recovers_when_the_nameserver_restarts(ns: Nameserver) -> None
     assert hosts(read(ns.config)) == ["127.0.8.1", "127.0.8.2", "::1"]
 
 
-def test_port_option_applies_to_nameservers_without_a_port(ns: Nameserver) -> None:
+def test_port_option_is_the_default_port_for_nameservers(ns: Nameserver) -> None:
     assert hosts(read({"nameservers": [ns.address], "port": ns.port, "types": ["AAAA"]})) == ["::1"]
 
 
@@ -159,7 +159,7 @@ def test_kubernetes_service_is_resolved_by_its_full_name(ns: Nameserver) -> None
     assert hosts(read(config, "kubernetes_dns")) == ["127.0.8.4"]
 
 
-def test_bare_service_name_is_resolved_only_in_the_namespace_of_the_pod(
+def test_short_service_name_is_resolved_only_in_the_current_namespace(
     ns: Nameserver, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     resolv_conf = tmp_path / "resolv.conf"
@@ -201,7 +201,7 @@ def test_dns64_addresses_are_not_extra_nodes() -> None:
         assert hosts(read(server.config)) == ["10.0.0.1"]
 
 
-def test_record_count_at_the_bind_limit_adds_a_note(ns: Nameserver) -> None:
+def test_discovery_notes_when_the_record_count_reaches_the_bind9_limit(ns: Nameserver) -> None:
     """The discovery stays complete. A server that rejects further records reports that only in its log."""
     many = [f"127.1.0.{n}" for n in range(1, 101)]
     ns.set_addresses(APP, many[1:])

@@ -61,7 +61,7 @@ def timeout_of(fault: Fault) -> float:
     ],
     ids=lambda value: "" if callable(value) else value.strip(": ").replace(" ", "_"),
 )
-def test_faulty_response_fails_the_discovery_with_its_reason(
+def test_faulty_dns_response_fails_the_discovery_and_the_cause_is_reported(
     fault: Fault, reason: str, tcp: bool, strategy: str
 ) -> None:
     with faulty_nameserver(fault) as ns:
@@ -82,7 +82,7 @@ def test_a_truncated_answer_is_never_used_when_tcp_fails(fault: Fault) -> None:
     assert ("tcp", f"{APP}.", "A") in ns.queries
 
 
-def test_a_truncated_answer_is_never_used_when_tcp_is_closed() -> None:
+def test_truncated_dns_answer_fails_the_discovery_if_the_tcp_port_is_closed() -> None:
     with faulty_nameserver(faults.truncated, tcp=False) as ns:
         found = read(ns.config)
     assert (found.status, found.nodes) == (FAILED, ())
@@ -105,7 +105,7 @@ def test_discovery_fails_if_one_record_type_fails_and_the_other_is_empty() -> No
         assert read(ns.config).status == FAILED
 
 
-def test_null_address_from_a_dns_filter_is_not_a_node() -> None:
+def test_null_address_from_a_dns_blocklist_fails_the_discovery() -> None:
     with faulty_nameserver(faults.records({"A": ["0.0.0.0"], "AAAA": ["::"]})) as ns:
         found = read(ns.config)
     assert (found.status, found.nodes) == (FAILED, ())
@@ -130,7 +130,7 @@ def test_failure_message_lists_the_error_of_every_nameserver() -> None:
     assert f"; nameserver {two.spec}: UDP: no answer" in reason
 
 
-def test_attempt_that_starts_at_the_last_nameserver_wraps_around() -> None:
+def test_first_nameserver_is_tried_after_the_last_one_fails() -> None:
     with faulty_nameserver(faults.records(ONE_RECORD_EACH)) as one, faulty_nameserver(faults.rcode("SERVFAIL")) as two:
         found = read({"nameservers": [one.spec, two.spec], "types": ["A"]}, attempt=1)
     assert found.status == COMPLETE
@@ -138,7 +138,7 @@ def test_attempt_that_starts_at_the_last_nameserver_wraps_around() -> None:
     assert (len(one.queries), len(two.queries)) == (1, 2)
 
 
-def test_stale_cached_answer_is_queried_again() -> None:
+def test_dns_query_is_repeated_after_a_stale_cached_answer() -> None:
     """Unbound answers at once with ``serve-expired``, and fetches the records meanwhile."""
     fresh = faults.records({"A": ["127.0.8.2"]})
     old = faults.stale(faults.records(ONE_RECORD_EACH))
@@ -147,7 +147,7 @@ def test_stale_cached_answer_is_queried_again() -> None:
     assert (found.status, found.names) == (COMPLETE, {"app@127.0.8.2"})
 
 
-def test_a_lost_datagram_is_sent_again() -> None:
+def test_lost_udp_dns_query_is_sent_again() -> None:
     queries: list[object] = []
 
     def loses_the_first(query: dns.message.Message, transport: str) -> bytes | dns.message.Message | None:
@@ -189,19 +189,19 @@ def test_endless_alias_chain_fails_after_16_queries() -> None:
     assert len(ns.queries) == 16
 
 
-def test_timeout_covers_all_nameservers_together() -> None:
+def test_dns_timeout_is_shared_by_all_nameservers() -> None:
     with faulty_nameserver(faults.silence) as ns, within(0.5):
         found = read({"nameservers": [ns.spec] * 20, "timeout": 0.5})
     assert [reason.count("no answer in") for reason in found.reasons] == [20, 20]
 
 
-def test_failed_record_type_is_not_among_the_answers() -> None:
+def test_discovery_records_no_answer_for_a_failed_aaaa_query() -> None:
     with faulty_nameserver(faults.by_type(A=faults.records(ONE_RECORD_EACH), AAAA=faults.rcode("SERVFAIL"))) as ns:
         found = read(ns.config)
     assert [(one.question, one.server) for one in found.answers] == [(f"{APP} A", ns.spec)]
 
 
-def test_discovery_ttl_includes_aliases_but_cache_ttl_does_not() -> None:
+def test_cname_ttl_lowers_the_discovery_ttl_but_not_the_ttl_of_the_answer() -> None:
     def alias(query: dns.message.Message, transport: str) -> dns.message.Message:
         (question,) = query.question
         if question.name.to_text() != f"{APP}.":
@@ -217,7 +217,7 @@ def test_discovery_ttl_includes_aliases_but_cache_ttl_does_not() -> None:
     assert [(one.question, one.ttl) for one in found.answers] == [(f"{APP} A", 30.0)]
 
 
-def test_ttl_of_an_empty_answer_is_tracked_separately_from_the_ttl_of_records() -> None:
+def test_ttl_of_an_empty_dns_answer_is_tracked_separately_from_record_ttls() -> None:
     fault = faults.records({})
     with faulty_nameserver(lambda query, transport: fault(query, transport)) as ns:
         (nothing,) = read({**ns.config, "types": ["A"]}).answers
@@ -320,7 +320,7 @@ def test_nxdomain_is_not_retried_without_edns() -> None:
 
 
 @pytest.mark.parametrize(("answered", "denied"), [("A", "AAAA"), ("AAAA", "A")])
-def test_nxdomain_for_one_type_suggests_config_types(answered: str, denied: str) -> None:
+def test_nxdomain_for_only_one_record_type_suggests_the_types_option(answered: str, denied: str) -> None:
     fault = faults.by_type(**{answered: faults.records(ONE_RECORD_EACH), denied: faults.rcode("NXDOMAIN")})
     with faulty_nameserver(fault) as ns:
         found = read(ns.config)
@@ -332,7 +332,7 @@ def test_nxdomain_for_one_type_suggests_config_types(answered: str, denied: str)
     assert reason.endswith(f"config.types to [{answered}]")
 
 
-def test_nxdomain_advice_names_the_nameserver_that_has_records() -> None:
+def test_nxdomain_error_names_another_nameserver_that_returned_records() -> None:
     with (
         faulty_nameserver(faults.rcode("NXDOMAIN")) as none,
         faulty_nameserver(faults.by_type(A=faults.records(ONE_RECORD_EACH), AAAA=faults.rcode("REFUSED"))) as one,
@@ -342,7 +342,7 @@ def test_nxdomain_advice_names_the_nameserver_that_has_records() -> None:
     assert f"nameserver {one.spec} returned A records" in found.reasons[0]
 
 
-def test_nxdomain_beside_an_empty_answer_does_not_suggest_config_types() -> None:
+def test_nxdomain_error_does_not_suggest_the_types_option_if_no_type_has_records() -> None:
     """Following that advice would turn a failed discovery into an empty cluster."""
     with faulty_nameserver(faults.by_type(A=faults.records({}), AAAA=faults.rcode("NXDOMAIN"))) as ns:
         found = read(ns.config)
@@ -353,7 +353,7 @@ def test_nxdomain_beside_an_empty_answer_does_not_suggest_config_types() -> None
 @pytest.mark.parametrize(
     "fault", [faults.silence, faults.garbage, faults.rcode("REFUSED"), faults.records({}, flags=0)]
 )
-def test_single_service_address_is_a_node_if_the_ptr_query_fails(fault: Fault) -> None:
+def test_service_with_one_address_is_discovered_even_if_the_ptr_check_fails(fault: Fault) -> None:
     by_type = faults.by_type(A=faults.records(ONE_RECORD_EACH), AAAA=faults.records({}), PTR=fault)
     with faulty_nameserver(by_type) as ns:
         service = {"service": "app.prod.svc.cluster.local", "node_basename": "app"}

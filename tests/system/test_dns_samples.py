@@ -124,7 +124,7 @@ def false_absence_rate(members: int, cached: bool, trials: int, seed: int = 7) -
 
 @pytest.mark.parametrize("cached", [False, True], ids=["no cache", "a cache"])
 @pytest.mark.parametrize("members", SIZES)
-def test_loop_over_partial_dns_answers_prunes_no_member_in_an_hour(members: int, cached: bool) -> None:
+def test_hour_long_loop_prunes_no_member_despite_partial_dns_answers(members: int, cached: bool) -> None:
     simulation = Simulation(members, cached)
     result = simulation.loop(AN_HOUR).build_module_result()
     expected = false_absence_rate(members, cached, trials=200)
@@ -136,7 +136,7 @@ def test_loop_over_partial_dns_answers_prunes_no_member_in_an_hour(members: int,
 
 
 @pytest.mark.parametrize("members", SIZES)
-def test_single_runs_over_partial_dns_answers_prune_no_member_in_a_day(members: int) -> None:
+def test_day_of_scheduled_runs_prunes_no_member_despite_partial_dns_answers(members: int) -> None:
     simulation = Simulation(members, cached=members % 2 == 0)
     records = run(simulation.single_runs(SECONDS_PER_DAY))
     assert len(records) == SECONDS_PER_DAY / A_MINUTE
@@ -146,13 +146,13 @@ def test_single_runs_over_partial_dns_answers_prune_no_member_in_a_day(members: 
     assert reasons
 
 
-def test_simulation_prunes_live_members_with_absent_for_zero() -> None:
+def test_partial_dns_answers_get_live_members_pruned_if_absent_for_is_zero() -> None:
     """The control experiment: without ``absent_for``, the same simulation does lose members."""
     simulation = Simulation(9, cached=False, absent_for=0)
     assert any(record.changed for record in run(simulation.single_runs(AN_HOUR)))
 
 
-def test_nodes_from_all_differing_dns_answers_of_a_run_are_connected() -> None:
+def test_run_merges_differing_dns_answers_and_prunes_nothing() -> None:
     simulation = Simulation(16, cached=False, absent_for=0, max_prune="100%")
     for number in range(13, 17):
         simulation.driver.cluster.isolate(name(number))
@@ -170,7 +170,7 @@ def test_nodes_from_all_differing_dns_answers_of_a_run_are_connected() -> None:
     assert not result["pruned"]
 
 
-def test_long_lived_cache_leaves_the_prune_unconfirmed_with_a_warning() -> None:
+def test_prune_is_refused_with_a_warning_if_dns_answers_may_be_cached() -> None:
     simulation = Simulation(9, cached=True, absent_for=0)
 
     class LongLived(SampledSource):

@@ -41,7 +41,7 @@ def read(config: Mapping[str, object], strategy: str = "dns_srv") -> Discovery:
     return discover(parse_source({"topology": "chat", "strategy": strategy, "config": config}))
 
 
-def test_each_target_is_a_node_with_its_additional_address(ns: Nameserver) -> None:
+def test_srv_target_becomes_a_node_with_its_address_from_the_additional_section(ns: Nameserver) -> None:
     found = read({"query": APP, **ns.config})
     assert found.status == COMPLETE
     attributes = {"port": 4369, "priority": 0, "weight": 5}
@@ -64,7 +64,7 @@ def test_records_beyond_the_udp_size_limit_are_all_returned(ns: Nameserver) -> N
 
 
 @pytest.mark.parametrize("records", [13, 14, 40])
-def test_target_without_additional_address_is_reached_by_name(ns: Nameserver, records: int) -> None:
+def test_srv_target_without_an_address_in_the_response_is_reached_by_name(ns: Nameserver, records: int) -> None:
     """The server decides which addresses to add: BIND adds all for up to 13 targets, and none for 14."""
     targets = {f"n{n}.example.test": f"127.0.9.{n + 1}" for n in range(records)}
     for target, address in targets.items():
@@ -78,7 +78,7 @@ def test_target_without_additional_address_is_reached_by_name(ns: Nameserver, re
         assert node.address in (targets[target], target)
 
 
-def test_several_ports_on_one_target_make_the_discovery_partial(ns: Nameserver) -> None:
+def test_several_ports_on_one_srv_target_make_the_discovery_partial(ns: Nameserver) -> None:
     ns.replace(APP, SRV=[f"1 1 {20000 + n} a.example.test." for n in range(5)])
     found = read({"query": APP, **ns.config})
     assert (found.status, found.names) == (PARTIAL, {"app@a.example.test"})
@@ -92,7 +92,7 @@ def test_records_that_differ_in_case_priority_and_weight_are_one_node(ns: Namese
     assert (found.status, len(found.nodes)) == (COMPLETE, 1)
 
 
-def test_member_is_tried_at_each_additional_address(ns: Nameserver) -> None:
+def test_every_address_of_an_srv_target_is_tried(ns: Nameserver) -> None:
     """The member listens on its IPv6 address only, so the IPv4 address fails."""
     target = "a.example.test"
     with beam(f"{BASENAME}@{target}", "::1", port=free_port("::1")) as node:
@@ -112,13 +112,13 @@ def test_member_is_tried_at_each_additional_address(ns: Nameserver) -> None:
     assert seen["members"] == [node.name]
 
 
-def test_srv_record_with_a_dot_as_target_gives_a_complete_empty_discovery(ns: Nameserver) -> None:
+def test_srv_discovery_succeeds_with_no_nodes_if_the_target_is_a_dot(ns: Nameserver) -> None:
     ns.replace(APP, SRV=["0 0 0 ."])
     found = read({"query": APP, **ns.config})
     assert (found.status, found.nodes, found.ttl) == (COMPLETE, (), TTL)
 
 
-def test_name_without_srv_records_is_a_complete_empty_discovery(ns: Nameserver) -> None:
+def test_srv_discovery_succeeds_with_no_nodes_if_the_name_has_no_srv_records(ns: Nameserver) -> None:
     found = read({"query": "a.example.test", **ns.config})
     assert (found.status, found.nodes, found.ttl) == (COMPLETE, (), TTL)
 

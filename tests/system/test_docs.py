@@ -48,7 +48,7 @@ RUN_BY = {
     "eda": "test_execution_environment.py::test_systemd_accepts_the_example_eda_unit",
     "extending": "test_docs_changes.py::test_example_strategy_discovers_nodes",
     "nagios": "test_check.py::test_nagios_plugin_converts_the_check_exit_code_to_a_nagios_status",
-    "postgresql": "test_recipes.py::test_postgresql_recipe_converges_and_fails_safely",
+    "postgresql": "test_recipes.py::test_postgresql_recipe_converges_and_prunes_nothing_if_the_query_fails",
     "prometheus": "test_prometheus.py::test_example_alerts_are_valid_and_pass_their_unit_tests",
     "webhook": "test_role_events.py::test_webhook_from_the_guide_receives_verdict_changes",
 }
@@ -58,7 +58,7 @@ RUN_BY_PAGE = {
     ("quickstart.rst", "shell"): "test_docs_quickstart.py::test_quick_start_prints_the_documented_output",
     ("quickstart.rst", "text"): "test_docs_quickstart.py::test_quick_start_prints_the_documented_output",
     ("quickstart.rst", "yaml"): "test_docs_quickstart.py::test_quick_start_prints_the_documented_output",
-    ("rolling.rst", "text"): "test_rolling.py::test_playbook_of_the_guide_restarts_etcd_without_losing_a_write",
+    ("rolling.rst", "text"): "test_rolling.py::test_documented_rolling_playbook_restarts_etcd_without_losing_a_write",
     ("redis_cluster.rst", "shell"): "test_docs_redis_cluster.py::test_guide_creates_grows_and_shrinks_a_cluster",
     ("redis_cluster.rst", "text"): "test_docs_redis_cluster.py::test_guide_creates_grows_and_shrinks_a_cluster",
     ("awx.rst", "yaml+jinja"): "test_awx_jobs.py::test_prune_workflow_waits_for_approval",
@@ -78,7 +78,7 @@ RUN_BY_FILE = {
     (
         "role.rst",
         "serf/disconnect.yml",
-    ): "test_role_tasks.py::test_failed_agent_is_pruned_only_after_the_source_drops_it",
+    ): "test_role_tasks.py::test_task_files_prune_a_failed_serf_agent_only_after_discovery_drops_it",
 }
 
 LOOP_EVENTS = {*STATUS_EVENTS, "joined", "lost", "back", "round_failed", "recovered"}
@@ -338,18 +338,18 @@ def kind_of(block: Block) -> str:
     [block for block in all_blocks() if block.language not in SHELL],  # see test_docs_commands.py
     ids=str,
 )
-def test_code_block_is_valid(block: Block, ansible: Ansible) -> None:
+def test_code_block_in_the_docs_is_valid(block: Block, ansible: Ansible) -> None:
     _matches_kind, check = KINDS[kind_of(block)]
     check(block, ansible)
 
 
-def test_block_of_unknown_kind_is_rejected() -> None:
+def test_docs_check_rejects_a_code_block_of_an_unknown_kind() -> None:
     for language, text in (("yaml", "a: 1\n"), ("yaml", "- a: 1\n"), ("toml", "a = 1\n"), ("text", "some words\n")):
         with pytest.raises(AssertionError, match="no known kind"):
             kind_of(Block("policy.rst", 1, language, text))
 
 
-def test_block_with_invalid_option_is_rejected(ansible: Ansible) -> None:
+def test_docs_check_rejects_a_code_block_with_an_invalid_option(ansible: Ansible) -> None:
     for text in ("policy: {prunes: true}\n", "strategy: dns\nconfig: {queries: a.example.net}\n"):
         block = Block("policy.rst", 1, "yaml", text)
         with pytest.raises(Exception, match="prunes|queries"):
@@ -359,10 +359,10 @@ def test_block_with_invalid_option_is_rejected(ansible: Ansible) -> None:
         KINDS["plays"][1](Block("policy.rst", 1, "yaml", play), ansible)
 
 
-def test_reference_to_unrelated_or_missing_test_is_rejected() -> None:
+def test_docs_check_rejects_a_reference_to_an_unrelated_or_missing_test() -> None:
     _assert_used_by("consul_dns", "test_recipes.py::test_consul_dns_recipe_converges")
     for where in (
-        "test_recipes.py::test_postgresql_recipe_converges_and_fails_safely",
+        "test_recipes.py::test_postgresql_recipe_converges_and_prunes_nothing_if_the_query_fails",
         "test_recipes.py::test_nothing",
     ):
         with pytest.raises(AssertionError, match="does not name consul|no such test"):

@@ -232,7 +232,7 @@ def commands(text: str) -> Iterator[list[str]]:
 
 
 @pytest.mark.parametrize("block", [block for block in all_blocks() if block.language in SHELL], ids=str)
-def test_shell_block_is_valid(block: Block) -> None:
+def test_shell_block_in_the_docs_is_valid(block: Block) -> None:
     files = PageFiles(block)
     found = list(commands(block.text))
     assert found, block
@@ -255,6 +255,6 @@ def test_shell_block_is_valid(block: Block) -> None:
         "scripts/test tests/nowhere",
     ],
 )
-def test_invalid_command_is_rejected(command: str) -> None:
+def test_docs_check_rejects_an_invalid_shell_command(command: str) -> None:
     with pytest.raises((AssertionError, SystemExit, ValueError)):
-        test_shell_block_is_valid(Block("policy.rst", 1, "shell", command))
+        test_shell_block_in_the_docs_is_valid(Block("policy.rst", 1, "shell", command))

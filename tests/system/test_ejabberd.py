@@ -94,7 +94,7 @@ def test_fresh_nodes_form_a_cluster_and_a_second_run_changes_nothing(
     assert result["islands"] == [sorted(node.name for node in three_members)]
 
 
-def test_maintenance_ends_only_when_the_member_is_back(three_members: list[Ejabberd], tmp_path: Path) -> None:
+def test_maintenance_ends_only_after_the_member_is_running_again(three_members: list[Ejabberd], tmp_path: Path) -> None:
     *others, member = three_members
     chat = topology([node.name for node in three_members], member.port, **DRIVER)
     assert maintain_once(chat, tmp_path, MaintenanceRequest(member.name, True, 60)).get("operations") == ["record"]
@@ -106,7 +106,7 @@ def test_maintenance_ends_only_when_the_member_is_back(three_members: list[Ejabb
     assert all(member.name in node.running() for node in others)
 
 
-def test_erlang_driver_with_the_ejabberd_preset_equals_the_ejabberd_driver(three_members: list[Ejabberd]) -> None:
+def test_erlang_driver_with_the_ejabberd_preset_behaves_like_the_ejabberd_driver(three_members: list[Ejabberd]) -> None:
     *staying, stray = three_members
     result = converge_to(staying, driver="erlang", **PRESET)
     assert outcome(result) == (False, False, {stray.name: "prune_live"})
@@ -266,7 +266,7 @@ def empty_nodes() -> Iterator[list[Ejabberd]]:
 
 
 @pytest.mark.long
-def test_joining_a_stopped_member_leaves_the_new_node_intact(empty_nodes: list[Ejabberd]) -> None:
+def test_failed_join_to_a_stopped_member_leaves_the_new_node_unchanged(empty_nodes: list[Ejabberd]) -> None:
     newcomer, stopped = empty_nodes[:2]
     stopped.beam.eval("application:stop(ejabberd)")
     (problem,) = asyncio.run(_join_concurrently(newcomer, [stopped], 1))
@@ -291,7 +291,7 @@ def test_separate_clusters_are_not_merged(empty_nodes: list[Ejabberd]) -> None:
         assert all(node.has(user) for node in side)
 
 
-def test_custom_functions_run_on_the_queried_member(three_members: list[Ejabberd]) -> None:
+def test_custom_functions_list_and_remove_ejabberd_members(three_members: list[Ejabberd]) -> None:
     custom: dict[str, Any] = {
         "driver": "erlang",
         "list_nodes": ["ejabberd_cluster", "get_nodes", []],

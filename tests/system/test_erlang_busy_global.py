@@ -20,7 +20,7 @@ pytestmark = pytest.mark.long
 
 
 @pytest.mark.parametrize("count", [2, 5])
-def test_busy_member_is_reported_and_no_node_is_disconnected(count: int) -> None:
+def test_hung_global_name_server_is_reported_and_no_node_is_disconnected(count: int) -> None:
     with beams(count) as nodes:
         join(nodes)
         busy = nodes[0]
@@ -34,7 +34,9 @@ def test_busy_member_is_reported_and_no_node_is_disconnected(count: int) -> None
         assert heal(nodes)["converged"]
 
 
-def test_node_that_leaves_after_the_run_reconnects_by_itself(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_node_reconnects_by_itself_if_its_disconnect_takes_effect_after_the_run(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """Simulate a member that becomes busy right after it returned its view."""
     monkeypatch.setattr(exclusive, "_why_rejoin_is_unsafe", lambda *_island: None)
     monkeypatch.setattr(connector, "_RECONNECT_DELAY", 1.0)

@@ -80,7 +80,7 @@ def test_nodes_that_share_an_epmd_are_looked_up_in_one_query(registered: tuple[l
     assert server.kinds == [NAMES]
 
 
-def test_single_node_is_looked_up_with_a_port_query(registered: tuple[list[Beam], int]) -> None:
+def test_single_node_is_looked_up_with_one_epmd_port_request(registered: tuple[list[Beam], int]) -> None:
     nodes, port = registered
     with relay(port) as server:
         assert views([nodes[0].name], server)["read"] == {nodes[0].name}

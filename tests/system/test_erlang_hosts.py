@@ -143,7 +143,7 @@ def test_discovery_fails_if_hosts_are_unknown_or_run_no_epmd(tmp_path: Path) -> 
     assert found.reasons[1].startswith("host no-such-host.invalid: host 'no-such-host.invalid'")
 
 
-def test_module_searches_its_working_directory(ansible: Ansible, tmp_path: Path) -> None:
+def test_erlang_hosts_file_is_found_in_the_working_directory_of_the_module(ansible: Ansible, tmp_path: Path) -> None:
     with beam.epmd() as port:
         config = {"epmd_port": port}
         failed = result_of(ansible.task("selfheal.cluster.nodes_info", strategy="erlang_hosts", config=config))
@@ -154,7 +154,7 @@ def test_module_searches_its_working_directory(ansible: Ansible, tmp_path: Path)
         assert (found["status"], found["nodes"]) == (COMPLETE, [])
 
 
-def test_mesh_follows_the_file_and_unreachable_host_causes_no_disconnect(tmp_path: Path) -> None:
+def test_mesh_follows_the_hosts_file_and_an_unreachable_host_causes_no_prune(tmp_path: Path) -> None:
     with network(3) as net, hosts(net) as nodes:
         addresses = [host.address for host in net.hosts]
         source = {"strategy": "erlang_hosts", "config": {"hosts_file": str(write(tmp_path, *addresses)), "timeout": 2}}

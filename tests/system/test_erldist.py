@@ -91,13 +91,13 @@ async def until(condition: Callable[[], bool], timeout: float) -> None:
 
 
 class TestConnecting:
-    def test_connects_to_a_fixed_port_without_epmd(self, node: Beam) -> None:
+    def test_client_connects_to_a_fixed_port_without_epmd(self, node: Beam) -> None:
         assert call(node, "erlang", "node") == node.name
 
-    def test_connects_through_epmd_on_a_custom_port(self, registered: Beam, epmd_port: int) -> None:
+    def test_client_connects_through_epmd_on_a_custom_port(self, registered: Beam, epmd_port: int) -> None:
         assert call(registered, "erlang", "node", epmd_port=epmd_port) == registered.name
 
-    def test_host_of_a_short_name_is_resolved(self, epmd_port: int) -> None:
+    def test_client_connects_to_a_node_with_a_short_name(self, epmd_port: int) -> None:
         with beam("short@localhost", "127.0.0.1", port=None, epmd_port=epmd_port, short=True) as short:
             assert call(short, "erlang", "node", epmd_port=epmd_port) == "short@localhost"
 
@@ -106,7 +106,7 @@ class TestConnecting:
             name = call(far, "erlang", "node", address="127.0.0.1", epmd_port=epmd_port)
             assert name == "far@name.invalid"
 
-    def test_connects_over_ipv6(self) -> None:
+    def test_client_connects_to_an_erlang_node_over_ipv6(self) -> None:
         with beam("six@::1", "::1", port=free_port("::1")) as six:
             assert call(six, "erlang", "node") == "six@::1"
             with pytest.raises(CookieRejected, match=rf"six@::1 \(\[::1\]:{six.port}\)"):
@@ -154,7 +154,7 @@ class TestHiddenNode:
         counts = asyncio.run(run())
         assert counts[-1] == counts[0]
 
-    def test_configured_node_name_is_used_and_cannot_be_used_twice_at_once(self, node: Beam) -> None:
+    def test_client_uses_its_configured_node_name_and_fails_if_the_name_is_in_use(self, node: Beam) -> None:
         async def run() -> None:
             first = await connect(node, own_name=OWN_NAME)
             assert first.own_name == OWN_NAME
@@ -235,11 +235,11 @@ class TestCalling:
 
         assert with_connection(node, work) == list(range(50))
 
-    def test_large_result_is_received_whole(self, node: Beam) -> None:
+    def test_large_rpc_result_is_received_completely(self, node: Beam) -> None:
         assert call(node, "binary", "copy", b"x", 5_000_000) == b"x" * 5_000_000
         assert call(node, "lists", "seq", 1, 500_000) == list(range(1, 500_001))
 
-    def test_result_above_the_limits_closes_the_connection(self, node: Beam) -> None:
+    def test_rpc_result_above_the_size_limits_is_a_protocol_error(self, node: Beam) -> None:
         with pytest.raises(ProtocolError, match=f"the limit is {MAX_BYTES}"):
             call(node, "binary", "copy", b"x", MAX_BYTES)
         with pytest.raises(ProtocolError, match="more terms"):
@@ -267,7 +267,7 @@ class TestCalling:
         assert node.name in str(caught.value)
         assert "secret" not in str(caught.value)
 
-    def test_thrown_value_is_returned_as_the_result(self, node: Beam) -> None:
+    def test_rpc_returns_a_thrown_erlang_value_as_its_result(self, node: Beam) -> None:
         assert call(node, "erlang", "throw", 1) == 1
 
     def test_late_reply_to_a_timed_out_call_does_not_affect_later_calls(self, node: Beam) -> None:
@@ -311,7 +311,9 @@ class TestConnectionErrors:
 
     @pytest.mark.parametrize(("port", "kind"), [(None, EpmdUnreachable), (1, NodeUnreachable)])
     @pytest.mark.parametrize("host", ["x" * 64 + ".invalid", "a\0b", "1:2:3"])
-    def test_invalid_host_is_reported(self, host: str, port: int | None, kind: type[Exception]) -> None:
+    def test_connecting_to_a_node_with_an_invalid_host_name_fails(
+        self, host: str, port: int | None, kind: type[Exception]
+    ) -> None:
         with pytest.raises(kind, match="does not resolve"):
             asyncio.run(NodeConnection.open(f"a@{host}", cookie=COOKIE, port=port, timeout=20))
 
@@ -324,7 +326,7 @@ class TestConnectionErrors:
         with pytest.raises(WrongNode, match=f"answers as '{node.name}'"):
             asyncio.run(NodeConnection.open("other@host", node.address, port=node.port, cookie=COOKIE, timeout=20))
 
-    def test_node_that_allows_only_other_names_refuses_the_handshake(self) -> None:
+    def test_handshake_is_refused_if_the_client_is_not_on_the_allow_list_of_the_node(self) -> None:
         with beams(1) as (node,):
             node.eval("net_kernel:allow(['friend@127.0.0.1'])")
             with pytest.raises(HandshakeRefused, match="not_allowed"):
@@ -383,7 +385,9 @@ class TestTimeouts:
 
             with_connection(node, work)
 
-    def test_answering_ticks_keeps_the_connection_open(self, monkeypatch: pytest.MonkeyPatch) -> None:
+    def test_client_keeps_its_connection_open_by_answering_erlang_net_ticks(
+        self, monkeypatch: pytest.MonkeyPatch
+    ) -> None:
         with beams(1, arguments=("-kernel", "net_ticktime", "2")) as (node,):
 
             async def run() -> None:

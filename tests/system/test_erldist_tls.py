@@ -96,11 +96,11 @@ def refusal(node: Beam, tls: dict[str, Any], **options: Any) -> str:
 
 
 class TestTlsConnection:
-    def test_mutual_tls_connects(self, mutual_tls_node: Beam, client_options: dict[str, str]) -> None:
+    def test_client_connects_with_mutual_tls(self, mutual_tls_node: Beam, client_options: dict[str, str]) -> None:
         assert call(mutual_tls_node, client_options, "erlang", "node") == mutual_tls_node.name
         assert call(mutual_tls_node, client_options, "erlang", "node", own_name="me@127.0.0.1") == mutual_tls_node.name
 
-    def test_large_messages_pass_in_both_directions(
+    def test_large_messages_are_sent_and_received_over_tls(
         self, mutual_tls_node: Beam, client_options: dict[str, str]
     ) -> None:
         assert call(mutual_tls_node, client_options, "binary", "copy", b"x", 5_000_000) == b"x" * 5_000_000
@@ -129,7 +129,9 @@ class TestTlsConnection:
         with beam(name, "127.0.0.1", port=port, tls=NodeTls(authority)("*.example.net")) as node:
             assert call(node, client_options, "erlang", "node", address="127.0.0.1") == name
 
-    def test_tls_connects_over_ipv6(self, authority: CertificateAuthority, client_options: dict[str, str]) -> None:
+    def test_client_connects_with_tls_over_ipv6(
+        self, authority: CertificateAuthority, client_options: dict[str, str]
+    ) -> None:
         with beam("six@::1", "::1", port=free_port("::1"), tls=NodeTls(authority)("::1")) as six:
             assert call(six, client_options, "erlang", "node") == "six@::1"
 
@@ -225,7 +227,7 @@ class TestClientCertificate:
 
 
 class TestTlsOnOneSideOnly:
-    def test_tls_to_a_plain_node_times_out_with_a_hint(self, plain: Beam) -> None:
+    def test_tls_connection_to_a_non_tls_node_times_out_with_advice(self, plain: Beam) -> None:
         with pytest.raises(CallTimeout) as caught:
             call(plain, {"validate_certs": False}, "erlang", "node", timeout=2)
         assert caught.value.silent
@@ -233,7 +235,7 @@ class TestTlsOnOneSideOnly:
         assert where in caught.value.reason
         assert "TLS handshake within 2 s: check that it uses TLS" in caught.value.reason
 
-    def test_plain_connection_to_a_tls_node_names_the_tls_option(self, mutual_tls_node: Beam) -> None:
+    def test_non_tls_connection_to_a_tls_node_fails_and_suggests_the_tls_option(self, mutual_tls_node: Beam) -> None:
         with pytest.raises(TlsFailed) as caught:
             asyncio.run(NodeConnection.open(mutual_tls_node.name, cookie=COOKIE, port=mutual_tls_node.port, timeout=20))
         where = f"{mutual_tls_node.name} ({mutual_tls_node.address}:{mutual_tls_node.port})"

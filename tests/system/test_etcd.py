@@ -71,7 +71,7 @@ def test_dead_member_is_replaced_and_a_second_run_changes_nothing() -> None:
         assert heal(wanted)["changed"] is False
 
 
-def test_member_that_applies_its_promotion_late_does_not_block_the_next_addition(
+def test_next_learner_is_added_even_if_the_previous_learner_sees_its_promotion_late(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """A busy member applies its promotion after the leader has confirmed it, and calls itself a learner until then."""
@@ -183,7 +183,7 @@ def test_unstarted_member_added_by_another_tool_is_kept() -> None:
         assert (result["changed"], refusals(result)) == (False, {foreign.address: "unstarted"})
 
 
-def test_learner_added_by_a_run_is_removed_if_it_is_unlisted_before_it_starts() -> None:
+def test_added_learner_is_removed_if_discovery_drops_it_before_it_starts() -> None:
     with etcds(3) as members:
         newcomer = members.newcomer()
         assert refusals(heal([*members, newcomer])) == {newcomer.name: "awaiting_start"}
@@ -192,7 +192,7 @@ def test_learner_added_by_a_run_is_removed_if_it_is_unlisted_before_it_starts() 
         assert (len(hex_ids(members[0])), result["verdict"]) == (3, "whole"), result["warnings"]
 
 
-def test_removal_without_a_reply_is_resolved_before_any_other_change(
+def test_timed_out_removal_blocks_other_changes_until_its_outcome_is_known(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """The follower is frozen just before the request, so the removal is committed only after it resumes."""
@@ -223,7 +223,7 @@ def test_removal_without_a_reply_is_resolved_before_any_other_change(
         assert refusals(heal(wanted)) == {newcomer.name: "awaiting_start"}
 
 
-def test_learner_that_was_added_without_a_reply_is_recognised_later(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_learner_from_a_timed_out_add_request_is_cleaned_up_by_a_later_run(monkeypatch: pytest.MonkeyPatch) -> None:
     with etcds(3) as members:
         followers = [member for member in members if not member.leads()]
         newcomer = members.newcomer()
@@ -299,7 +299,7 @@ def test_members_are_managed_over_https_with_a_client_certificate(tmp_path: Path
         assert heal(wanted, driver_config={"tls": tls})["verdict"] == "whole"
 
 
-def test_only_root_with_the_right_password_removes_a_member() -> None:
+def test_removing_an_etcd_member_requires_the_root_user_and_its_password() -> None:
     with etcds(3) as members:
         first, _second, dead = members
         first.wait_for_changes()
@@ -325,7 +325,7 @@ def _denial(nodes: Sequence[Member], driver_config: dict[str, str]) -> str:
     return warnings(result)
 
 
-def test_wiped_member_is_added_again_once_its_id_is_in_the_lost_option() -> None:
+def test_wiped_member_is_added_again_after_its_id_is_declared_lost() -> None:
     """With the default policy, the member has to be absent for ten minutes."""
     clock = Clock()
     with etcds(3) as members:
@@ -351,7 +351,7 @@ def test_wiped_member_is_added_again_once_its_id_is_in_the_lost_option() -> None
         assert number not in hex_ids(members[0])
 
 
-def test_without_a_snapshot_nothing_is_changed(tmp_path: Path) -> None:
+def test_no_etcd_member_is_removed_if_the_backup_snapshot_cannot_be_saved(tmp_path: Path) -> None:
     folder = tmp_path / "snapshots"
     with etcds(3) as members:
         *staying, dead = members

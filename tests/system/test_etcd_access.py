@@ -68,7 +68,7 @@ def test_lost_quorum_is_reported_with_authentication() -> None:
         assert (result["verdict"], result["changed"]) == ("no_quorum", False), warnings(result)
 
 
-def test_missing_user_name_is_named_as_the_cause() -> None:
+def test_authentication_error_points_to_the_missing_username_option() -> None:
     with etcds(1) as members:
         members.enable_authentication(PASSWORD)
         result = _result_or_failure([*members, members.newcomer()])
@@ -88,7 +88,7 @@ class DemandsLogin(HttpService):
         handler.answer(400, b'{"code": 3, "message": "etcdserver: user name is empty"}', "application/json")
 
 
-def test_password_is_sent_to_an_unconfirmed_port_only_if_etcd_listens_there() -> None:
+def test_password_is_not_sent_to_a_port_until_it_is_identified_as_etcd() -> None:
     with etcds(1, ports=[2479]) as members, running(DemandsLogin()) as other:
         members.enable_authentication(PASSWORD)
         # Beside an address, the port in a name is only a hint.

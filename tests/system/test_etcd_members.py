@@ -21,7 +21,7 @@ def test_server_that_is_listed_under_several_names_is_one_member() -> None:
         assert all(f"address as {member.name}" in reason for reason in result["unreachable_nodes"].values())
 
 
-def test_new_server_with_the_name_of_a_running_member_is_added_beside_it() -> None:
+def test_new_server_with_the_name_of_a_running_member_is_added_as_another_member() -> None:
     with etcds(3) as members:
         members[0].wait_for_changes()
         newcomer = members.newcomer()
@@ -33,7 +33,7 @@ def test_new_server_with_the_name_of_a_running_member_is_added_beside_it() -> No
         assert newcomer.id in hex_ids(old)
 
 
-def test_dead_member_that_is_listed_with_a_port_stays() -> None:
+def test_dead_member_is_kept_while_discovery_lists_it_as_host_and_port() -> None:
     with etcds(3) as members:
         *others, dead = members
         dead.kill()

@@ -26,7 +26,7 @@ pytestmark = pytest.mark.long
 UPDATES = {"update_peer_urls": True}
 
 
-def test_stateful_set_grows_by_name_with_certificates_for_names_only(
+def test_stateful_set_grows_when_certificates_have_dns_names_but_no_ip_addresses(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The controller is outside Kubernetes, so it cannot resolve the names. The peers use TLS too."""
@@ -93,7 +93,7 @@ def test_dead_member_without_a_dns_record_is_replaced(
         assert run(*staying, successor)["verdict"] == "whole"
 
 
-def test_member_on_a_separate_peer_network_needs_its_peer_address() -> None:
+def test_joining_over_a_separate_peer_network_requires_the_peer_addresses_option() -> None:
     def configure(member: Member) -> None:
         member.peer_url = f"http://{loopback_addresses(1)[0]}:2380"
 
@@ -187,7 +187,7 @@ def test_learner_that_is_cut_off_is_reported_and_not_promoted() -> None:
         wait_until(lambda: heal(members.made)["verdict"] == "whole", 30, "the promotion")
 
 
-def test_cluster_is_not_whole_while_a_voter_is_cut_off_from_its_peers() -> None:
+def test_cluster_is_reported_unhealthy_while_a_voter_is_cut_off_from_its_peers() -> None:
     with routed(3) as network, etcds(3, addresses=network.addresses, configure=network.configure) as members:
         follower = next(member for member in members if not member.leads())
         with network.isolated(follower):

@@ -46,7 +46,7 @@ def test_dead_member_is_replaced_while_a_running_member_is_also_unlisted() -> No
         assert ([one["node"] for one in result["pruned"]], result["verdict"]) == ([unlisted.name], "whole")
 
 
-def test_wiped_member_is_reported_with_its_id_and_the_lost_option() -> None:
+def test_wiped_member_is_reported_with_advice_to_declare_its_id_lost() -> None:
     with etcds(3) as members:
         wiped = next(member for member in members if not member.leads())
         advice = f"add {wiped.id} to driver_config.lost"
@@ -65,7 +65,7 @@ def test_wiped_member_is_reported_with_its_id_and_the_lost_option() -> None:
 
 
 @pytest.mark.parametrize("is_learner", [True, False], ids=["learner", "voter"])
-def test_member_that_never_started_is_removed_once_its_id_is_in_the_lost_option(is_learner: bool) -> None:
+def test_member_that_never_started_is_removed_after_its_id_is_declared_lost(is_learner: bool) -> None:
     with etcds(1 if is_learner else 2) as members:
         members[0].wait_for_changes()
         added = members[0].call("cluster/member/add", peerURLs=[members.newcomer().peer_url], isLearner=is_learner)
@@ -77,7 +77,7 @@ def test_member_that_never_started_is_removed_once_its_id_is_in_the_lost_option(
         assert (result["verdict"], number in hex_ids(members[0])) == ("whole", False), warnings(result)
 
 
-def test_run_waits_only_once_for_a_learner_that_is_behind(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_run_waits_only_once_for_a_lagging_learner_to_catch_up(monkeypatch: pytest.MonkeyPatch) -> None:
     """A real learner with little data is never behind for long, so its promotion is refused here."""
     waits: list[float] = []
 

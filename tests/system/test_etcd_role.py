@@ -79,7 +79,7 @@ def test_one_playbook_run_adds_and_promotes_two_members(ansible: Ansible, tmp_pa
 
 
 @pytest.mark.long
-def test_summary_of_the_role_names_the_operations(ansible: Ansible, tmp_path: Path) -> None:
+def test_role_summary_shows_etcd_operations_such_as_add_learner(ansible: Ansible, tmp_path: Path) -> None:
     with etcds(1) as members:
         topology = {
             "strategy": "static",

@@ -38,7 +38,7 @@ def test_next_run_continues_after_a_run_is_killed_after_any_change(tmp_path: Pat
         assert (result["verdict"], result["changed"]) == ("whole", False), result["warnings"]
 
 
-def test_two_runs_without_shared_state_reach_the_same_result_as_one(tmp_path: Path) -> None:
+def test_two_concurrent_runs_without_shared_state_give_the_same_result_as_one_run(tmp_path: Path) -> None:
     with etcds(5) as members:
         *staying, one, other = members
         one.kill()

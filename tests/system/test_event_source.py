@@ -35,7 +35,7 @@ STATIC = {"strategy": "static", "config": {"nodes": ["a@127.0.0.1"]}}
 LONG_INTERVAL = 3600
 
 
-def test_documented_options_match_the_spec() -> None:
+def test_event_source_docs_match_its_argument_spec() -> None:
     options = yaml.safe_load(runpy.run_path(str(ROOT / SOURCE))["DOCUMENTATION"])["options"]
     documented = {
         name: {key: value for key, value in option.items() if key != "description"} for name, option in options.items()
@@ -66,7 +66,7 @@ def test_polling_reports_joined_and_left_nodes() -> None:
         run_source(test, topologies={"web": web_topology(server)}, interval=0.1)
 
 
-def test_source_outage_reports_no_node_as_left(caplog: pytest.LogCaptureFixture) -> None:
+def test_discovery_outage_emits_no_node_left_event(caplog: pytest.LogCaptureFixture) -> None:
     async def test(events: Events) -> None:
         await events.next()
         server.stop()
@@ -114,7 +114,7 @@ def test_failed_first_discovery_is_retried_long_before_the_interval_ends() -> No
         run_source(test, topologies={"web": web_topology(server)}, interval=LONG_INTERVAL)
 
 
-def test_outage_and_recovery_events_are_delayed_by_the_pause_option() -> None:
+def test_pause_option_sets_the_minimum_time_between_outage_and_recovery_events() -> None:
     pause = 1.5
 
     async def test(events: Events) -> None:
@@ -130,7 +130,7 @@ def test_outage_and_recovery_events_are_delayed_by_the_pause_option() -> None:
         run_source(test, topologies={"web": web_topology(server)}, interval=0.1, pause=pause)
 
 
-def test_suddenly_empty_source_is_reported_but_no_node_is_reported_as_left(caplog: pytest.LogCaptureFixture) -> None:
+def test_suddenly_empty_discovery_is_reported_without_node_left_events(caplog: pytest.LogCaptureFixture) -> None:
     async def test(events: Events) -> None:
         await events.next()
         api.remove_pod("chat-1")
@@ -148,7 +148,7 @@ def test_suddenly_empty_source_is_reported_but_no_node_is_reported_as_left(caplo
     assert warnings == [f"topology 'chat': {EMPTY_SOURCE_MESSAGE}", "topology 'chat': the source lists nodes again"]
 
 
-def test_changes_are_merged_and_not_lost_while_the_queue_is_full() -> None:
+def test_event_source_merges_changes_and_loses_none_while_its_queue_is_full() -> None:
     last = {f"web@127.0.8.{number}" for number in (3, 9)}
 
     async def test(events: Events) -> None:
@@ -195,7 +195,7 @@ def test_failing_topology_does_not_affect_the_others() -> None:
         run_source(test, topologies={"chat": chat, "web": web_topology(server)}, interval=0.1)
 
 
-def test_repeat_option_emits_an_unchanged_event_periodically() -> None:
+def test_repeat_option_periodically_emits_an_event_although_nothing_changed() -> None:
     async def test(events: Events) -> None:
         assert (await events.next())["event"] == "started"
         for _time in range(2):

@@ -22,7 +22,7 @@ SOURCE = ".build/collections/ansible_collections/selfheal/cluster/extensions/eda
 STATIC = {"strategy": "static", "config": {"nodes": ["a@127.0.0.1"]}}
 
 
-def test_source_reads_inventory_files_and_resolves_lookups(tmp_path: Path) -> None:
+def test_event_source_reads_inventory_files_and_resolves_lookups(tmp_path: Path) -> None:
     with kube_api() as api:
         api.add_pod("chat-1", "10.1.0.1")
         config = {**chat_topology(api)["config"], "api_key": "{{ lookup('ansible.builtin.env', 'CHAT_API_KEY') }}"}
@@ -34,7 +34,7 @@ def test_source_reads_inventory_files_and_resolves_lookups(tmp_path: Path) -> No
     assert TOKEN not in result.stdout + result.stderr
 
 
-def test_source_reads_a_vault_encrypted_file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_event_source_reads_a_vault_encrypted_inventory_file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     password = tmp_path / "password"
     password.write_text("a password of the tests")
     file = tmp_path / "app.cluster.yml"
@@ -63,7 +63,7 @@ def test_source_reads_a_vault_encrypted_file(tmp_path: Path, monkeypatch: pytest
         ({"inventory": "/nonexistent/app.cluster.yml"}, "inventory: /nonexistent/app.cluster.yml does not exist"),
     ],
 )
-def test_invalid_arguments_are_rejected_at_startup(args: dict[str, Any], message: str) -> None:
+def test_event_source_rejects_invalid_arguments_at_startup(args: dict[str, Any], message: str) -> None:
     assert message in refusal(**args)
 
 
@@ -84,7 +84,7 @@ def test_error_names_the_invalid_file(tmp_path: Path, content: str, message: str
     assert message in problem
 
 
-def test_a_topology_in_two_files_is_refused(tmp_path: Path) -> None:
+def test_event_source_rejects_a_topology_defined_in_two_files(tmp_path: Path) -> None:
     for name in ("a", "b"):
         content = {"plugin": "selfheal.cluster.nodes", "topologies": {"chat": STATIC}}
         (tmp_path / f"{name}.cluster.yml").write_text(json.dumps(content))
@@ -126,7 +126,7 @@ def _in_a_process(home: Path, args: dict[str, Any], **environment: str) -> subpr
 
 
 @pytest.mark.parametrize("is_hidden", [False, True])
-def test_source_runs_by_its_path_without_a_collection_loader(tmp_path: Path, is_hidden: bool) -> None:
+def test_event_source_runs_from_its_file_path_without_the_collection_loader(tmp_path: Path, is_hidden: bool) -> None:
     environment = {}
     if is_hidden:  # as the collections bundled with the pip package "ansible" do
         (tmp_path / "ansible_collections").mkdir()

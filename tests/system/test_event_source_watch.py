@@ -54,7 +54,7 @@ def test_no_change_is_lost_when_the_watch_reconnects() -> None:
         run_source(test, topologies={"chat": chat_topology(api)}, interval=LONG_INTERVAL)
 
 
-def test_burst_of_changes_gives_at_most_one_event_per_pause() -> None:
+def test_burst_of_changes_emits_at_most_one_event_per_pause_interval() -> None:
     pause = 2
     everyone = {f"chat@10.1.0.{number}" for number in range(1, 52)}
 
@@ -82,7 +82,7 @@ def _add_pods(api: KubeDouble, numbers: range) -> None:
         api.add_pod(f"chat-{number}", f"10.1.0.{number}")
 
 
-def test_unreadable_namespace_reports_no_node_as_left() -> None:
+def test_unreadable_namespace_emits_no_node_left_event() -> None:
     async def test(events: Events) -> None:
         assert (await events.next())["desired"] == ["chat@10.1.0.1", "chat@10.1.0.2"]
         api.fail(403, namespace="other")

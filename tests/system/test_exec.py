@@ -30,7 +30,7 @@ def files(tmp_path: Path) -> FileCluster:
     return FileCluster(tmp_path, 4)
 
 
-def test_nodes_are_linked_in_pairs_and_an_undesired_node_is_removed_from_every_list(files: FileCluster) -> None:
+def test_exec_driver_connects_every_pair_and_prunes_a_node_from_every_member(files: FileCluster) -> None:
     assert len(files.heal(check=True)["connected"]) == 6
     assert not any(files.peers(name) for name in files.names), "check mode changes nothing"
     result = files.heal()
@@ -60,7 +60,9 @@ def test_disconnect_command_runs_once_if_the_cluster_propagates_the_removal(file
     assert calls.read_text().split() == [staying[0]]
 
 
-def test_unsettled_member_is_reported_and_never_pruned(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_member_stuck_in_the_leaving_state_is_reported_and_not_pruned(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """A Serf agent stays in state ``leaving`` if it restarts from its snapshot after it was pruned."""
     monkeypatch.setattr(polling, "UNCHANGED_TIMEOUT", 0.5)
     members = [{"name": name, "status": status} for name, status in (("web1", "alive"), ("web2", "leaving"))]
@@ -173,7 +175,7 @@ def test_single_failed_list_nodes_call_is_retried(files: FileCluster) -> None:
     assert (result["converged"], result["unreachable_nodes"], result["warnings"]) == (True, {}, [])
 
 
-def test_connect_without_effect_is_not_reported_as_done(files: FileCluster) -> None:
+def test_connect_command_that_has_no_effect_is_reported_as_failed(files: FileCluster) -> None:
     result = files.heal(files.names[:2], connect=["true"])
     assert (result["changed"], result["converged"], result["connected"]) == (False, False, [])
     expected = r"10.0.0.\d is not listed by 10.0.0.\d: .*another name"
@@ -220,7 +222,7 @@ def test_possible_alias_of_a_desired_member_is_not_pruned(files: FileCluster) ->
     assert all(files.peers(name) >= set(files.names) for name in files.names)
 
 
-def test_two_nodes_that_share_only_an_undesired_peer_are_connected(files: FileCluster) -> None:
+def test_two_nodes_linked_only_through_an_undesired_node_are_connected_directly(files: FileCluster) -> None:
     one, two, stray = files.names[:3]
     for name in (one, two):
         (files.directory / name / stray).touch()

@@ -34,7 +34,7 @@ def statuses(name: str, observers: Sequence[Agent]) -> set[str | None]:
     return {node.members().get(name) for node in observers}
 
 
-def test_module_joins_separate_agents(ansible: Ansible) -> None:
+def test_membership_module_joins_separate_serf_agents_into_one_cluster(ansible: Ansible) -> None:
     with agents(3) as nodes:
         predicted = heal(nodes, check=True)
         assert all(set(node.members()) == {node.name} for node in nodes), "check mode changes nothing"
@@ -153,7 +153,7 @@ def test_agent_that_was_force_removed_while_running_is_detected() -> None:
         assert (result["converged"], [line["node"] for line in result["plan"]]) == (False, [forgotten.name])
 
 
-def test_serf_accepts_unknown_names_and_an_empty_filter_result_is_an_error() -> None:
+def test_serf_force_leave_accepts_unknown_names_and_null_members_fail_the_run() -> None:
     """``force-leave`` succeeds for an unknown name, and ``members`` prints null if no member matches."""
     with agents(1) as (lone,):
         lone.serf("force-leave", "nobody")
@@ -177,7 +177,7 @@ def test_frozen_agents_delay_each_phase_by_only_one_timeout() -> None:
         }
 
 
-def test_run_fails_without_changes_if_serf_uses_other_names_than_the_source() -> None:
+def test_run_fails_without_changes_if_serf_names_differ_from_discovered_names() -> None:
     with agents(3) as nodes:
         join(nodes)
         by_address: dict[str, Any] = {"config": {"nodes": [node.address for node in nodes]}, "policy": {"scope": ["*"]}}
@@ -186,7 +186,7 @@ def test_run_fails_without_changes_if_serf_uses_other_names_than_the_source() ->
         assert is_whole(nodes)
 
 
-def test_agent_with_a_different_name_is_neither_connected_nor_pruned() -> None:
+def test_serf_agent_discovered_under_a_wrong_name_is_reported_and_not_pruned() -> None:
     with agents(3) as nodes:
         join(nodes[:2])
         wanted = [*(node.node for node in nodes[:2]), {"name": "webX", "address": nodes[2].address}]

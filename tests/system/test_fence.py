@@ -58,7 +58,7 @@ def test_fenced_node_cannot_reconnect_until_it_is_desired_again(mode: str) -> No
         assert heal(nodes, policy=FENCE)["changed"] is False
 
 
-def test_fenced_node_is_unreachable_without_the_fence_option() -> None:
+def test_fenced_node_stays_unreachable_in_a_run_with_fencing_disabled() -> None:
     with beams(3) as nodes:
         join(nodes)
         *staying, stray = nodes
@@ -88,7 +88,7 @@ def test_two_fenced_nodes_are_unfenced_in_one_run() -> None:
         assert lost_links(staying, but=[one, other]) == {}
 
 
-def test_incomplete_cookie_change_is_rolled_back(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_fencing_is_rolled_back_if_not_all_cookies_could_be_changed(monkeypatch: pytest.MonkeyPatch) -> None:
     """Make the fence's final check fail, as if one peer had kept the old cookie."""
     failing_fence = replaced(
         _erlang_fence._FENCE,
@@ -115,7 +115,7 @@ def replaced(form: Any, old: Any, new: Any) -> Any:
     return [replaced(part, old, new) for part in form] if isinstance(form, list) else form
 
 
-def test_fence_cannot_be_combined_with_a_custom_disconnect() -> None:
+def test_fence_option_cannot_be_combined_with_a_custom_disconnect_function() -> None:
     with pytest.raises(OptionError, match=r"policy\.fence"):
         heal(["app@127.0.0.1"], 9100, policy=FENCE, disconnect=["net_kernel", "disconnect", []])
 
@@ -176,7 +176,7 @@ def test_unfencing_restores_a_per_peer_cookie() -> None:
         assert stray.eval(f"erlang:get_cookie('{staying[0].name}')") == "rotated"
 
 
-def test_before_otp_25_1_a_fenced_node_leaves_by_a_separate_call(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_node_is_fenced_and_disconnected_on_otp_older_than_25_1(monkeypatch: pytest.MonkeyPatch) -> None:
     missing = replaced(_erlang_fence._FENCE, erlang_atom("disconnect"), erlang_atom("not_there_yet"))
     monkeypatch.setattr(_erlang_fence, "_FENCE", missing)
     with beams(3) as nodes:

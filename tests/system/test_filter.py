@@ -32,7 +32,7 @@ def test_filter_builds_a_plan_from_a_nodes_info_result(ansible: Ansible) -> None
     assert (plan["prune"], plan["refused"], plan["converged"]) == ([], [], False)
 
 
-def test_bare_list_of_nodes_is_rejected(ansible: Ansible) -> None:
+def test_membership_plan_filter_rejects_a_plain_list_of_nodes(ansible: Ansible) -> None:
     run = _plan(ansible, "desired.nodes | selfheal.cluster.membership_plan({})", ["a@h"])
     assert run.code != 0
     assert "plain list of nodes is not accepted" in run.text

@@ -109,12 +109,12 @@ def test_plain_heartbeats_are_ignored_while_a_secret_is_set(nodes: list[Beam], p
     ]
 
 
-def test_heartbeat_from_an_unnamed_vm_is_ignored(nodes: list[Beam], port: int) -> None:
+def test_heartbeat_without_a_node_name_is_ignored(nodes: list[Beam], port: int) -> None:
     with heartbeats(nodes[0], port, name="nonode@nohost"):
         assert "without a node name" in failure(port)
 
 
-def test_no_packets_fails_the_discovery_after_the_listen_time(port: int) -> None:
+def test_gossip_discovery_fails_if_no_packet_arrives_within_the_listen_time(port: int) -> None:
     start = time.monotonic()
     with within(0.3, work=2):
         reason = failure(port, listen=0.3)
@@ -167,7 +167,9 @@ def sender() -> socket.socket:
     return sock
 
 
-def test_group_packets_are_not_received_before_joining(port: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_socket_receives_no_multicast_packet_before_it_joins_the_group(
+    port: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Another program on this machine has already joined the group, possibly on another interface."""
     with sender() as source, sender() as member:
         member.setsockopt(socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP, _membership())

@@ -104,7 +104,7 @@ def test_missing_multicast_route_is_reported(net: Lan) -> None:
         host.add_route()
 
 
-def test_gossiping_nodes_are_connected_and_a_quiet_node_is_kept_by_default(net: Lan, controller: Host) -> None:
+def test_gossiping_nodes_are_connected_and_a_node_without_heartbeats_is_kept(net: Lan, controller: Host) -> None:
     with (
         members(net.hosts[1:4], port=9101) as nodes,
         all_heartbeats(nodes[:2], interface=None, secret=SECRET),

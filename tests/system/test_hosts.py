@@ -45,7 +45,7 @@ def test_network_partition_is_healed_once_the_network_is_restored() -> None:
         assert net.converge(nodes)["changed"] is False
 
 
-def test_retired_host_leaves_and_the_others_keep_their_links() -> None:
+def test_pruning_an_ipv6_node_keeps_the_other_nodes_connected() -> None:
     with network(3, family=6) as net, hosts(net) as nodes:
         assert all(node.name.startswith("app@fd00:") for node in nodes)
         assert net.converge(nodes)["converged"]

@@ -79,7 +79,9 @@ def both(nodes: list[Beam], tmp_path_factory: pytest.TempPathFactory) -> tuple[R
 
 @pytest.mark.long
 @pytest.mark.parametrize("case", CASES)
-def test_result_is_the_same_in_process_and_as_a_module(both: tuple[Run, Run], case: str) -> None:
+def test_in_process_execution_gives_the_same_result_as_normal_module_execution(
+    both: tuple[Run, Run], case: str
+) -> None:
     in_process, packed = (
         [line["result"] for line in run.results if line["task"] == case and line["result"]] for run in both
     )
@@ -88,7 +90,7 @@ def test_result_is_the_same_in_process_and_as_a_module(both: tuple[Run, Run], ca
 
 
 @pytest.mark.long
-def test_warnings_and_errors_are_the_same_in_process_and_as_a_module(both: tuple[Run, Run]) -> None:
+def test_in_process_execution_gives_the_same_warnings_and_errors_as_a_module(both: tuple[Run, Run]) -> None:
     in_process, packed = (
         [line for line in run.output.splitlines() if line.startswith(("[WARNING]", "[ERROR]"))] for run in both
     )

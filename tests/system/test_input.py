@@ -25,7 +25,7 @@ def nodes() -> Iterator[list[Beam]]:
         yield running
 
 
-def test_loosely_written_inventory_file_works_and_loses_no_member(
+def test_inventory_file_with_crlf_anchors_and_comma_lists_converges_the_cluster(
     ansible: Ansible, tmp_path: Path, nodes: list[Beam]
 ) -> None:
     text = f"""plugin: selfheal.cluster.nodes
@@ -62,7 +62,9 @@ topologies:
     assert 'content="60"' in (tmp_path / "page.html").read_text()
 
 
-def test_pause_accepts_a_date_or_a_duration(ansible: Ansible, tmp_path: Path, nodes: list[Beam]) -> None:
+def test_cluster_can_be_paused_until_a_date_or_for_a_duration(
+    ansible: Ansible, tmp_path: Path, nodes: list[Beam]
+) -> None:
     file = write(tmp_path, f"""chat:
   strategy: static
   config: {{nodes: [{nodes[0].name}]}}

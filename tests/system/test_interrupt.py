@@ -52,7 +52,7 @@ def topology(nodes: list[Beam], **policy: Any) -> dict[str, Any]:
         pytest.param("playbook", signal.SIGINT, id="Ctrl-C"),
     ],
 )
-def test_interrupt_during_a_confirmation_prunes_nothing(
+def test_no_node_is_pruned_if_the_run_is_interrupted_while_confirming_the_prune(
     ansible: Ansible, target: str, number: signal.Signals, packed: bool
 ) -> None:
     with beams(3) as nodes:

@@ -58,7 +58,7 @@ def test_topology_host_uses_the_playbook_interpreter_without_warnings(ansible: A
 
 
 @pytest.mark.parametrize("name", ["cluster.yml.bak", "app.cluster.json"])
-def test_file_without_a_yaml_suffix_is_ignored(ansible: Ansible, tmp_path: Path, name: str) -> None:
+def test_inventory_file_without_a_yaml_suffix_is_ignored(ansible: Ansible, tmp_path: Path, name: str) -> None:
     run, data = list_inventory(ansible, write(tmp_path, {"chat": static("a@h")}, name))
     assert "topologies" not in data
 
@@ -89,12 +89,12 @@ chat:
     ]
 
 
-def test_discovered_name_is_untrusted_even_if_it_came_from_the_file(ansible: Ansible, tmp_path: Path) -> None:
+def test_node_name_from_a_static_list_is_not_trusted_as_a_template(ansible: Ansible, tmp_path: Path) -> None:
     hostvars = ansible.inventory(write(tmp_path, {"chat": static("a@h")}))["_meta"]["hostvars"]["chat.a@h"]
     assert is_untrusted(hostvars["node_name"])
 
 
-def test_compose_groups_and_keyed_groups_work(ansible: Ansible, tmp_path: Path) -> None:
+def test_inventory_supports_the_compose_groups_and_keyed_groups_options(ansible: Ansible, tmp_path: Path) -> None:
     nodes = ({"name": "a@h", "state": "ready"}, {"name": "b@h", "state": "terminating"})
     data = ansible.inventory(
         write(
@@ -124,7 +124,7 @@ FILTERED = {"filters": [{"include": "node_attributes.zone == 'x'"}]}
 
 
 @pytest.mark.parametrize("options", [STRICT, FILTERED], ids=["strict", "filter"])
-def test_error_in_one_node_skips_all_nodes_of_its_topology(
+def test_error_in_one_node_omits_all_nodes_of_its_topology_from_the_inventory(
     ansible: Ansible, tmp_path: Path, options: dict[str, Any]
 ) -> None:
     """A play on a third of a cluster would look like a play on the whole cluster."""
@@ -174,7 +174,7 @@ def test_invalid_keyed_group_is_reported_and_all_nodes_are_still_added(ansible: 
     assert data["cluster_chat"]["hosts"] == data["_ready"]["hosts"] == ["chat.a@h", "chat.b@h"]
 
 
-def test_nodes_with_ipv6_can_be_named_in_patterns(ansible: Ansible, tmp_path: Path) -> None:
+def test_ipv6_nodes_can_be_selected_with_ansible_host_patterns(ansible: Ansible, tmp_path: Path) -> None:
     """A colon separates host patterns, so it must not occur in a host name."""
     names = ["app@fd00::1", "app@fd00::2", "app@fe80::1%eth0", "db.example.test:7001"]
     file = write(tmp_path, {"chat": static(*names, "app@fd00--2")})
@@ -227,7 +227,7 @@ def test_invalid_filter_is_an_error(ansible: Ansible, tmp_path: Path, filters: l
     assert "cluster_chat" not in data
 
 
-def test_discover_false_lists_only_the_topologies(ansible: Ansible, tmp_path: Path) -> None:
+def test_inventory_lists_topologies_but_no_nodes_if_discovery_is_disabled(ansible: Ansible, tmp_path: Path) -> None:
     topologies = {"chat": static("a@h"), "gone": {"strategy": "dns", "config": {"query": "{{ undefined_here }}"}}}
     for data in (
         ansible.inventory(write(tmp_path, topologies, discover=False)),

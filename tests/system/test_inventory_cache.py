@@ -55,7 +55,7 @@ def test_pod_annotations_are_never_evaluated_as_templates(ansible: Ansible, tmp_
         assert evaluate(ansible, file, "chat.chat@10.1.0.1", "copied") == TEMPLATE_TEXT
 
 
-def test_a_partial_discovery_is_a_warning_and_not_cached(ansible: Ansible, tmp_path: Path) -> None:
+def test_partial_discovery_causes_a_warning_and_is_not_cached(ansible: Ansible, tmp_path: Path) -> None:
     cache = _with_cache(ansible, tmp_path)
     with faulty_nameserver(by_type(A=records({"A": ["127.0.8.1"]}), AAAA=rcode("SERVFAIL"))) as server:
         run, data = list_inventory(ansible, write(tmp_path, {"web": dns(server)}))
@@ -64,7 +64,7 @@ def test_a_partial_discovery_is_a_warning_and_not_cached(ansible: Ansible, tmp_p
     assert not any(names for _place, _directories, names in os.walk(cache))
 
 
-def test_a_warm_cache_makes_no_request(ansible: Ansible, tmp_path: Path) -> None:
+def test_inventory_is_read_from_a_warm_cache_without_querying_the_source(ansible: Ansible, tmp_path: Path) -> None:
     _with_cache(ansible, tmp_path)
     with nameserver({"app.example.test": ["127.0.8.1"]}) as server:
         file = write(tmp_path, {"web": dns(server)}, compose={"copied": "node_name"})
@@ -109,7 +109,7 @@ def test_flush_cache_queries_the_source_again(ansible: Ansible, tmp_path: Path) 
         assert ansible.inventory(file)["cluster_web"]["hosts"] == ["web.app@127.0.8.2"]
 
 
-def test_the_cache_holds_complete_discoveries_only_and_no_secret(ansible: Ansible, tmp_path: Path) -> None:
+def test_inventory_cache_stores_only_complete_discoveries_and_no_secrets(ansible: Ansible, tmp_path: Path) -> None:
     cache = _with_cache(ansible, tmp_path)
     kubernetes = {
         "node_basename": "x",

@@ -125,7 +125,7 @@ def test_every_failed_topology_is_reported(ansible: Ansible, tmp_path: Path) -> 
     assert "cluster_gone" not in data
 
 
-def test_invalid_name_and_group_clash_are_reported(ansible: Ansible, tmp_path: Path) -> None:
+def test_invalid_topology_name_and_group_name_clash_are_reported(ansible: Ansible, tmp_path: Path) -> None:
     run, data = list_inventory(
         ansible, write(tmp_path, {"a b": static("a@h"), "x-y": static("b@h"), "x_y": static("c@h")})
     )
@@ -135,7 +135,9 @@ def test_invalid_name_and_group_clash_are_reported(ansible: Ansible, tmp_path: P
 
 
 @pytest.mark.parametrize("name", ["all", "ungrouped", "topologies", "localhost", "127.0.0.1", "::1", "", "a:b"])
-def test_reserved_or_invalid_name_affects_no_other_host(ansible: Ansible, tmp_path: Path, name: str) -> None:
+def test_reserved_or_invalid_topology_name_affects_no_other_inventory_host(
+    ansible: Ansible, tmp_path: Path, name: str
+) -> None:
     write(tmp_path, {name: static(), "chat": static("a@h"), "zebra": static()})
     (tmp_path / "hosts.yml").write_text("servers: {hosts: {h1: {}}}")
     run, data = list_inventory(ansible, tmp_path)
@@ -158,7 +160,7 @@ def test_topology_cannot_have_the_name_of_a_group(ansible: Ansible, tmp_path: Pa
     assert set(data["_meta"]["hostvars"]) == {"web", "cluster_web", "cluster_web.c@h"}
 
 
-def test_later_group_inherits_no_variables_from_a_topology_of_the_same_name(ansible: Ansible, tmp_path: Path) -> None:
+def test_group_named_like_a_topology_does_not_inherit_its_variables(ansible: Ansible, tmp_path: Path) -> None:
     write(tmp_path, {"chat": static("a@h", driver_config={"cookie": SECRET})}, "m.cluster.yml")
     (tmp_path / "z.yml").write_text("chat: {hosts: {h1: {}, h2: {}}}")
     run, data = list_inventory(ansible, tmp_path)
@@ -168,7 +170,7 @@ def test_later_group_inherits_no_variables_from_a_topology_of_the_same_name(ansi
     assert evaluate(ansible, tmp_path, "chat", "topology_driver_config.cookie") == SECRET
 
 
-def test_a_host_of_another_inventory_does_not_become_a_topology(ansible: Ansible, tmp_path: Path) -> None:
+def test_topology_named_like_a_host_of_another_inventory_is_rejected(ansible: Ansible, tmp_path: Path) -> None:
     write(tmp_path, {"chat": static("a@h"), "web": static()})
     (tmp_path / "a.yml").write_text("servers: {hosts: {chat: {}}}\ntopologies: {hosts: {web: {}}}")
     run, data = list_inventory(ansible, tmp_path)
@@ -197,6 +199,6 @@ def test_node_with_a_clashing_host_name_is_skipped(ansible: Ansible, tmp_path: P
     assert {"h1", "a.server", "127.0.0.1"}.isdisjoint(hostvars)
 
 
-def test_reading_a_file_twice_changes_nothing(ansible: Ansible, tmp_path: Path) -> None:
+def test_inventory_is_the_same_if_its_file_is_read_twice(ansible: Ansible, tmp_path: Path) -> None:
     file = write(tmp_path, {"chat": static("a@h")})
     assert ansible.inventory(file, tmp_path) == ansible.inventory(file)

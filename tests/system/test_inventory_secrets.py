@@ -12,7 +12,9 @@ from tests.harness.ansible.command import Ansible
 from tests.harness.ansible.inventories import SECRET, TEMPLATE_TEXT, evaluate, static, write
 
 
-def test_a_literal_secret_is_read_from_the_file_only_when_a_task_needs_it(ansible: Ansible, tmp_path: Path) -> None:
+def test_plaintext_secret_is_hidden_from_inventory_output_but_available_to_tasks(
+    ansible: Ansible, tmp_path: Path
+) -> None:
     directory = tmp_path / 'it\'s "odd" {{ 1 }} é'
     directory.mkdir()
     file = write(directory, {"it.s-me": static("a@h", driver_config={"cookie": SECRET, "port": 4000})})
@@ -21,7 +23,7 @@ def test_a_literal_secret_is_read_from_the_file_only_when_a_task_needs_it(ansibl
     assert evaluate(ansible, file, "it.s-me", "topology_driver_config") == {"cookie": SECRET, "port": 4000}
 
 
-def test_unsafe_secret_is_not_evaluated_as_a_template(ansible: Ansible, tmp_path: Path) -> None:
+def test_secret_tagged_unsafe_is_not_evaluated_as_a_template(ansible: Ansible, tmp_path: Path) -> None:
     topologies = (
         f"chat: {{strategy: static, config: {{nodes: []}}, driver_config: {{cookie: !unsafe '{TEMPLATE_TEXT}'}}}}"
     )

@@ -67,7 +67,7 @@ def discovered(files: dict[str, str], *sources: str, **config: Any) -> Discovery
     return found
 
 
-def test_pattern_selects_hosts_of_a_script_and_a_constructed_inventory(tmp_path: Path) -> None:
+def test_host_pattern_selects_nodes_from_script_and_constructed_inventories(tmp_path: Path) -> None:
     InventoryScript(tmp_path / "a.sh").lists(["127.0.0.2", "127.0.0.3", "127.0.0.4"], password=SECRET, tags="x")
     constructed = {
         "plugin": "ansible.builtin.constructed",
@@ -81,7 +81,7 @@ def test_pattern_selects_hosts_of_a_script_and_a_constructed_inventory(tmp_path:
     assert {node.name: node.state for node in found.nodes} == {"127.0.0.2": "ready", "127.0.0.3": "not_ready"}
 
 
-def test_settings_of_the_user_neither_hide_hosts_nor_leak_variables(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_inventory_discovery_is_unaffected_by_ansible_log_and_cache_settings(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("ANSIBLE_DEBUG", "true")
     Path("facts").mkdir()
     for key in ("one", "s1_one"):  # the name of the file depends on the version of ansible-core

@@ -87,7 +87,7 @@ def test_node_names_follow_the_configured_naming_mode(api: KubeApi, lookup: str)
     }
 
 
-def test_endpoints_distinguish_ready_from_not_ready(api: KubeApi) -> None:
+def test_endpoints_lookup_reports_nodes_as_ready_or_not_ready(api: KubeApi) -> None:
     api.add_endpoints("chat", [api.address("10.1.0.1", "chat-0")], [api.address("10.1.0.2", "chat-1")])
     api.add_endpoints("web", [api.address("10.1.0.9")])
     found = run_discovery(api, lookup="endpoints", service_name="chat")
@@ -124,7 +124,7 @@ def test_dual_stack_pod_is_named_after_its_primary_address(api: KubeApi) -> None
     assert run_discovery(api, lookup="pods").names == {"chat@10.1.0.1"}
 
 
-def test_pod_attributes_are_returned(api: KubeApi) -> None:
+def test_discovered_node_has_the_metadata_of_its_pod_as_attributes(api: KubeApi) -> None:
     labels = {"app": "chat", "topology.kubernetes.io/zone": "z1"}
     api.add_pod("chat-0", "10.1.0.1", labels=labels, annotations={"note": "{{ 1 + 1 }}"})
     (node,) = run_discovery(api, lookup="pods").nodes
@@ -180,7 +180,9 @@ def test_nodes_are_listed_from_several_namespaces(api: KubeApi) -> None:
 
 
 @pytest.mark.parametrize("lookup", ["endpoint_slices", "endpoints"])
-def test_service_without_pods_is_empty_but_missing_service_fails(api: KubeApi, lookup: str) -> None:
+def test_discovery_is_empty_for_a_service_without_pods_and_fails_for_a_missing_service(
+    api: KubeApi, lookup: str
+) -> None:
     api.add_slice("empty-1", [], service="empty")
     api.add_endpoints("empty")
     empty = run_discovery(api, lookup=lookup, service_name="empty")

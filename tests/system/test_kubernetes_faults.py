@@ -90,7 +90,7 @@ def test_request_is_repeated_after_retry_after(api: KubeDouble, code: int) -> No
     assert time.monotonic() - began >= 1
 
 
-def test_retries_are_limited(api: KubeDouble) -> None:
+def test_http_429_is_retried_a_limited_number_of_times(api: KubeDouble) -> None:
     api.fail(429, headers={"Retry-After": "0"})
     assert " answered 429: " in failure(api)
     assert len(api.requests) == 1 + listing.MAX_RETRIES + 1  # plus the request after healing
@@ -101,7 +101,7 @@ def test_a_redirect_is_not_followed(api: KubeDouble) -> None:
     assert " answered 302: " in failure(api)
 
 
-def test_server_message_is_shortened_and_masked(api: KubeDouble) -> None:
+def test_api_error_message_is_truncated_and_has_the_token_masked(api: KubeDouble) -> None:
     api.fail(500, f"no\n\x1b[31m{api.token} {'x' * 9000}")
     reason = failure(api)
     assert "no [31m******** xxx" in reason
@@ -137,7 +137,7 @@ def test_html_403_from_a_proxy_is_reported_as_not_kubernetes(api: KubeDouble) ->
     assert "answered 403: (not a Kubernetes API response: 'text/html" in failure(api)
 
 
-def test_valid_empty_list_gives_a_complete_discovery(api: KubeDouble) -> None:
+def test_discovery_succeeds_with_no_nodes_for_a_valid_empty_pod_list(api: KubeDouble) -> None:
     api.answer(b'{"kind": "PodList", "metadata": {}, "items": []}')
     found = run_discovery(api)
     assert (found.status, found.nodes) == ("complete", ())
@@ -180,7 +180,7 @@ def test_oversized_response_fails_the_discovery(api: KubeDouble, monkeypatch: py
     assert "larger than 1 MiB; narrow config.selector" in failure(api)
 
 
-def test_failed_page_fails_the_discovery(api: KubeDouble) -> None:
+def test_error_on_one_page_of_a_list_fails_the_discovery(api: KubeDouble) -> None:
     api.fail(500, page=3)
     assert "answered 500" in failure(api, page_size=2)
 

@@ -44,7 +44,7 @@ def test_listing_uses_less_memory_than_one_fully_decoded_page() -> None:
         assert _peak(lambda: discovered(server.auth, NAMESPACE, "pods")) < _peak(lambda: json.loads(page))
 
 
-def test_pod_label_is_kept_even_if_it_has_the_name_of_an_ignored_field() -> None:
+def test_pod_label_named_like_a_discarded_pod_field_is_kept() -> None:
     with any_kube_api() as cluster:
         cluster.add_pod("chat-0", "10.1.0.1", labels={"volumes": "chat"})
         found = discover_pods(

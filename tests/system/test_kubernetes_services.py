@@ -60,7 +60,7 @@ def two_of_three(api: KubeDouble) -> KubeDouble:
 
 class TestNothingIsSelected:
     @pytest.mark.parametrize("lookup", LOOKUPS)
-    def test_selector_that_matches_pods_but_no_endpoints_fails_and_suggests_service_names(
+    def test_selector_matching_pods_but_no_endpoints_fails_and_suggests_service_names(
         self, api: KubeDouble, lookup: str
     ) -> None:
         for name in ("chat", "chat-http"):
@@ -105,7 +105,9 @@ class TestNothingIsSelected:
         assert len(api.requests) == 3
 
     @pytest.mark.parametrize("lookup", LOOKUPS)
-    def test_service_without_endpoints_gives_a_complete_empty_discovery(self, api: KubeDouble, lookup: str) -> None:
+    def test_service_without_endpoints_is_discovered_successfully_with_no_nodes(
+        self, api: KubeDouble, lookup: str
+    ) -> None:
         api.add_slice("chat-1", [], service="chat", labels=LABELS)
         api.add_endpoints("chat", labels=LABELS)
         found = run_discovery(api, lookup=lookup, selector="app=chat")
@@ -128,7 +130,7 @@ class TestNothingIsSelected:
         assert (found.status, len(found.nodes), len(found.reasons)) == ("partial", 2, 1)
         assert found.reasons[0].startswith("namespace 'other' has no ")
 
-    def test_no_matching_pod_is_a_complete_empty_discovery(self, api: KubeDouble) -> None:
+    def test_pod_discovery_succeeds_with_no_nodes_if_no_pod_matches(self, api: KubeDouble) -> None:
         found = run_discovery(api, lookup="pods", selector="app=chat")
         assert (found.status, found.nodes) == ("complete", ())
 
@@ -137,7 +139,7 @@ class TestRunningPodCrossCheck:
     """The cross-check runs only in the polls that confirm a prune."""
 
     @pytest.mark.parametrize("lookup", LOOKUPS)
-    def test_running_pod_missing_from_the_endpoints_is_reported_by_node_name(
+    def test_running_pod_missing_from_the_endpoints_is_reported_as_still_running(
         self, two_of_three: KubeDouble, lookup: str
     ) -> None:
         names = {
@@ -220,15 +222,15 @@ class TestRunningPodCrossCheck:
         assert run_discovery(api, 1).still_running == frozenset()
         assert not any(request.path.endswith("/pods") for request in api.requests)
 
-    def test_pod_missing_from_the_endpoints_gets_its_basename_from_the_service_label(
-        self, two_of_three: KubeDouble
-    ) -> None:
+    def test_still_running_pod_is_named_from_the_basename_label_of_its_service(self, two_of_three: KubeDouble) -> None:
         config = {"node_basename": None, "node_basename_label": "app"}
         found = run_discovery(two_of_three, 1, **config)
         assert (found.names, found.still_running) == ({"chat@10.1.0.0", "chat@10.1.0.1"}, {"chat@10.1.0.2"})
 
     @pytest.mark.parametrize(("family", "ip"), [("IPv4", "10.1.0.1"), ("IPv6", "fd00:10::1")])
-    def test_dual_stack_pod_is_named_by_the_family_of_its_service(self, api: KubeDouble, family: str, ip: str) -> None:
+    def test_dual_stack_pod_is_named_by_the_ip_family_of_its_service(
+        self, api: KubeDouble, family: str, ip: str
+    ) -> None:
         api.add_service("chat", selector=LABELS, families=[family])
         api.add_pod("chat-0", "10.1.0.1", ips=["10.1.0.1", "FD00:10:0::1"], labels=LABELS)
         api.add_slice("chat-1", [], service="chat", family=family)
@@ -236,7 +238,7 @@ class TestRunningPodCrossCheck:
         api.set_slice("chat-1", [api.endpoint(ip, "chat-0")])
         assert run_discovery(api, 1).still_running == frozenset()
 
-    def test_dual_stack_pod_missing_from_one_endpoint_slice_is_reported_by_that_address(self, api: KubeDouble) -> None:
+    def test_dual_stack_pod_missing_from_the_ipv4_slice_is_reported_as_still_running(self, api: KubeDouble) -> None:
         api.add_service("chat", selector=LABELS, families=["IPv4", "IPv6"])
         api.add_pod("chat-0", "10.1.0.1", ips=["10.1.0.1", "fd00:10::1"], labels=LABELS)
         api.add_slice("chat-4", [api.endpoint("10.1.0.1", "chat-0")], service="chat", family="IPv4")

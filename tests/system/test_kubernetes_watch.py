@@ -69,7 +69,7 @@ class TestChanges:
         assert stream.query["allowWatchBookmarks"] == "true"
         assert 120 <= int(stream.query["timeoutSeconds"]) <= 240
 
-    def test_unselected_objects_and_bookmarks_are_not_changes(self, api: KubeDouble) -> None:
+    def test_watch_ignores_bookmarks_and_objects_outside_its_selector(self, api: KubeDouble) -> None:
         with opened(api, selector="app=chat") as record:
             api.add_pod("other", "10.1.0.3", labels={"app": "other"})
             api.add_pod("elsewhere", "10.1.0.4", labels={"app": "chat"}, namespace="elsewhere")
@@ -91,7 +91,7 @@ class TestChanges:
                 api.add_pod("new", "10.1.0.9", namespace=namespace)
                 record.await_change()
 
-    def test_change_is_reported_without_delay(self, api: KubeDouble, record_property: Any) -> None:
+    def test_watch_reports_a_change_within_milliseconds(self, api: KubeDouble, record_property: Any) -> None:
         seconds = []
         with opened(api) as record:
             for number in range(2000, 2100):
@@ -105,7 +105,7 @@ class TestChanges:
         # The latency is a fraction of a millisecond. Polling or buffering would exceed this bound.
         assert median < 0.01 * BUSY
 
-    def test_burst_of_events_is_coalesced(self, api: KubeDouble) -> None:
+    def test_watch_coalesces_a_burst_of_events(self, api: KubeDouble) -> None:
         with opened(api) as record:
             api.send_to_watches(modified(123456) * 20_000)
             record.await_change()
@@ -167,7 +167,7 @@ class TestResuming:
             assert record.lines == []
         assert len(requests(api)[0]) == 1
 
-    def test_compacted_version_causes_a_new_list(self, api: KubeDouble) -> None:
+    def test_watch_relists_after_its_resource_version_is_compacted(self, api: KubeDouble) -> None:
         with opened(api) as record:
             api.compact()
             api.end_watches()
@@ -178,7 +178,7 @@ class TestResuming:
             assert record.lines == []
         assert len(requests(api)[0]) == 2
 
-    def test_status_410_causes_a_new_list(self, api: KubeDouble) -> None:
+    def test_watch_relists_after_http_410(self, api: KubeDouble) -> None:
         with opened(api) as record:
             api.fail(410, watch=True, times=1)
             api.end_watches()

@@ -112,13 +112,13 @@ class TestWatchErrors:
             record.await_change()
             record.await_line("works again")
 
-    def test_unreachable_server_is_reported_and_retried(self, api: KubeDouble) -> None:
+    def test_watch_reports_an_unreachable_api_server_and_retries(self, api: KubeDouble) -> None:
         with socket.create_server(("127.0.0.1", 0)) as free:
             port = free.getsockname()[1]
         with watching(params_of(api, host=f"https://127.0.0.1:{port}")) as record:
             record.await_line("Connection refused; check config.host; trying again")
 
-    def test_retry_after_is_honoured(self, api: KubeDouble) -> None:
+    def test_watch_honours_the_retry_after_header(self, api: KubeDouble) -> None:
         api.fail(429, headers={"Retry-After": "3"}, times=1)
         with watching(params_of(api)) as record:
             record.await_line("asks to wait 3 s; trying again")
@@ -144,7 +144,7 @@ class TestWatchErrors:
             api.add_pod("b", "10.1.0.2")
             record.await_change()
 
-    def test_stream_that_outlives_its_timeout_is_treated_as_dead(
+    def test_watch_reconnects_if_the_stream_stays_open_beyond_its_timeout(
         self, api: KubeDouble, monkeypatch: pytest.MonkeyPatch
     ) -> None:
         monkeypatch.setattr(watch_attempt, "WATCH_TIMEOUT_RANGE", (2, 2))
@@ -173,7 +173,9 @@ class TestWatchErrors:
             namespace.close()
         assert "trying again" in answer["lost"], json.dumps(answer)
 
-    def test_endless_line_is_rejected_at_the_size_limit(self, api: KubeDouble, monkeypatch: pytest.MonkeyPatch) -> None:
+    def test_watch_rejects_a_line_that_exceeds_the_size_limit(
+        self, api: KubeDouble, monkeypatch: pytest.MonkeyPatch
+    ) -> None:
         monkeypatch.setattr(watch_attempt, "WatchDecoder", partial(WatchDecoder, limit=1 << 20))
         with opened(api) as record:
             api.send_to_watches(b" " * (1 << 19))
@@ -184,7 +186,7 @@ class TestWatchErrors:
 
 @pytest.mark.usefixtures("short_delays")
 class TestCredentials:
-    def test_rotated_token_is_picked_up(self, api: KubeDouble, tmp_path: Path) -> None:
+    def test_watch_picks_up_a_rotated_token(self, api: KubeDouble, tmp_path: Path) -> None:
         token = tmp_path / "token"
         token.write_text(api.token)
         kubeconfig = api.kubeconfig(tmp_path / "config", user={"tokenFile": str(token)})

@@ -106,14 +106,14 @@ def test_incompatible_selectors_get_separate_watches(api: KubeDouble) -> None:
         wait_until(lambda: api.watches == 10, WAIT_TIMEOUT, "each watch")
 
 
-def test_sixty_topologies_need_two_watches(api: KubeDouble) -> None:
+def test_sixty_topologies_share_only_two_kubernetes_watches(api: KubeDouble) -> None:
     with share_watches(), ExitStack() as stack:
         selecting(api, stack, *(f"app-{number}" for number in range(60)))
         wait_until(lambda: api.watches == 2, WAIT_TIMEOUT, "two watches")
         assert all(len(stream.query["labelSelector"]) < 4096 for stream in requests(api)[1])
 
 
-def test_long_selector_is_split_to_fit_proxy_limits(api: KubeDouble) -> None:
+def test_shared_watch_is_split_if_its_selector_is_too_long_for_proxies(api: KubeDouble) -> None:
     with share_watches(), ExitStack() as stack:
         values = (f"{number:a>63}" for number in range(40))
         record = [
@@ -125,7 +125,7 @@ def test_long_selector_is_split_to_fit_proxy_limits(api: KubeDouble) -> None:
         assert all(len(quote(stream.query["labelSelector"])) < 7000 for stream in requests(api)[1])
 
 
-def test_each_topology_is_notified_of_an_error_and_its_recovery(api: KubeDouble) -> None:
+def test_shared_watch_reports_an_error_and_its_recovery_to_each_topology(api: KubeDouble) -> None:
     api.restrict([{**PODS, "verbs": ["list"]}])
     with share_watches(), ExitStack() as stack:
         topologies = [stack.enter_context(watching(params_of(api, selector=f"app={name}"))) for name in "ab"]

@@ -39,7 +39,7 @@ def cluster_file(directory: Path, addresses: list[str], **topologies: Any) -> Pa
     return file
 
 
-def test_playbook_connects_the_nodes_of_both_strategies(ansible: Ansible, tmp_path: Path) -> None:
+def test_playbook_connects_nodes_from_the_inventory_and_command_strategies(ansible: Ansible, tmp_path: Path) -> None:
     with beams(2) as chat, beams(2) as web:
         file = cluster_file(
             tmp_path,
@@ -55,7 +55,9 @@ def test_playbook_connects_the_nodes_of_both_strategies(ansible: Ansible, tmp_pa
 
 
 @pytest.mark.long
-def test_inventory_plugin_lookup_and_module_share_paths_and_vault_passwords(ansible: Ansible, tmp_path: Path) -> None:
+def test_inventory_lookup_and_module_use_the_same_source_paths_and_vault_passwords(
+    ansible: Ansible, tmp_path: Path
+) -> None:
     """One password is on the command line. The other is in the ansible.cfg of the directory where Ansible starts."""
     config = {**INVENTORY["config"], "sources": ["one.yml", "two.yml"]}  # type: ignore[dict-item]
     file = cluster_file(tmp_path, ["127.0.0.2", "127.0.0.3"], chat={**INVENTORY, "config": config}, web=COMMAND)
@@ -95,7 +97,7 @@ def test_inventory_plugin_lookup_and_module_share_paths_and_vault_passwords(ansi
 
 
 @pytest.mark.long
-def test_cluster_file_cannot_be_its_own_inventory_source(ansible: Ansible, tmp_path: Path) -> None:
+def test_inventory_strategy_rejects_its_own_cluster_file_as_a_source(ansible: Ansible, tmp_path: Path) -> None:
     file = cluster_file(tmp_path, ["127.0.0.2"], chat={"strategy": "inventory", "config": {"sources": ["."]}})
     run = ansible.run("ansible-inventory", "--list", "-i", str(file))
     assert run.text.count("a cluster file cannot be a source") == 1

@@ -61,12 +61,12 @@ def test_other_service_on_the_epmd_port_fails_the_discovery() -> None:
     assert (found.status, found.nodes) == (FAILED, ())
 
 
-def test_unresponsive_listener_fails_the_discovery() -> None:
+def test_unresponsive_epmd_port_fails_the_discovery() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         found = read(epmd_port=listener.getsockname()[1], timeout=0.3)
     assert (found.status, found.nodes) == (FAILED, ())
 
 
-def test_invalid_node_host_is_rejected() -> None:
+def test_invalid_node_host_option_is_rejected() -> None:
     with pytest.raises(OptionError, match="config.node_host: 'name@a b' is not a node name"):
         read(node_host="a b")

@@ -20,14 +20,14 @@ def _message(run: Run) -> Any:
     return run.ok().of("localhost", "ansible.builtin.debug")["msg"]
 
 
-def test_keyword_arguments_define_one_topology(ansible: Ansible) -> None:
+def test_lookup_accepts_a_topology_as_keyword_arguments(ansible: Ansible) -> None:
     run = _evaluate(ansible, "query('selfheal.cluster.nodes', strategy='static', config={'nodes': ['a@127.0.0.1']})")
     assert _message(run) == [
         {"name": "a@127.0.0.1", "address": "127.0.0.1", "state": "ready", "attributes": {}, "port": None}
     ]
 
 
-def test_terms_inherit_missing_keys_from_the_keyword_arguments(ansible: Ansible) -> None:
+def test_lookup_terms_inherit_missing_keys_from_the_keyword_arguments(ansible: Ansible) -> None:
     run = _evaluate(
         ansible,
         "query('selfheal.cluster.nodes', one, two, strategy='static') | map(attribute='name')",
@@ -59,7 +59,7 @@ def test_failed_discovery_is_an_error_not_an_empty_list(ansible: Ansible) -> Non
     assert "Traceback" not in run.output
 
 
-def test_bad_options_name_the_topology(ansible: Ansible) -> None:
+def test_lookup_error_for_an_invalid_option_names_the_topology(ansible: Ansible) -> None:
     run = _evaluate(ansible, "query('selfheal.cluster.nodes', topology='web', strategy='foo')")
     assert run.code != 0
     assert "topology 'web': strategy: 'foo' is unknown" in run.text

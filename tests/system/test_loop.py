@@ -80,7 +80,7 @@ def events(tmp_path: Path) -> Events:
     return Events(tmp_path / "events")
 
 
-def test_loop_follows_source_changes_and_failures_over_the_same_connections(
+def test_loop_handles_discovery_changes_and_failures_without_reconnecting(
     ansible: Ansible, tmp_path: Path, events: Events
 ) -> None:
     with beams(5) as nodes, nameserver({QUERY: [node.address for node in nodes[:4]]}) as server:
@@ -114,7 +114,9 @@ def test_loop_follows_source_changes_and_failures_over_the_same_connections(
     assert COOKIE not in output
 
 
-def test_frozen_member_is_reported_as_lost_and_then_as_back(ansible: Ansible, tmp_path: Path, events: Events) -> None:
+def test_loop_reports_when_a_frozen_member_stops_and_resumes_responding(
+    ansible: Ansible, tmp_path: Path, events: Events
+) -> None:
     with beams(3) as nodes:
         join(nodes)
         other = nodes[2]
@@ -170,7 +172,7 @@ def test_members_that_join_and_leave_do_not_leak_sockets(ansible: Ansible, tmp_p
             wait_until(lambda: sockets(running.worker) <= before, 30, f"no more than {before} sockets")
 
 
-def test_loop_ends_after_its_duration_and_leaves_a_whole_cluster_unchanged(ansible: Ansible) -> None:
+def test_loop_ends_after_its_duration_and_leaves_a_healthy_cluster_unchanged(ansible: Ansible) -> None:
     with beams(3) as nodes:
         join(nodes)
         result = ansible.module(MEMBERSHIP, **by_list(nodes, duration=3, interval=0.5))
@@ -219,7 +221,7 @@ def test_invalid_loop_option_is_rejected_before_the_loop_starts(
         pytest.param(signal.SIGTERM, ["chat", "pay"], id="SIGTERM, both as modules", marks=pytest.mark.long),
     ],
 )
-def test_interrupted_playbook_still_prints_its_summary_and_writes_the_page(
+def test_interrupted_playbook_still_prints_its_summary_and_writes_the_status_page(
     ansible: Ansible, tmp_path: Path, number: signal.Signals, packed: list[str]
 ) -> None:
     with beams(3) as nodes:

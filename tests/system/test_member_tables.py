@@ -76,7 +76,7 @@ def test_unclustered_rabbitmq_nodes_are_not_connected(unclustered: list[Rabbit])
     assert refused(inspected) == refused(result)
 
 
-def test_mesh_of_plain_and_rabbitmq_nodes_is_not_changed(unclustered: list[Rabbit]) -> None:
+def test_erlang_driver_does_not_change_a_mesh_that_contains_a_rabbitmq_node(unclustered: list[Rabbit]) -> None:
     """One node with RabbitMQ is enough to protect the whole mesh, including its missing links."""
     one, other = unclustered
     (address,) = loopback_addresses(1)
@@ -91,7 +91,7 @@ def test_mesh_of_plain_and_rabbitmq_nodes_is_not_changed(unclustered: list[Rabbi
         plain.eval("[erlang:disconnect_node(Node) || Node <- nodes()]")
 
 
-def test_mesh_only_option_ignores_the_member_table(unclustered: list[Rabbit]) -> None:
+def test_mesh_only_option_lets_the_erlang_driver_connect_and_prune_rabbitmq_nodes(unclustered: list[Rabbit]) -> None:
     one, other = unclustered
     result = heal(unclustered, **MESH_ONLY)
     assert (result["changed"], result["converged"], result["reasons"]) == (True, True, [])
@@ -118,7 +118,7 @@ def test_unlisted_rabbitmq_member_is_not_disconnected(two: list[Rabbit], options
     assert other.eval("erlang:get_cookie()") == f"'{COOKIE}'"
 
 
-def test_member_with_suspended_global_is_not_made_to_rejoin(two: list[Rabbit]) -> None:
+def test_rabbitmq_member_with_a_hung_global_name_server_keeps_its_connections(two: list[Rabbit]) -> None:
     """``prevent_overlapping_partitions`` is on, as with a RabbitMQ start script from before OTP 25."""
     one, other = two
     (address,) = loopback_addresses(1)
@@ -153,7 +153,7 @@ def test_member_with_stopped_rabbitmq_is_not_disconnected(two: list[Rabbit]) -> 
     assert is_unharmed(two)
 
 
-def test_unresponsive_node_monitor_is_reported(two: list[Rabbit]) -> None:
+def test_unresponsive_rabbit_node_monitor_process_is_reported(two: list[Rabbit]) -> None:
     one, _other = two
     needs_partitions(one)
     one.eval("sys:suspend(rabbit_node_monitor)")
@@ -253,7 +253,7 @@ def test_missing_link_is_added_between_nodes_with_mnesia(tmp_path: Path) -> None
         assert (heal(nodes)["changed"], heal(nodes, **MESH_ONLY)["converged"]) == (False, True)
 
 
-def test_unshared_mnesia_does_not_block_a_prune(tmp_path: Path) -> None:
+def test_node_that_runs_mnesia_without_shared_tables_can_be_pruned(tmp_path: Path) -> None:
     """The driver also loads no module to find that out."""
     with beams(3) as nodes:
         one, other, third = nodes

@@ -54,7 +54,9 @@ def test_unconnected_nodes_are_joined_and_a_second_run_changes_nothing(ansible: 
 
 
 @pytest.mark.parametrize("keywords", [{}, AS_MODULE], ids=["in process", "as a module"])
-def test_fail_on_fails_the_task_and_keeps_the_result(ansible: Ansible, keywords: dict[str, Any]) -> None:
+def test_verdict_listed_in_fail_on_fails_the_task_but_still_returns_the_result(
+    ansible: Ansible, keywords: dict[str, Any]
+) -> None:
     def task(module: str, nodes: Sequence[Beam], *words: str) -> Any:
         tasks = [{module: topology(nodes, fail_on=words), **keywords}]
         return ansible.playbook([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}])
@@ -73,7 +75,7 @@ def test_fail_on_fails_the_task_and_keeps_the_result(ansible: Ansible, keywords:
         assert (done["verdict"], "failed_on" in done) == ("whole", False)
 
 
-def test_refusal_appears_as_a_warning_and_in_the_result(ansible: Ansible) -> None:
+def test_refused_prune_appears_as_a_warning_and_in_the_result(ansible: Ansible) -> None:
     with beams(3) as nodes:
         join(nodes)
         run = ansible.task(MEMBERSHIP, **topology(nodes[:2], policy={"prune": False, "scope": ["app@*"]})).ok()
@@ -128,7 +130,7 @@ def test_short_cookie_causes_a_readable_warning(ansible: Ansible) -> None:
     assert "fewer than" not in ansible.task(INFO, **options, driver_config={"cookie": COOKIE}).text
 
 
-def test_the_cookie_is_in_no_output_and_no_fact(ansible: Ansible, tmp_path: Path) -> None:
+def test_erlang_cookie_appears_in_no_output_or_task_result(ansible: Ansible, tmp_path: Path) -> None:
     with beams(1) as nodes:
         cookie = tmp_path / "cookie"
         cookie.write_text(COOKIE)

@@ -57,7 +57,7 @@ def _explain(scenario: Scenario, node: str) -> dict[str, str]:
     return lines
 
 
-def test_healthy_node_passes_all_phases(scenario: Scenario) -> None:
+def test_explanation_of_a_healthy_node_shows_all_checks_as_ok(scenario: Scenario) -> None:
     first, second, _unlisted = scenario.nodes
     lines = _explain(scenario, first.address)
     assert lines["node"] == f"{first.name} is in the cluster"
@@ -65,7 +65,7 @@ def test_healthy_node_passes_all_phases(scenario: Scenario) -> None:
     assert second.name in lines["listed by"]
 
 
-def test_node_with_another_cookie_fails_the_cookie_phase(scenario: Scenario) -> None:
+def test_explanation_of_a_node_with_another_cookie_shows_a_cookie_failure(scenario: Scenario) -> None:
     lines = _explain(scenario, scenario.wrong_cookie.name)
     assert (lines["port"], lines["handshake"]) == ("ok", "ok")
     assert lines["cookie"].startswith("cookie rejected by")
@@ -73,7 +73,7 @@ def test_node_with_another_cookie_fails_the_cookie_phase(scenario: Scenario) -> 
     assert lines["see"].endswith("erlang.rst#the-cookie")
 
 
-def test_stopped_node_fails_the_port_phase(scenario: Scenario) -> None:
+def test_explanation_of_a_stopped_node_shows_a_refused_connection(scenario: Scenario) -> None:
     lines = _explain(scenario, scenario.dead)
     assert lines["port"].endswith("Connection refused")
     assert lines["listed by"] == "no member"
@@ -86,7 +86,7 @@ def test_explanation_of_an_unlisted_member_shows_that_its_prune_is_unconfirmed(s
     assert "unconfirmed" in lines["plan"]
 
 
-def test_node_listed_under_another_name_fails_the_handshake_phase(scenario: Scenario) -> None:
+def test_explanation_of_a_misnamed_node_shows_its_real_name(scenario: Scenario) -> None:
     lines = _explain(scenario, scenario.renamed.name)
     assert f"answers as {scenario.renamed.name!r}" in lines["handshake"]
     assert lines["now"].startswith("check that the node name is correct")
@@ -112,7 +112,7 @@ def test_node_is_explained_only_for_topologies_that_contain_it(
     assert COOKIE not in run.output
 
 
-def test_unknown_node_is_reported(ansible: Ansible, tmp_path: Path) -> None:
+def test_explanation_of_an_unknown_node_says_that_nothing_lists_it(ansible: Ansible, tmp_path: Path) -> None:
     topologies = {"chat": {"strategy": "static", "config": {"nodes": []}, "driver_config": {"cookie": COOKIE}}}
     file = write(tmp_path, topologies, discover=False)
     run = ansible.playbook(STATUS, "-i", str(file), "-e", "node=app@nowhere").ok()

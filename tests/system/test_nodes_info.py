@@ -29,7 +29,7 @@ def test_nodes_info_lists_nodes_regardless_of_their_state(ansible: Ansible) -> N
     assert (result["status"], result["reasons"], result["changed"]) == ("complete", [], False)
 
 
-def test_module_runs_in_check_mode(ansible: Ansible) -> None:
+def test_nodes_info_module_runs_in_check_mode(ansible: Ansible) -> None:
     result = ansible.module("selfheal.cluster.nodes_info", "--check", strategy="static", config={"nodes": ["a@h"]})
     assert result["status"] == "complete"
 
@@ -86,7 +86,7 @@ def test_partial_discovery_returns_its_nodes_with_a_warning(ansible: Ansible) ->
         ),
     ],
 )
-def test_bad_input_is_a_clear_error_that_names_the_topology(
+def test_nodes_info_error_for_bad_input_names_the_topology(
     ansible: Ansible, options: dict[str, Any], expected: list[str]
 ) -> None:
     run = ansible.task("selfheal.cluster.nodes_info", topology="web", **options)

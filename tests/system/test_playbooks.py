@@ -121,14 +121,14 @@ def test_missing_inventory_file_is_an_error_even_if_another_exists(ansible: Ansi
     assert "missing.cluster.yml" in run.text
 
 
-def test_a_limit_outside_the_topologies_is_an_error(ansible: Ansible, tmp_path: Path) -> None:
+def test_limit_option_that_matches_no_topology_is_an_error(ansible: Ansible, tmp_path: Path) -> None:
     file = _inventory(tmp_path, {"chat": {"strategy": "static", "config": {"nodes": ["a@127.0.0.1"]}}})
     run = ansible.playbook(CONVERGE, "-i", str(file), "--limit", "cluster_chat")
     assert run.code != 0
     assert "no topologies inside --limit cluster_chat" in run.text
 
 
-def test_empty_source_is_reported_and_the_cluster_is_not_whole(ansible: Ansible, tmp_path: Path) -> None:
+def test_empty_discovery_is_reported_and_is_not_converged_unless_allowed(ansible: Ansible, tmp_path: Path) -> None:
     empty = {"strategy": "static", "config": {"nodes": []}, "driver_config": {"cookie": COOKIE}}
     allowed_empty = {**empty, "policy": {"allow_empty": True}}
     file = _inventory(tmp_path, {"chat": empty, "web": allowed_empty})

@@ -100,7 +100,7 @@ def test_etcd_is_reached_whether_the_srv_record_has_the_client_port_or_another_p
             assert (result["verdict"], result["islands"]) == ("whole", [[member.address]]), service
 
 
-def test_etcd_server_record_gives_the_peer_port_of_a_new_member() -> None:
+def test_etcd_server_srv_record_sets_the_peer_port_of_a_new_member() -> None:
     with etcds(1) as members:
         (member,), newcomer = members, members.newcomer()
         member.wait_for_changes()
@@ -154,7 +154,7 @@ def test_password_in_a_url_is_in_no_output(ansible: Ansible, nodes: list[str] | 
 
 
 @pytest.mark.long
-def test_task_files_receive_node_names_including_the_port(ansible: Ansible, tmp_path: Path) -> None:
+def test_topology_with_custom_task_files_accepts_node_names_with_ports(ansible: Ansible, tmp_path: Path) -> None:
     names = ["sys@127.0.0.1:2551", "sys@127.0.0.1:2552"]
     views = {names[0]: [names[1]], names[1]: [names[0]]}
     (tmp_path / "list.yml").write_text(yaml.safe_dump([{"ansible.builtin.set_fact": {"converge_views": views}}]))

@@ -101,7 +101,9 @@ def test_three_fresh_nodes_become_one_cluster_and_a_dead_one_is_replaced(rabbits
 
 
 @pytest.mark.long
-def test_last_replica_is_lost_only_with_accept_loss(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_member_with_the_last_replica_of_a_queue_is_removed_only_with_accept_loss(
+    rabbits: Rabbits, tmp_path: Path
+) -> None:
     with rabbits(3) as nodes:
         cluster(nodes)
         *staying, dead = nodes
@@ -139,7 +141,9 @@ def test_dead_member_stays_while_a_queue_has_no_quorum_without_it(rabbits: Rabbi
 
 
 @pytest.mark.long
-def test_node_joins_only_if_the_cluster_has_all_its_definitions(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_rabbitmq_node_joins_only_if_its_definitions_already_exist_in_the_cluster(
+    rabbits: Rabbits, tmp_path: Path
+) -> None:
     policy = 'rabbit_policy:set(<<"{}">>, <<"limits">>, <<".*">>, [{{<<"max-length">>, 9}}], 0, <<"all">>, <<"me">>)'
     with rabbits(4) as nodes:
         for node in nodes:
@@ -161,7 +165,9 @@ def test_node_joins_only_if_the_cluster_has_all_its_definitions(rabbits: Rabbits
 
 
 @pytest.mark.long
-def test_lone_nodes_with_messages_or_a_crashed_virtual_host_are_not_joined(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_standalone_nodes_with_messages_or_a_crashed_virtual_host_are_not_joined(
+    rabbits: Rabbits, tmp_path: Path
+) -> None:
     with rabbits(3) as nodes:
         *readable, damaged = nodes
         for node in readable:
@@ -330,7 +336,7 @@ def test_members_that_lose_their_disks_one_by_one_rejoin_without_losing_a_messag
 
 
 @pytest.mark.long
-def test_new_node_and_member_without_its_disk_join_in_one_run(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_new_node_and_wiped_member_both_join_in_one_run(rabbits: Rabbits, tmp_path: Path) -> None:
     """The new node sorts first, so it joins while the members still list the emptied node."""
     with rabbits(4) as nodes, ExitStack() as stack:
         newcomer, *members = nodes
@@ -350,7 +356,7 @@ def test_new_node_and_member_without_its_disk_join_in_one_run(rabbits: Rabbits, 
 
 
 @pytest.mark.long
-def test_pending_replica_is_dropped_if_its_queue_is_no_longer_a_quorum_queue(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_planned_replica_is_skipped_if_its_queue_is_no_longer_a_quorum_queue(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
         cluster(nodes)
         *staying, leaving = nodes

@@ -187,7 +187,7 @@ class TestClusterWithQueues:
         assert (result["changed"], refusals(result)) == (False, {newcomer.name: "data"}), warnings(result)
         assert f"{queue} in /" in warnings(result)
 
-    def test_node_whose_empty_queues_exist_in_the_cluster_joins_on_a_custom_port(
+    def test_node_on_a_custom_port_joins_if_its_queues_are_empty_and_exist_in_the_cluster(
         self, nodes: list[Rabbit], tmp_path: Path
     ) -> None:
         newcomer = nodes[3]
@@ -205,7 +205,9 @@ class TestClusterWithQueues:
         assert list(result["unreachable_nodes"]) == [newcomer.name]
         assert str(port) in result["unreachable_nodes"][newcomer.name]
 
-    def test_cluster_is_not_whole_while_a_replica_is_stopped(self, nodes: list[Rabbit], tmp_path: Path) -> None:
+    def test_cluster_is_reported_unhealthy_while_a_queue_replica_is_stopped(
+        self, nodes: list[Rabbit], tmp_path: Path
+    ) -> None:
         stopped, leaving = nodes[1], nodes[2]
         stopped.eval(f"ra:stop_server(quorum_queues, {{{ORDERS}, node()}})")
         policy = {**AT_ONCE, "prune_live": True, "drain": True}
@@ -326,7 +328,7 @@ class TestClusterWithQueues:
             shop.publish("log", b"2")
 
     @pytest.mark.extended
-    def test_streams_are_not_grown_while_the_stream_coordinator_has_no_leader(
+    def test_no_stream_replica_is_added_while_the_stream_coordinator_has_no_leader(
         self, nodes: list[Rabbit], tmp_path: Path
     ) -> None:
         members, server = nodes[:3], "coordination, {rabbit_stream_coordinator, node()}"
@@ -375,7 +377,9 @@ class TestTwoOfThreeServersReplaced:
             yield nodes[:3]
             survivor.kill()
 
-    def test_empty_nodes_do_not_replace_the_known_cluster(self, nodes: list[Rabbit], state: Path) -> None:
+    def test_empty_nodes_do_not_form_a_new_cluster_in_place_of_the_previous_one(
+        self, nodes: list[Rabbit], state: Path
+    ) -> None:
         first, second, survivor = nodes
         for check in (True, False, False):
             result = heal([first, second], state, check=check)
@@ -401,7 +405,9 @@ class TestTwoOfThreeServersReplaced:
         assert "Most members are gone" in warnings(result)
         assert "reset" not in warnings(result)
 
-    def test_operator_can_allow_a_new_cluster(self, nodes: list[Rabbit], state: Path) -> None:
+    def test_allow_new_cluster_option_lets_empty_nodes_form_a_new_cluster(
+        self, nodes: list[Rabbit], state: Path
+    ) -> None:
         new, policy = nodes[:2], {**AT_ONCE, "allow_new_cluster": True}
         predicted = heal(new, state, check=True, policy=policy)
         assert refusals(heal(new, state)) == {new[1].name: "new_cluster"}

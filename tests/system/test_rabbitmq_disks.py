@@ -51,7 +51,7 @@ def emptied(node: Rabbit, stack: ExitStack) -> Rabbit:
     return again
 
 
-def test_wiped_node_rejoins_with_its_replicas_although_the_metadata_changes(
+def test_wiped_node_regains_its_replicas_even_if_metadata_changes_before_the_join(
     rabbits: Rabbits, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with rabbits(3) as nodes, ExitStack() as stack:

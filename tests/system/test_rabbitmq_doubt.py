@@ -152,7 +152,7 @@ def test_node_without_rabbitmq_is_reported(rabbits: Rabbits, tmp_path: Path) -> 
             heal(nodes, tmp_path, driver_config={"cookie": "another one"})
 
 
-def test_probe_queries_the_epmd_of_the_host_for_the_node() -> None:
+def test_host_probe_uses_epmd_to_determine_whether_a_node_is_running() -> None:
     (address,) = loopback_addresses(1)
     with epmd(address) as epmd_port, beam(f"one@{address}", address, port=None, epmd_port=epmd_port) as witness:
 

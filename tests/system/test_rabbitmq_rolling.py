@@ -58,7 +58,7 @@ def brokers(rabbits: Rabbits, tmp_path: Path) -> Iterator[Brokers]:
         yield Brokers(nodes, tmp_path / "memory")
 
 
-def test_member_may_not_stop_while_another_is_behind_drained_or_dead(brokers: Brokers) -> None:
+def test_member_may_not_stop_while_another_member_is_lagging_drained_or_dead(brokers: Brokers) -> None:
     first, second, third = brokers.nodes
     brokers.wait_until_all_may_stop()
 

@@ -33,7 +33,7 @@ def read(metadata: Metadata, **config: Any) -> Discovery:
     return discover(parse_source({"topology": "chat", "strategy": "rancher", "config": config}))
 
 
-def test_containers_of_the_calling_service_are_the_nodes() -> None:
+def test_rancher_discovery_lists_the_containers_of_its_own_service() -> None:
     with rancher_metadata(ADDRESSES) as metadata:
         found = read(metadata)
         assert (found.status, found.names) == (COMPLETE, {f"app@{address}" for address in ADDRESSES})
@@ -48,20 +48,20 @@ def test_containers_of_the_calling_service_are_the_nodes() -> None:
         assert found.reasons == ("container 'chat-app-3' (starting) has no address",)
 
 
-def test_chunked_response_is_read_completely() -> None:
+def test_chunked_rancher_response_is_read_completely() -> None:
     with rancher_metadata([f"127.0.{n // 200}.{n % 200 + 1}" for n in range(1000)]) as metadata:
         found = read(metadata)
     assert (found.status, len(found.nodes)) == (COMPLETE, 1000)
 
 
-def test_path_in_the_host_is_used_as_a_prefix() -> None:
+def test_path_in_the_rancher_host_option_prefixes_the_request_path() -> None:
     with rancher_metadata(ADDRESSES) as metadata:
         assert read(metadata, host=f"{metadata.config['host']}/").status == COMPLETE
         assert read(metadata, host=f"{metadata.config['host']}/other").status == FAILED
         assert metadata.requests[-1][0] == "/other/latest/self/service"
 
 
-def test_proxy_variable_is_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_rancher_discovery_ignores_the_http_proxy_variable(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("http_proxy", f"http://127.0.0.1:{free_port('127.0.0.1')}")
     with rancher_metadata(ADDRESSES) as metadata:
         assert read(metadata).status == COMPLETE
@@ -98,7 +98,7 @@ def test_proxy_variable_is_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
         (raw(OK + b"A: b\r\n" * 1000 + b"\r\n{}"), "the response is not valid HTTP"),
     ],
 )
-def test_invalid_response_fails_the_discovery(fault: Fault, reason: str) -> None:
+def test_invalid_rancher_response_fails_the_discovery(fault: Fault, reason: str) -> None:
     with rancher_metadata(ADDRESSES) as metadata:
         metadata.fault = fault
         found = read(metadata)
@@ -137,7 +137,7 @@ def test_endless_response_fails_at_the_size_limit() -> None:
     assert "the response is larger than 32 MiB" in found.reasons[0]
 
 
-def test_request_from_outside_a_managed_container_fails() -> None:
+def test_rancher_discovery_fails_outside_a_rancher_container() -> None:
     with rancher_metadata(ADDRESSES) as metadata:
         metadata.knows_caller = False
         found = read(metadata)

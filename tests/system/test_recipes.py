@@ -45,7 +45,9 @@ def test_ec2_recipe_converges_in_a_single_run_and_in_a_loop(
 
 
 @pytest.mark.long
-def test_postgresql_recipe_converges_and_fails_safely(ansible: Ansible, tmp_path: Path, nodes: list[Beam]) -> None:
+def test_postgresql_recipe_converges_and_prunes_nothing_if_the_query_fails(
+    ansible: Ansible, tmp_path: Path, nodes: list[Beam]
+) -> None:
     with postgres() as database:
         recipe = Recipe(ansible, tmp_path, "postgresql", nodes, **database.environment)
         database.psql((recipe.directory / "chat.sql").read_text())

@@ -51,7 +51,7 @@ def test_dead_primary_is_replaced_after_its_replica_has_taken_over() -> None:
 
 
 @pytest.mark.long
-def test_cluster_is_created_only_on_request_and_does_not_replace_a_known_cluster() -> None:
+def test_redis_cluster_is_created_only_on_request_and_not_in_place_of_a_previous_one() -> None:
     with empty_nodes(6) as cluster:
         assert set(refusals(cluster.heal(cluster, replicas=1)).values()) == {"no_cluster"}
         assert set(refusals(cluster.heal(cluster[:5], replicas=1, create=True)).values()) == {"min_nodes"}

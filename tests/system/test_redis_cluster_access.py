@@ -47,7 +47,7 @@ def guide_acl(user: str = "selfheal", reads_only: bool = False) -> str:
     return " ".join([user, *words])
 
 
-def test_guide_grants_exactly_the_cluster_commands_that_the_driver_sends() -> None:
+def test_acl_in_the_guide_allows_exactly_the_cluster_commands_that_the_driver_sends() -> None:
     source = "".join(file.read_text() for file in (ROOT / "plugins/module_utils/_drivers/redis_cluster").glob("*.py"))
     sent = {name.lower() for name in re.findall(r'"CLUSTER", "([A-Z]+)"', source)} - {"client"}
     assert set(re.findall(r"\+cluster\|(\w+)", GUIDE)) == sent
@@ -133,7 +133,7 @@ def test_cluster_of_ipv6_nodes_that_announce_one_host_name_is_created_and_shrunk
         assert cluster.missing() == []
 
 
-def test_cluster_is_managed_although_nodes_announce_other_addresses_than_the_source_lists() -> None:
+def test_cluster_is_managed_even_if_announced_and_discovered_addresses_differ() -> None:
     def configure(node: RedisNode) -> None:
         (outside,) = loopback_addresses(1)
         node.options |= {"bind": f"{node.address} {outside}", "cluster-announce-ip": outside}

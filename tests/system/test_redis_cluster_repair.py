@@ -115,7 +115,7 @@ def test_cluster_is_reconnected_after_all_pods_get_new_addresses() -> None:
         assert cluster.heal(pods())["verdict"] == "whole"
 
 
-def test_slot_that_only_its_owner_has_dropped_is_reported() -> None:
+def test_slot_that_its_owner_dropped_with_delslots_is_reported() -> None:
     with redis_cluster(replicas=0) as cluster:
         cluster[1].call("CLUSTER", "DELSLOTS", 6000)
         result = cluster.heal(cluster, create=True)
@@ -147,7 +147,7 @@ def test_rolling_restart_fails_each_primary_over_and_loses_no_write() -> None:
         assert cluster[1].slots
 
 
-def test_playbook_rolling_restarts_every_node_and_loses_no_write(ansible: Ansible) -> None:
+def test_rolling_playbook_restarts_every_redis_node_without_losing_a_write(ansible: Ansible) -> None:
     slots_at_stop = []
 
     def restart(node: RedisNode) -> None:
@@ -171,7 +171,7 @@ def test_playbook_rolling_restarts_every_node_and_loses_no_write(ansible: Ansibl
             assert (sorted(restarted), slots_at_stop, writer.lost()) == (sorted(restarts), [], [])
 
 
-def test_member_that_was_listed_by_its_address_is_forgotten_only_after_absent_for() -> None:
+def test_dead_member_discovered_by_address_is_removed_only_after_the_absent_for_delay() -> None:
     with redis_cluster() as cluster:
         *staying, dead = cluster
         addresses, policy = [node.address for node in staying], {**AT_ONCE, "absent_for": 4}

@@ -65,7 +65,7 @@ def test_debian_suffixes_are_stripped_from_a_version(debian: str, version: str) 
         ("29.1.1", "2", False),
     ],
 )
-def test_version_is_matched_to_its_series(version: str, series: str, in_series: bool) -> None:
+def test_version_is_matched_to_its_release_series(version: str, series: str, in_series: bool) -> None:
     assert belongs(version, series) is in_series
 
 
@@ -97,13 +97,13 @@ def ran(passed: str = "", failed: str = "") -> Outcomes:
         (ran("a", "b c"), [ran("c", "b")], Verdict(BROKEN, "passes with the baseline version: c", 1)),
     ],
 )
-def test_baseline_run_distinguishes_a_broken_release_from_a_broken_test(
+def test_baseline_rerun_distinguishes_a_broken_release_from_a_broken_test(
     tried: Outcomes, baseline: list[Outcomes], expected: Verdict
 ) -> None:
     assert judge(tried, fake_runner(*baseline)) == expected
 
 
-def test_release_failure_is_undecided_if_there_is_no_baseline_version() -> None:
+def test_failure_on_a_release_is_inconclusive_without_a_baseline_version() -> None:
     assert judge(ran("a", "d/t.py::b"), None) == Verdict(UNDECIDED, "no other version to compare with: t.py::b", 1)
 
 
@@ -139,18 +139,18 @@ class TestInside:
     assert {name.partition("::")[2] for name in found.failed} == {"test_fails", "test_before", "test_after"}
 
 
-def test_test_names_in_a_report_become_pytest_node_ids() -> None:
+def test_junit_test_cases_are_converted_to_pytest_node_ids() -> None:
     case = '<testcase classname="tests.system.test_a.TestB" name="test_c[d]" file="tests/system/test_a.py"/>'
     assert read(f"<x>{case}</x>").passed == {"tests/system/test_a.py::TestB::test_c[d]"}
 
 
-def test_results_are_filtered_by_the_tests_selected_for_each_product() -> None:
+def test_release_results_can_be_filtered_by_test_file_or_test_name() -> None:
     both = ran("a.py::x[1] a.py::y b.py::x", "a.py::x[2] b.py::y")
     assert both.of(["a.py::x"]) == ran("a.py::x[1]", "a.py::x[2]")
     assert both.of(["b.py", "c.py"]) == ran("b.py::x", "b.py::y")
 
 
-def test_every_test_that_a_suite_names_exists() -> None:
+def test_release_suites_refer_only_to_existing_tests() -> None:
     for software in SOFTWARE.values():
         for test in software.tests:
             file, _colons, name = test.partition("::")
@@ -193,7 +193,7 @@ def _root_uid() -> int:
     return 0
 
 
-def test_mirror_is_taken_from_the_apt_configuration(fake_bin: Path) -> None:
+def test_debian_mirror_is_read_from_the_apt_configuration(fake_bin: Path) -> None:
     assert apt.debian_mirror() == MIRROR
 
 
@@ -210,7 +210,9 @@ def test_no_mirror_is_chosen_on_a_system_other_than_debian(fake_bin: Path) -> No
         ("", "failed without output"),
     ],
 )
-def test_suite_whose_bootstrap_fails_is_not_tested(fake_bin: Path, tmp_path: Path, output: str, expected: str) -> None:
+def test_debian_release_is_reported_as_not_tested_if_debootstrap_fails(
+    fake_bin: Path, tmp_path: Path, output: str, expected: str
+) -> None:
     program(fake_bin, "debootstrap", f"cat <<'END'\n{output}\nEND\nexit 1")
     with pytest.raises(NotTried) as problem:
         RootFolder("trixie", tmp_path / "place").prepare()
@@ -273,7 +275,7 @@ def test_missing_package_is_reported_as_not_tested() -> None:
     assert rows(gone) == [Row("Serf", "0.10", Verdict(NOT_TRIED, str(gone)))]
 
 
-def test_unexpected_series_is_tested_and_the_expected_series_is_marked_not_tested(
+def test_installed_version_is_tested_and_a_different_expected_version_is_marked_untested(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(releases, "run", passes)
@@ -316,7 +318,7 @@ def _no_reports(*_arguments: object) -> dict[str, Report]:
         (Verdict(TEST_BROKEN, "a test"), "false", 1),
     ],
 )
-def test_exit_code_depends_on_the_verdict_and_on_ci(
+def test_exit_code_of_the_release_tests_depends_on_their_result_and_the_ci_variable(
     verdict: Verdict, ci: str, code: int, page_file: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def tried(_suite: Suite, _expired: bool) -> Report:
@@ -343,7 +345,7 @@ def test_release_page_shows_passed_only_for_suites_that_ran_with_their_date_and_
     assert shown.count("no recorded run") == sum(len(suite.series) for suite in without_report)
 
 
-def test_page_shows_a_missing_commit_and_an_expired_package_list() -> None:
+def test_release_page_flags_an_unrecorded_commit_and_an_outdated_package_list() -> None:
     row = Row("Serf", "0.10.1", Verdict(PASSED, passed=3))
     shown = page({"forky": Report("forky", "2026-12-01", "2026-10-30", True, (row,))})
     assert "2026-12-01 (commit not recorded)" in shown
@@ -356,7 +358,7 @@ def test_release_report_records_the_tested_commit(monkeypatch: pytest.MonkeyPatc
     assert f" at {head[:8]}" in releases.try_suite(SUITES["rabbitmq-4.1"], False).date
 
 
-def test_reports_are_saved_and_loaded_unchanged(tmp_path: Path) -> None:
+def test_release_reports_are_saved_and_loaded_unchanged(tmp_path: Path) -> None:
     row = Row("Serf", "0.10.1", Verdict(PASSED, passed=3))
     found = {"trixie": Report("trixie", "2026-12-01", "2026-11-21", False, (row,))}
     save(found, tmp_path / "tried.json")
@@ -364,5 +366,5 @@ def test_reports_are_saved_and_loaded_unchanged(tmp_path: Path) -> None:
     assert load(tmp_path / "none.json") == {}
 
 
-def test_committed_page_matches_the_stored_results() -> None:
+def test_release_page_in_the_repository_matches_the_stored_results() -> None:
     assert PAGE.read_text() == page(load())

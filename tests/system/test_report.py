@@ -97,7 +97,9 @@ def _statuses(shown: Page) -> dict[str, str]:
     return dict(zip(shown.texts("h2 .name"), (badge[1:] for badge in badges)))
 
 
-def test_page_and_metrics_show_split_whole_and_failed_topologies(files: Files, chromium: Open, tmp_path: Path) -> None:
+def test_status_page_and_metrics_show_split_healthy_and_failed_topologies(
+    files: Files, chromium: Open, tmp_path: Path
+) -> None:
     with beams(5) as nodes, beams(2, basename="web") as web:
         join(nodes[:3])
         join(nodes[3:])
@@ -135,7 +137,9 @@ def test_page_and_metrics_show_split_whole_and_failed_topologies(files: Files, c
         assert COOKIE not in files.page.read_text() + files.metrics.read_text()
 
 
-def test_page_and_metrics_show_the_changes_of_a_converge_run(files: Files, chromium: Open, tmp_path: Path) -> None:
+def test_status_page_and_metrics_show_the_changes_of_a_converge_run(
+    files: Files, chromium: Open, tmp_path: Path
+) -> None:
     with beams(3) as nodes:
         inventory = _inventory(tmp_path, chat=_topology(nodes), pay=BROKEN)
         checked = files.run(CONVERGE, inventory, "--check", "--diff", "--limit", "chat").ok()
@@ -174,7 +178,7 @@ def _check_without_network(shown: Page, file: Path) -> None:
     assert shown.evaluate("document.scripts.length") == 0
 
 
-def test_page_is_written_even_if_the_only_topology_fails(
+def test_status_page_is_written_even_if_the_only_topology_fails(
     ansible: Ansible, files: Files, chromium: Open, tmp_path: Path
 ) -> None:
     for broken in ({"strategy": "static", "config": {"nodes": []}, "drivr": "x"}, BROKEN):
@@ -186,7 +190,9 @@ def test_page_is_written_even_if_the_only_topology_fails(
     assert ansible.playbook(CONVERGE, "-i", str(tmp_path / "app.cluster.yml")).code != 0
 
 
-def test_a_topology_whose_host_is_unreachable_is_on_the_page(files: Files, chromium: Open, tmp_path: Path) -> None:
+def test_status_page_shows_a_topology_whose_ansible_host_is_unreachable(
+    files: Files, chromium: Open, tmp_path: Path
+) -> None:
     with beams(2) as nodes:
         inventory = _inventory(tmp_path, chat=_topology(nodes))
         variables = {
@@ -205,7 +211,7 @@ def test_a_topology_whose_host_is_unreachable_is_on_the_page(files: Files, chrom
         assert files.samples()['failed{topology="far"}'] == 1
 
 
-def test_role_accepts_explicit_results_and_reports_invalid_options(
+def test_report_role_accepts_results_as_a_variable_and_rejects_invalid_options(
     ansible: Ansible, files: Files, chromium: Open, tmp_path: Path
 ) -> None:
     def apply(**variables: Any) -> Run:
@@ -243,7 +249,7 @@ MESHES = {
 }
 
 
-def test_page_fits_phone_and_desktop_in_both_themes_and_runs_no_script(chromium: Open, tmp_path: Path) -> None:
+def test_status_page_fits_phone_and_desktop_in_both_themes_and_runs_no_script(chromium: Open, tmp_path: Path) -> None:
     readings = [parse_result(f"{name}{HOSTILE if name == 'hostile' else ''}", given) for name, given in MESHES.items()]
     file = tmp_path / "page.html"
     file.write_text(render_page(readings, HOSTILE, TIME))
@@ -268,7 +274,7 @@ def test_page_fits_phone_and_desktop_in_both_themes_and_runs_no_script(chromium:
     assert any("{{ 7 * 7 }}" in name for name in shown.texts(".nodes .name"))
 
 
-def test_metrics_with_hostile_names_stay_valid(files: Files) -> None:
+def test_metrics_stay_valid_if_names_contain_special_characters(files: Files) -> None:
     files.metrics.write_text(
         format_metrics([parse_result(HOSTILE + "\\", result([names(3)])), parse_result("plain", {})])
     )

@@ -105,7 +105,7 @@ def test_documented_task_files_heal_the_cluster_and_a_second_run_changes_nothing
 
 
 @pytest.mark.long
-def test_failed_agent_is_pruned_only_after_the_source_drops_it(ansible: Ansible, tmp_path: Path) -> None:
+def test_task_files_prune_a_failed_serf_agent_only_after_discovery_drops_it(ansible: Ansible, tmp_path: Path) -> None:
     with agents(3) as nodes:
         join(nodes)
         *staying, gone = nodes

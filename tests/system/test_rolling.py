@@ -91,7 +91,7 @@ def outcomes(output: str) -> dict[str, str]:
     return dict(rows)
 
 
-def test_playbook_of_the_guide_restarts_etcd_without_losing_a_write(etcd: Etcd) -> None:
+def test_documented_rolling_playbook_restarts_etcd_without_losing_a_write(etcd: Etcd) -> None:
     term = int(etcd.members[0].call("maintenance/status")["raftTerm"])
     run = etcd.rolling().ok()
     (shown,) = (block.text for block in guide("rolling") if block.language == "text")
@@ -106,7 +106,7 @@ def test_playbook_of_the_guide_restarts_etcd_without_losing_a_write(etcd: Etcd) 
 
 
 @pytest.mark.long
-def test_play_of_the_guide_waits_for_a_lagging_member_and_then_restarts_all(etcd: Etcd) -> None:
+def test_documented_rolling_play_waits_for_a_lagging_member_and_restarts_all_members(etcd: Etcd) -> None:
     etcd.members[2].freeze()
     with run_playbook(etcd.ansible, *OWN_PLAY[1:]) as running:
         assert running.shows("kv1 may not stop yet"), running.output
@@ -147,7 +147,7 @@ def test_member_that_does_not_return_stops_the_rolling_restart_and_stays_in_main
 
 @pytest.mark.long
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL], ids=["ctrl-c", "sigkill"])
-def test_interrupted_run_resumes_with_the_option_that_it_printed(etcd: Etcd, number: int) -> None:
+def test_interrupted_rolling_restart_resumes_with_the_printed_skip_option(etcd: Etcd, number: int) -> None:
     etcd.after_kill["kv3"] = lambda: None
     with run_playbook(etcd.ansible, *ROLLING[1:]) as running:
         assert running.shows("kv3 is not back yet", 120), running.output
@@ -162,7 +162,7 @@ def test_interrupted_run_resumes_with_the_option_that_it_printed(etcd: Etcd, num
 
 
 @pytest.mark.long
-def test_two_plays_at_once_stop_one_member_at_a_time(etcd: Etcd) -> None:
+def test_two_concurrent_rolling_restarts_stop_only_one_member_at_a_time(etcd: Etcd) -> None:
     with run_playbook(etcd.ansible, *ROLLING[1:]) as one, run_playbook(etcd.ansible, *ROLLING[1:]) as other:
         for running in (one, other):
             assert running.shows("PLAY RECAP", 180), running.output

@@ -92,7 +92,7 @@ def _overlaps(running: Rulebook, host: str) -> list[tuple[float, float]]:
     return [(ended, began) for (_began, ended), began in zip(spans, following, strict=False) if began < ended]
 
 
-def test_rulebook_keeps_a_cluster_whole_through_changes_and_outages(ansible: Ansible) -> None:
+def test_rulebook_keeps_a_cluster_connected_through_changes_and_outages(ansible: Ansible) -> None:
     with ExitStack() as stack:
         api = stack.enter_context(kube_api())
         nodes = stack.enter_context(beams(12))
@@ -240,7 +240,7 @@ def test_change_during_a_job_launches_another_job_afterwards(ansible: Ansible) -
     assert controller.launched[0] == {"limit": "web", "job_slice_count": 1, "extra_vars": {}}, controller.launched
 
 
-def test_topologies_that_change_together_get_a_job_each(ansible: Ansible) -> None:
+def test_rulebook_launches_one_job_per_topology_when_several_change_at_once(ansible: Ansible) -> None:
     """With a throttle of ``once_after``, ansible-rulebook would merge their events into one action."""
     with nameserver({QUERY: ["127.0.8.1"]}) as server, running(Controller()) as controller:
         topologies = dict.fromkeys(("chat", "web"), web_topology(server))

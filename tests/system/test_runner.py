@@ -155,7 +155,7 @@ def test_runner_respects_earlier_plays_and_import_playbook_vars(ansible: Ansible
             assert re.search("^chat +no node answers", ansible.playbook([given], "-i", str(file)).stdout, re.MULTILINE)
 
 
-def test_hook_of_the_wrong_type_fails_each_topology(ansible: Ansible, tmp_path: Path) -> None:
+def test_hook_option_that_is_not_a_path_fails_every_topology(ansible: Ansible, tmp_path: Path) -> None:
     alone = {"strategy": "static", "config": {"nodes": ["app@127.0.0.1"]}}
     file = inventory(tmp_path, chat=alone, web=alone)
     run = ansible.playbook(CONVERGE, "-i", str(file), "-e", '{"topology_on_join": 5}')
@@ -163,7 +163,7 @@ def test_hook_of_the_wrong_type_fails_each_topology(ansible: Ansible, tmp_path: 
     assert reasons == ["chat", "web"], run.output
 
 
-def test_killing_the_runner_keeps_the_finished_results(ansible: Ansible, tmp_path: Path) -> None:
+def test_results_of_finished_topologies_survive_a_killed_runner_process(ansible: Ansible, tmp_path: Path) -> None:
     with beams(2) as one, beams(2, basename="web") as other, faulty_nameserver(silence) as silent:
         hanging = {
             "strategy": "dns",
@@ -256,7 +256,7 @@ def test_loop_that_cannot_start_is_reported_at_once(ansible: Ansible, tmp_path: 
         assert lines["misspelt"] == lines["starting"] == lines["undefined"] == "run failed", output
 
 
-def test_condition_and_hook_errors_apply_to_each_topology_separately(ansible: Ansible, tmp_path: Path) -> None:
+def test_when_condition_and_hook_errors_are_evaluated_per_topology(ansible: Ansible, tmp_path: Path) -> None:
     """Ansible evaluates the condition of a ``run_once`` task only for the first host, so the runner must do it."""
     with beams(2) as one, beams(2, basename="web") as other:
         file = inventory(
@@ -289,7 +289,7 @@ def test_credential_plugin_runs_once_for_all_topologies(ansible: Ansible, tmp_pa
         assert (plugin.runs, len(api.requests)) == (1, 3)
 
 
-def test_loops_share_the_watch_of_a_namespace(ansible: Ansible, tmp_path: Path) -> None:
+def test_loops_for_topologies_in_one_namespace_share_a_kubernetes_watch(ansible: Ansible, tmp_path: Path) -> None:
     with beams(2) as nodes, kube_api() as api:
         topologies = {}
         for node, name in zip(nodes, ("chat", "shop"), strict=True):
@@ -362,7 +362,7 @@ def test_custom_stats_are_set_even_if_every_topology_fails(ansible: Ansible, tmp
     assert {name: one["verdict"] for name, one in stats.items()} == {"chat": "no_node_answers", "web": "run_failed"}
 
 
-def test_unreachable_controller_of_a_topology_is_reported(ansible: Ansible, tmp_path: Path) -> None:
+def test_topology_whose_ansible_host_is_unreachable_is_reported_as_failed(ansible: Ansible, tmp_path: Path) -> None:
     file = inventory(tmp_path, chat={"strategy": "static", "config": {"nodes": []}})
     ssh = tmp_path / "ssh"
     ssh.write_text("#!/bin/sh\necho 'no route to host' >&2; exit 255\n")

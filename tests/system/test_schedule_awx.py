@@ -19,7 +19,7 @@ from tests.harness.schedule.awx import ANOTHER, OURS, SECRET, URL, Scheduler
 
 
 @pytest.mark.extended
-def test_schedule_is_created_updated_and_removed(schedule: Scheduler, controller: Awx) -> None:
+def test_awx_schedule_is_created_updated_and_removed(schedule: Scheduler, controller: Awx) -> None:
     would = schedule.run("--check").ok()
     assert (
         "would create the execution environment, credential, project, inventory, job template, schedule" in would.text
@@ -148,7 +148,7 @@ def _check_objects(controller: Awx) -> None:
 
 
 @pytest.mark.extended
-def test_objects_not_created_by_the_role_are_left_unchanged(schedule: Scheduler, controller: Awx) -> None:
+def test_schedule_role_changes_only_objects_that_it_created(schedule: Scheduler, controller: Awx) -> None:
     default = controller.add("organizations", {"name": "Default", "description": "The default one"})
     schedule.options |= {"schedule_awx_organization": "Default", "schedule_secrets": {}}
     schedule.fails("schedule_awx_organization: Default", "no Galaxy credential")
@@ -167,7 +167,7 @@ def test_objects_not_created_by_the_role_are_left_unchanged(schedule: Scheduler,
     assert controller.one("execution_environments")["image"] == "theirs"
 
 
-def test_unsupported_options_are_rejected_with_advice(schedule: Scheduler, controller: Awx) -> None:
+def test_options_that_awx_does_not_support_are_rejected_with_advice(schedule: Scheduler, controller: Awx) -> None:
     schedule.fails("schedule_loop", "systemd", loop=True)
     schedule.fails(
         "schedule_interval: 30: AWX starts jobs in whole minutes",

@@ -17,7 +17,7 @@ def _write(schedule: Scheduler, name: str, **strategies: str) -> None:
 
 
 @pytest.mark.extended
-def test_inventory_errors_are_reported_when_the_role_runs(schedule: Scheduler, controller: Awx) -> None:
+def test_schedule_role_reports_awx_project_and_inventory_errors(schedule: Scheduler, controller: Awx) -> None:
     controller.no_container = "no such image"
     schedule.fails("could not update the project", "RuntimeError: no such image")
     controller.no_container = ""
@@ -53,7 +53,7 @@ def test_inventory_errors_are_reported_when_the_role_runs(schedule: Scheduler, c
 
 
 @pytest.mark.extended
-def test_objects_in_another_organization_or_in_use_are_not_removed(schedule: Scheduler, controller: Awx) -> None:
+def test_awx_objects_in_another_organization_or_in_use_are_not_removed(schedule: Scheduler, controller: Awx) -> None:
     galaxy = controller.one("credentials", name="Ansible Galaxy")["id"]
     controller.add("organizations", {"name": "Ops", "description": "theirs", "galaxy_credentials": [galaxy]})
     people = controller.add("notification_templates", {"name": "people"})

@@ -141,7 +141,9 @@ def test_systemd_timer_heals_the_cluster_every_few_seconds(schedule: Role, host:
     assert changed(schedule.apply(schedule_state="absent")) == 0
 
 
-def test_next_role_run_activates_what_an_interrupted_run_wrote(schedule: Role, host: Booted, nodes: list[Beam]) -> None:
+def test_schedule_role_restarts_units_that_an_interrupted_run_left_outdated(
+    schedule: Role, host: Booted, nodes: list[Beam]
+) -> None:
     schedule.inventory(chat=topology_of_nodes(nodes[:1]))
     schedule.apply(schedule_interval=LONG).ok()
     # Write everything but start nothing, like an interrupted run
@@ -160,7 +162,7 @@ def test_next_role_run_activates_what_an_interrupted_run_wrote(schedule: Role, h
     assert changed(schedule.apply(**loop)) == 0
 
 
-def test_a_run_that_fails_or_hangs_is_followed_by_another(schedule: Role, host: Booted, nodes: list[Beam]) -> None:
+def test_systemd_timer_keeps_firing_after_a_failed_or_hung_run(schedule: Role, host: Booted, nodes: list[Beam]) -> None:
     chat = {
         **topology_of_nodes(nodes),
         "strategy": "erlang_hosts",
@@ -210,7 +212,7 @@ def test_loop_service_keeps_healing_the_cluster_until_it_is_stopped(
     assert changed(schedule.apply(schedule_state="absent")) == 0
 
 
-def test_watching_loop_service_picks_up_source_changes_and_a_new_secret(
+def test_loop_service_in_watch_mode_picks_up_node_changes_and_a_new_secret(
     schedule: Role, host: Booted, tmp_path: Path
 ) -> None:
     loop = {"schedule_loop": True, "schedule_watch": True, "schedule_interval": LONG}

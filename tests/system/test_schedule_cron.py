@@ -65,7 +65,7 @@ def test_cron_job_heals_the_cluster(schedule: Scheduler) -> None:
 
 
 @pytest.mark.extended
-def test_runs_do_not_overlap_and_stop_at_the_deadline(schedule: Scheduler) -> None:
+def test_cron_runs_do_not_overlap_and_are_stopped_at_the_deadline(schedule: Scheduler) -> None:
     with faulty_nameserver(silence) as server:
         config = {**server.config, "query": "app.example.test", "node_basename": "app", "timeout": 600}
         schedule.inventory(chat={"strategy": "dns", "config": config, "driver_config": {"cookie": COOKIE}})

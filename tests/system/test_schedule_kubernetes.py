@@ -96,7 +96,7 @@ def deleted(*objects: str) -> list[str]:
 
 @pytest.mark.extended
 @pytest.mark.timeout(1800)
-def test_objects_are_created_updated_and_removed(
+def test_kubernetes_objects_of_a_schedule_are_created_updated_and_removed(
     schedule: Schedule, api: KubeApi, control: Control | RealControl
 ) -> None:
     schedule.topologies(chat_in(control, "prod"))
@@ -173,7 +173,7 @@ FOREIGN_OBJECTS: dict[str, dict[str, Any]] = {
 
 @pytest.mark.extended
 @pytest.mark.timeout(1800)
-def test_objects_not_created_by_the_role_are_left_unchanged(
+def test_schedule_role_changes_only_objects_that_it_created(
     schedule: Schedule, api: KubeApi, control: Control | RealControl
 ) -> None:
     for name, kind in [(kind.lower(), kind) for kind in FOREIGN_OBJECTS] + [("chat", kind) for kind in FOREIGN_OBJECTS]:
@@ -199,7 +199,9 @@ def test_objects_not_created_by_the_role_are_left_unchanged(
 
 
 @pytest.mark.long
-def test_api_error_is_reported(schedule: Schedule, api: KubeApi, control: Control | RealControl) -> None:
+def test_schedule_role_reports_a_kubernetes_api_error(
+    schedule: Schedule, api: KubeApi, control: Control | RealControl
+) -> None:
     run = schedule.run(kubernetes_namespace="not-there")
     assert run.code != 0
     assert 'namespaces \\"not-there\\" not found' in run.text
@@ -340,7 +342,7 @@ WRONG: dict[str, dict[str, Any]] = {
 }
 
 
-def test_invalid_options_are_reported(schedule: Schedule) -> None:
+def test_invalid_kubernetes_schedule_options_are_reported(schedule: Schedule) -> None:
     schedule.topologies({"chat": {**CHAT, "config": {"namespace": "{{ 'pr' + 'od' }}"}}})
     output = {"kubernetes_output": str(schedule.directory)}
     run = schedule.run_each({f"h{index}": {**output, **options} for index, options in enumerate(WRONG.values())})

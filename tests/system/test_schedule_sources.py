@@ -19,7 +19,7 @@ CONFIG_DIR = "/etc/selfheal/selfheal"
 
 
 @pytest.mark.extended
-def test_systemd_service_reads_the_installed_sources(tmp_path: Path) -> None:
+def test_systemd_service_reads_the_discovery_files_that_the_role_installed(tmp_path: Path) -> None:
     with scheduler(tmp_path, backend="systemd", secrets={"CHAT_COOKIE": COOKIE}) as schedule, beams(4) as nodes:
         chat, web = nodes[:2], nodes[2:]
         schedule.host.write(tmp_path / "hosts", "\n".join(node.address for node in chat))
@@ -45,7 +45,7 @@ def test_systemd_service_reads_the_installed_sources(tmp_path: Path) -> None:
 
 
 @pytest.mark.long
-def test_config_map_has_the_source_and_the_pod_does_not_pass_it_to_ansible(ansible: Ansible) -> None:
+def test_discovery_inventory_is_in_the_config_map_but_not_in_the_cronjob_arguments(ansible: Ansible) -> None:
     schedule = Schedule(ansible)
     (ansible.home / "hosts.ini").write_text("10.0.0.1\n")
     schedule.topologies({"kv": {"strategy": "inventory", "config": {"sources": ["hosts.ini"]}, "driver": "etcd"}})

@@ -47,7 +47,7 @@ def assert_valid_and_hardened(host: Machine, *units: str) -> None:
 
 
 @pytest.mark.extended
-def test_schedule_goes_from_timer_to_loop_and_is_removed_without_leftovers(schedule: Scheduler) -> None:
+def test_systemd_schedule_switches_from_timer_to_loop_and_is_removed_completely(schedule: Scheduler) -> None:
     before = written(schedule)
     secret = {"schedule_secrets": {"CHAT_COOKIE": SECRET}}
 
@@ -103,7 +103,7 @@ def test_schedule_goes_from_timer_to_loop_and_is_removed_without_leftovers(sched
 
 
 @pytest.mark.long
-def test_timer_service_heals_as_an_unprivileged_user(schedule: Scheduler) -> None:
+def test_systemd_service_heals_the_cluster_as_an_unprivileged_user(schedule: Scheduler) -> None:
     with beams(3) as nodes:
         schedule.inventory(chat=topology_of_nodes(nodes))
         schedule.apply(schedule_secrets={"CHAT_COOKIE": COOKIE}).ok()

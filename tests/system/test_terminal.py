@@ -43,7 +43,7 @@ def _topology(nodes: list[Beam], *others: str) -> dict[str, Any]:
 
 @pytest.mark.parametrize("options", [{}, {"on_join": "hook.yml", "on_verdict": "hook.yml"}], ids=["", "task files"])
 @pytest.mark.parametrize("playbook", [CONVERGE, STATUS])
-def test_output_has_twenty_lines_for_one_healthy_topology_and_three_per_extra_topology(
+def test_output_is_at_most_20_lines_for_one_topology_plus_3_per_extra_topology(
     ansible: Ansible, tmp_path: Path, playbook: str, options: dict[str, str]
 ) -> None:
     (tmp_path / "hook.yml").write_text("- ansible.builtin.debug: {msg: hook}\n")
@@ -127,7 +127,7 @@ def test_empty_colour_setting_is_ignored(ansible: Ansible, tmp_path: Path) -> No
     assert re.search(r"^chat +whole", printed, re.MULTILINE), printed
 
 
-def test_table_names_changed_nodes_and_reports_a_failure_once(ansible: Ansible, tmp_path: Path) -> None:
+def test_summary_table_names_changed_nodes_and_reports_a_failure_once(ansible: Ansible, tmp_path: Path) -> None:
     config = {"query": "x.test", "node_basename": "x", "nameservers": ["127.0.0.1"], "port": 1}
     silent = {"strategy": "dns", "config": config, "driver_config": {"cookie": COOKIE}}
     with beams(4) as nodes:
@@ -169,7 +169,7 @@ def test_each_problem_is_printed_only_once(ansible: Ansible, tmp_path: Path, way
     assert "[WARNING]" not in run.output
 
 
-def test_module_in_a_hook_keeps_its_warnings(ansible: Ansible, tmp_path: Path) -> None:
+def test_warnings_of_a_module_called_from_a_hook_are_shown(ansible: Ansible, tmp_path: Path) -> None:
     (tmp_path / "hook.yml").write_text("- selfheal.cluster.membership_info:\n")
     with beams(2) as nodes:
         file = _inventory(tmp_path, {"chat": {**_topology(nodes, "app@127.0.0.99"), "on_verdict": "hook.yml"}})
@@ -177,7 +177,9 @@ def test_module_in_a_hook_keeps_its_warnings(ansible: Ansible, tmp_path: Path) -
     assert "[WARNING]: topology 'chat': app@127.0.0.99 did not respond" in run.text
 
 
-def test_check_names_the_nodes_and_loses_no_refusal_when_ok_hosts_are_hidden(ansible: Ansible, tmp_path: Path) -> None:
+def test_check_shows_problem_nodes_and_refused_prunes_when_display_ok_hosts_is_off(
+    ansible: Ansible, tmp_path: Path
+) -> None:
     with beams(2) as nodes:
         join(nodes)
         topology = {**_topology(nodes[:1], "app@127.0.0.99"), "policy": {"prune": False, "scope": ["*@*"]}}
@@ -190,7 +192,7 @@ def test_check_names_the_nodes_and_loses_no_refusal_when_ok_hosts_are_hidden(ans
     assert run.stderr.count(f"[WARNING]: topology 'chat': refused to prune {nodes[1].name}: prune_off") == 1
 
 
-def test_table_is_shown_with_ok_hosts_hidden_and_stays_out_of_json(ansible: Ansible, tmp_path: Path) -> None:
+def test_summary_table_ignores_display_ok_hosts_and_stays_out_of_json_output(ansible: Ansible, tmp_path: Path) -> None:
     with beams(2) as nodes:
         join(nodes)
         file = _inventory(tmp_path, {"chat": _topology(nodes)})
@@ -211,7 +213,7 @@ def test_verbose_output_has_the_diagram_and_the_plan(ansible: Ansible, tmp_path:
     assert "chat: 2 desired, 2 members, 2 islands" in long.stdout
 
 
-def test_ad_hoc_module_takes_its_options_from_the_topology(ansible: Ansible, tmp_path: Path) -> None:
+def test_ad_hoc_module_call_reads_its_options_from_the_topology_variables(ansible: Ansible, tmp_path: Path) -> None:
     with beams(2) as nodes:
         file = _inventory(tmp_path, {"chat": {**_topology(nodes), "max_rounds": 0}})
 
@@ -234,7 +236,7 @@ def test_ad_hoc_module_takes_its_options_from_the_topology(ansible: Ansible, tmp
         )
 
 
-def test_fail_on_changes_the_exit_code_but_not_the_verdict(ansible: Ansible, tmp_path: Path) -> None:
+def test_fail_on_option_changes_the_exit_code_but_not_the_verdict(ansible: Ansible, tmp_path: Path) -> None:
     with beams(2) as nodes:
         file = _inventory(tmp_path, {"chat": {**_topology(nodes), "fail_on": ["split"]}, "pay": _topology(nodes)})
         status = ansible.playbook(STATUS, "-i", file)
@@ -246,9 +248,7 @@ def test_fail_on_changes_the_exit_code_but_not_the_verdict(ansible: Ansible, tmp
     assert "  chat: fail_on: the verdict is split" in lines
 
 
-def test_table_is_not_interleaved_with_other_output_and_is_logged_without_colours(
-    ansible: Ansible, tmp_path: Path
-) -> None:
+def test_summary_table_is_printed_in_one_piece_and_logged_without_colours(ansible: Ansible, tmp_path: Path) -> None:
     log = tmp_path / "log"
     settings = {"ANSIBLE_CALLBACKS_ENABLED": "interjecting", "ANSIBLE_LOG_PATH": str(log)}
     with beams(2) as nodes:
@@ -260,7 +260,7 @@ def test_table_is_not_interleaved_with_other_output_and_is_logged_without_colour
         assert len(re.findall(rf"{HEADINGS}\s+chat +split.*\s+pay +whole", text)) == 1, text
 
 
-def test_long_table_reaches_awx_in_few_untruncated_events(ansible: Ansible, tmp_path: Path) -> None:
+def test_long_summary_table_reaches_awx_untruncated_in_at_most_three_events(ansible: Ansible, tmp_path: Path) -> None:
     names = [f"chat{number}" for number in range(30)]
     job = tmp_path / "job"
     job.mkdir()

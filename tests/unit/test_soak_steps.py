@@ -12,22 +12,22 @@ from tests.soak.steps import RECOVER, SERVER_COUNTS, first_servers, format_steps
 SEEDS = range(30)
 
 
-def test_seed_determines_the_steps() -> None:
+def test_same_random_seed_generates_the_same_soak_test_steps() -> None:
     assert generate_steps(1, 50, 5) == generate_steps(1, 50, 5) != generate_steps(2, 50, 5)
 
 
-def test_printed_steps_parse_to_the_same_steps() -> None:
+def test_soak_test_steps_survive_formatting_and_parsing() -> None:
     for seed in SEEDS:
         steps = generate_steps(seed, 50, 5)
         assert parse_steps(format_steps(steps)) == steps
         assert (len(steps), steps[-1].fault) == (50, RECOVER)
 
 
-def test_default_seeds_use_every_fault() -> None:
+def test_default_soak_test_seeds_cover_every_fault_type() -> None:
     assert {step.fault for seed in range(1, 9) for step in generate_steps(seed, 25, 4)} == SERVER_COUNTS.keys()
 
 
-def test_faults_never_destroy_the_quorum_for_good() -> None:
+def test_generated_soak_test_faults_never_destroy_quorum_permanently() -> None:
     for seed in SEEDS:
         listed, destroyed = set(first_servers(3)), 0
         for fault, servers, *_controller in generate_steps(seed, 100, 5):
@@ -39,6 +39,6 @@ def test_faults_never_destroy_the_quorum_for_good() -> None:
 
 
 @pytest.mark.parametrize("text", ["explode s1", "kill", "kill s1 s2", "kill etcd", "source s1", "kill s1 killed=prune"])
-def test_malformed_step_is_rejected(text: str) -> None:
+def test_malformed_soak_test_step_is_rejected(text: str) -> None:
     with pytest.raises(ValueError, match=r"is not a step|float"):
         parse_steps(text)

@@ -32,7 +32,7 @@ from tests.harness.messages import mentions
 pytestmark = pytest.mark.double("each test has a server, a token or a certificate of its own")
 
 
-def test_host_and_token_authenticate(api: KubeDouble) -> None:
+def test_host_and_api_key_options_are_enough_to_log_in_to_kubernetes(api: KubeDouble) -> None:
     assert namespaces(discover_pods(**api.auth)) == {"default"}
     assert namespaces(discover_pods(**{**api.auth, "api_key": f" {api.token}\n"})) == {"default"}
 
@@ -44,7 +44,7 @@ def test_namespace_defaults_to_the_kubeconfig_context(api: KubeDouble, tmp_path:
     assert namespaces(discover_pods(kubeconfig=path, namespace="prod")) == {"prod"}
 
 
-def test_default_kubeconfig_and_kubeconfig_variable_are_used(
+def test_kubeconfig_is_read_from_the_environment_variable_or_the_default_path(
     api: KubeDouble, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (tmp_path / ".kube").mkdir()

@@ -46,7 +46,7 @@ pytestmark = pytest.mark.double("it counts requests and injects errors")
 
 
 class TestFiles:
-    def test_first_current_context_of_several_files_wins(
+    def test_current_context_comes_from_the_first_of_several_kubeconfig_files(
         self, api: KubeDouble, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
         first, second = (api.kubeconfig(tmp_path / name, namespace=name) for name in ("team", "prod"))
@@ -75,7 +75,7 @@ class TestFiles:
         monkeypatch.setenv("KUBECONFIG", "")
         assert namespaces(discover_pods()) == {"prod"}
 
-    def test_relative_paths_are_resolved_per_file(
+    def test_relative_paths_are_resolved_against_the_kubeconfig_that_contains_them(
         self, api: KubeDouble, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
         """One file has the cluster and its CA. The other has the user, whose token file overrides its expired token."""
@@ -94,7 +94,7 @@ class TestFiles:
         (there / "token").unlink()
         assert "401: Unauthorized; the token (config.api_key, the kubeconfig's" in failure_reason()
 
-    def test_options_override_the_kubeconfig(self, api: KubeDouble, tmp_path: Path) -> None:
+    def test_host_and_ca_cert_options_override_the_kubeconfig(self, api: KubeDouble, tmp_path: Path) -> None:
         path = api.kubeconfig(tmp_path / "config")
         authority = str(CertificateAuthority(tmp_path).certificate)
         edit_kubeconfig(path, "cluster", certificate_authority=authority, server="https://127.0.0.1:1")
@@ -102,7 +102,9 @@ class TestFiles:
             assert access(kubeconfig=path, host=api.url, ca_cert=str(api.ca_cert), namespace="prod") == ""
             assert "CERTIFICATE_VERIFY_FAILED" in access(kubeconfig=path, host=api.url, namespace="prod")
 
-    def test_tls_server_name_is_verified(self, api: KubeDouble, tmp_path: Path) -> None:
+    def test_certificate_is_checked_against_the_tls_server_name_of_the_kubeconfig(
+        self, api: KubeDouble, tmp_path: Path
+    ) -> None:
         path = edit_kubeconfig(api.kubeconfig(tmp_path / "config"), "cluster", tls_server_name="localhost")
         for access in ACCESS_METHODS:
             assert access(kubeconfig=path, namespace="prod") == ""
@@ -120,7 +122,7 @@ def legacy_ca_api() -> Iterator[KubeDouble]:
 class TestCaWithoutKeyIdentifiers:
     """Python 3.13 and newer enforce strict RFC 5280 by default, which rejects such a CA."""
 
-    def test_strict_verification_rejects_the_test_ca(self, legacy_ca_api: KubeDouble) -> None:
+    def test_legacy_ca_fixture_fails_strict_x509_verification(self, legacy_ca_api: KubeDouble) -> None:
         context = ssl.create_default_context(cafile=str(legacy_ca_api.ca_cert))
         context.verify_flags |= ssl.VERIFY_X509_STRICT
         address = ("127.0.0.1", int(legacy_ca_api.url.rsplit(":", 1)[1]))
@@ -135,7 +137,7 @@ class TestCaWithoutKeyIdentifiers:
         assert access(kubeconfig=legacy_ca_api.kubeconfig(tmp_path / "config"), namespace="prod") == ""
 
     @pytest.mark.parametrize("access", ACCESS_METHODS)
-    def test_the_chain_and_the_host_name_are_verified(
+    def test_certificate_chain_and_host_name_are_verified_even_with_a_legacy_ca(
         self, legacy_ca_api: KubeDouble, tmp_path: Path, access: AccessMethod
     ) -> None:
         other = CertificateAuthority(tmp_path, key_identifiers=False)
@@ -157,7 +159,9 @@ class TestCaWithoutKeyIdentifiers:
 
 class TestUrl:
     @pytest.mark.parametrize("access", ACCESS_METHODS)
-    def test_path_that_is_not_the_api_root_is_reported(self, api: KubeDouble, access: AccessMethod) -> None:
+    def test_host_url_with_a_path_other_than_the_api_root_is_reported(
+        self, api: KubeDouble, access: AccessMethod
+    ) -> None:
         async def answer(request: web.BaseRequest) -> web.StreamResponse:
             return status(403, "Forbidden", f'forbidden: User "jane" cannot get path "{request.path}"')
 
@@ -173,7 +177,7 @@ class TestUrl:
         assert "config.host needs a path" in failure_reason(**api.auth)
 
     @pytest.mark.parametrize("access", ACCESS_METHODS)
-    def test_http_to_a_tls_port_suggests_https(self, access: AccessMethod) -> None:
+    def test_error_for_plain_http_to_a_tls_port_suggests_https(self, access: AccessMethod) -> None:
         with kube_api(tls=False) as api:
             api.answer(b"Client sent an HTTP request to an HTTPS server.\n", code=400, content_type="text/plain")
             error_text = access(**api.auth, namespace="prod", selector="app=chat")
@@ -184,12 +188,12 @@ class TestUrl:
             error_text = access(**api.auth, namespace="prod", selector="app=chat")
             assert mentions(error_text, "not from a Kubernetes", "check config.host")
 
-    def test_http_to_a_tls_port_that_closes_the_connection_suggests_https(self, api: KubeDouble) -> None:
+    def test_error_suggests_https_if_a_tls_port_closes_a_plain_http_connection(self, api: KubeDouble) -> None:
         error_text = failure_reason(host=api.url.replace("https", "http"), api_key="x")
         assert "use https:// in config.host" in error_text
 
     @pytest.mark.parametrize("access", ACCESS_METHODS)
-    def test_https_to_a_plain_port_is_reported(self, access: AccessMethod) -> None:
+    def test_https_url_for_a_non_tls_port_is_reported(self, access: AccessMethod) -> None:
         with kube_api(tls=False) as api:
             error_text = access(**{**api.auth, "host": api.url.replace("http", "https")}, namespace="prod")
             assert mentions(error_text, "does not use TLS", "config.host")

@@ -68,7 +68,7 @@ def long_waits(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.usefixtures("long_waits")
-def test_lists_share_one_connection_which_is_closed_at_the_end(api: KubeDouble, connections: Connections) -> None:
+def test_list_requests_share_one_connection_and_close_it_afterwards(api: KubeDouble, connections: Connections) -> None:
     requested = ["prod", "team", "default"] * 7
     with share_instances(), ThreadPoolExecutor(len(requested)) as pool:
         found = list(pool.map(lambda one: namespaces(discover_pods(**api.auth, namespace=one)), requested))
@@ -81,7 +81,7 @@ def test_lists_share_one_connection_which_is_closed_at_the_end(api: KubeDouble, 
 class TestConnection:
     @pytest.mark.usefixtures("long_waits")
     @pytest.mark.parametrize("limit", ["STALL_TIMEOUT", "MAX_WAIT"])
-    def test_hanging_list_does_not_block_other_lists(
+    def test_hanging_list_request_does_not_block_other_list_requests(
         self, api: KubeDouble, monkeypatch: pytest.MonkeyPatch, limit: str
     ) -> None:
         monkeypatch.setattr(list_connection, limit, 0.1)
@@ -111,7 +111,7 @@ class TestConnection:
         assert len(connections) == 2
 
     @pytest.mark.parametrize("fault", ["hang", "hang_up"])
-    def test_dropped_idle_connection_is_retried(self, api: KubeDouble, fault: str) -> None:
+    def test_request_is_retried_if_the_server_dropped_the_idle_connection(self, api: KubeDouble, fault: str) -> None:
         assert not by_list(**api.auth)
         getattr(api, fault)(times=1)
         assert namespaces(discover_pods(**api.auth)) == {"default"}
@@ -124,7 +124,7 @@ class TestConnection:
         assert not by_list(**api.auth)
         assert len(connections) == 2
 
-    def test_expired_connection_is_closed(
+    def test_shared_api_connection_is_closed_after_its_maximum_lifetime(
         self, api: KubeDouble, connections: Connections, monkeypatch: pytest.MonkeyPatch
     ) -> None:
         assert not by_list(**api.auth)
@@ -145,7 +145,9 @@ class TestConnection:
         assert not by_list(**config, validate_certs=False)
         assert "TLS with" in failure_reason(**config)
 
-    def test_connection_stays_tied_to_the_ca_it_was_verified_with(self, api: KubeDouble, tmp_path: Path) -> None:
+    def test_connection_is_not_reused_for_another_ca_after_its_ca_file_changes(
+        self, api: KubeDouble, tmp_path: Path
+    ) -> None:
         renewed = tmp_path / "renewed.crt"
         renewed.write_bytes(api.ca_cert.read_bytes())
         other = CertificateAuthority(tmp_path).certificate
@@ -180,7 +182,9 @@ class TestCredentialPlugin:
         assert plugin.runs == 2
 
     @pytest.mark.parametrize("expires", [None, "tomorrow", 7, timedelta(seconds=30)])
-    def test_token_without_a_distant_expiry_is_not_cached(self, plugin: CredentialPlugin, expires: Any) -> None:
+    def test_credential_plugin_token_is_cached_only_if_it_expires_much_later(
+        self, plugin: CredentialPlugin, expires: Any
+    ) -> None:
         plugin.answers(
             (datetime.now(timezone.utc) + expires).isoformat() if isinstance(expires, timedelta) else expires
         )
@@ -188,7 +192,9 @@ class TestCredentialPlugin:
         assert not by_list(kubeconfig=plugin.kubeconfig())
         assert plugin.runs == 2
 
-    def test_rejection_of_another_token_keeps_the_cached_token(self, api: KubeDouble, plugin: CredentialPlugin) -> None:
+    def test_cached_token_is_kept_when_the_server_rejects_a_different_token(
+        self, api: KubeDouble, plugin: CredentialPlugin
+    ) -> None:
         assert not by_list(kubeconfig=plugin.kubeconfig())
         assert "401" in failure_reason(**{**api.auth, "api_key": "another-token"})
         assert not by_list(kubeconfig=plugin.kubeconfig())
@@ -204,7 +210,7 @@ class TestCredentialPlugin:
 
     @pytest.mark.parametrize(("token", "expected"), [("a-revoked-token", "401"), ("", "returned neither a token")])
     @pytest.mark.parametrize("access", [by_list, by_port_forward])
-    def test_rejected_or_missing_token_is_not_cached(
+    def test_rejected_or_missing_credential_plugin_token_is_not_cached(
         self, plugin: CredentialPlugin, access: AccessMethod, token: str, expected: str
     ) -> None:
         plugin.answers(NEVER, token)

@@ -130,7 +130,7 @@ class TestRejectedCredentials:
             ({"token": SECRET}, "the token (config.api_key"),
         ],
     )
-    def test_error_names_the_credentials_that_were_sent(
+    def test_http_401_error_says_which_credentials_were_sent(
         self, api: KubeDouble, tmp_path: Path, user: Mapping[str, str], problem: str
     ) -> None:
         path = edit_kubeconfig(api.kubeconfig(tmp_path / "config"), "user")
@@ -139,7 +139,9 @@ class TestRejectedCredentials:
         Path(path).write_text(yaml.safe_dump(content))
         assert f"401: Unauthorized; {problem}" in failure_reason(kubeconfig=path)
 
-    def test_error_names_both_the_certificate_and_the_token(self, api: KubeDouble, tmp_path: Path) -> None:
+    def test_http_401_error_mentions_both_the_client_certificate_and_the_token(
+        self, api: KubeDouble, tmp_path: Path
+    ) -> None:
         certificate = str(api.authority.issue("jane"))
         user = {"client-certificate": certificate, "client-key": certificate, "token": "wrong"}
         error_text = failure_reason(kubeconfig=api.kubeconfig(tmp_path / "config", user=user))

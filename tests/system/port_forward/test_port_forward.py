@@ -68,7 +68,7 @@ def test_fake_api_server_supports_port_forward_from_the_official_kubernetes_clie
         sock.close()
 
 
-def test_data_is_forwarded_intact_and_no_file_is_leaked(api: KubeDouble, echo: tuple[str, int]) -> None:
+def test_port_forward_passes_data_intact_and_leaks_no_file_descriptor(api: KubeDouble, echo: tuple[str, int]) -> None:
     data = os.urandom(1 << 16) * 64
 
     async def back_and_forth(forward: PortForward) -> bytes:
@@ -103,7 +103,7 @@ def test_many_port_forwards_work_concurrently(api: KubeDouble, echo: tuple[str, 
     wait_until(lambda: not api.forwards, 30, "the end of all port-forwards")
 
 
-def test_close_by_the_pod_is_seen_as_eof(api: KubeDouble) -> None:
+def test_port_forward_returns_eof_when_the_pod_closes_the_connection(api: KubeDouble) -> None:
     near, far = socket.socketpair()
     api.forward("chat-0", lambda _port: far)
 
@@ -151,7 +151,9 @@ def test_closed_port_is_reported_as_connection_refused(api: KubeDouble, echo: tu
     )
 
 
-def test_error_from_a_port_that_is_not_a_node_names_the_pod(api: KubeDouble, echo: tuple[str, int]) -> None:
+def test_error_names_the_pod_if_the_forwarded_port_is_not_an_erlang_node(
+    api: KubeDouble, echo: tuple[str, int]
+) -> None:
     assert unreachable_reason(api, port=echo[1]).endswith("(port-forward to pod 'prod/chat-0')")
 
 
@@ -174,12 +176,14 @@ def test_kubelet_error_is_reported(api: KubeDouble) -> None:
         (429, "", "429: Too many requests, please try again later."),
     ],
 )
-def test_http_error_is_reported_with_advice(api: KubeDouble, code: int, message: str, advice: str) -> None:
+def test_http_error_from_a_port_forward_is_reported_with_advice(
+    api: KubeDouble, code: int, message: str, advice: str
+) -> None:
     api.fail(code, message, on="/portforward")
     assert f"port-forward to pod 'prod/chat-0': {api.url} answered {advice}" in unreachable_reason(api)
 
 
-def test_deleted_pod_is_reported_as_down_but_another_404_is_not(api: KubeDouble) -> None:
+def test_http_404_marks_a_node_as_down_only_if_its_pod_is_not_found(api: KubeDouble) -> None:
     node = Node("chat@10.1.0.9", attributes={"pod_name": "chat-9", "namespace": "prod"})
     error = failure(api, node)
     assert error.reason.endswith('answered 404: pods "chat-9" not found; the pod may have been deleted')
@@ -212,7 +216,7 @@ def test_documented_rbac_rules_are_sufficient_and_minimal(api: KubeDouble) -> No
 
 @pytest.mark.parametrize("body", [b"<html>Sign in</html>", b""])
 @pytest.mark.parametrize("code", [200, 403, 502])
-def test_response_from_a_proxy_is_reported_as_not_kubernetes(api: KubeDouble, code: int, body: bytes) -> None:
+def test_html_error_page_is_reported_as_not_a_kubernetes_response(api: KubeDouble, code: int, body: bytes) -> None:
     api.answer(body, code=code, content_type="text/html", on="/portforward")
     assert f"answered {code}: (not a Kubernetes API response: 'text/html" in unreachable_reason(api)
 
@@ -257,7 +261,7 @@ def websocket(*messages: bytes | str, protocols: tuple[str, ...] = ("v4.channel.
         (b"", b""),
     ],
 )
-def test_websocket_that_is_not_a_port_forward_is_reported(api: KubeDouble, messages: tuple[bytes | str, ...]) -> None:
+def test_websocket_with_another_protocol_is_reported(api: KubeDouble, messages: tuple[bytes | str, ...]) -> None:
     api.add_fault(websocket(*messages), {"on": "/portforward"})
     assert mentions(unreachable_reason(api), "not a port-forward", "proxy")
 
@@ -288,7 +292,7 @@ def test_hanging_websocket_handshake_times_out(api: KubeDouble) -> None:
         assert unreachable_reason(api, timeout=1).endswith(f"{api.url} did not respond in time")
 
 
-def test_port_forward_without_port_headers_times_out(api: KubeDouble) -> None:
+def test_port_forward_times_out_if_the_server_omits_an_initial_channel_header(api: KubeDouble) -> None:
     api.add_fault(websocket(b"\x00\x11\x11"), {"on": "/portforward"})
     with within(1):
         assert mentions(unreachable_reason(api, timeout=1), f"{api.url} opened", "no data")

@@ -102,7 +102,7 @@ def test_client_certificate_from_a_kubeconfig_is_used(echo: tuple[str, int], tmp
 NO_AUTH: dict[str, Any] = dict.fromkeys(("host", "api_key", "ca_cert"))
 
 
-def test_credentials_are_reloaded_each_round(api: KubeDouble, tmp_path: Path) -> None:
+def test_port_forward_credentials_are_reloaded_when_the_cache_is_cleared(api: KubeDouble, tmp_path: Path) -> None:
     path = api.kubeconfig(tmp_path / "config", user={"token": "expired"})
 
     async def rounds() -> list[str]:

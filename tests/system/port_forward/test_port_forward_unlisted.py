@@ -16,7 +16,7 @@ from tests.harness.kubernetes.port_forward import UNLISTED_NODE, failure, unreac
 from tests.harness.messages import mentions
 
 
-def test_node_without_pod_name_is_reported_without_a_request(api: KubeDouble) -> None:
+def test_node_without_a_pod_name_is_unreachable_and_causes_no_api_request(api: KubeDouble) -> None:
     node = Node("chat@10.1.0.1", "10.1.0.1", attributes={"pod_name": None, "namespace": "prod"})
     assert unreachable_reason(api, node).startswith("chat@10.1.0.1: discovery did not report the node's pod")
     assert api.requests == []
@@ -26,13 +26,13 @@ def test_node_without_pod_name_is_reported_without_a_request(api: KubeDouble) ->
     ("mode", "name"),
     [("ip", "chat@10.1.0.1"), ("dns", "chat@10-1-0-1.prod.pod.cluster.local")],
 )
-def test_unlisted_member_is_found_by_its_address(api: KubeDouble, mode: str, name: str) -> None:
+def test_pod_of_an_undiscovered_member_is_looked_up_by_ip_address(api: KubeDouble, mode: str, name: str) -> None:
     reason = unreachable_reason(api, Node(name), mode=mode)
     assert reason == f"cannot connect to epmd for {name} on 127.0.0.1:4369 of pod 'prod/chat-0': Connection refused"
     assert [request.query.get("fieldSelector") for request in api.requests] == ["status.podIP=10.1.0.1", None]
 
 
-def test_unlisted_stateful_set_member_needs_no_pod_lookup(api: KubeDouble) -> None:
+def test_pod_of_an_undiscovered_stateful_set_member_is_derived_from_its_name(api: KubeDouble) -> None:
     name = "chat@chat-0.chat.prod.svc.cluster.local"
     reason = unreachable_reason(api, Node(name), mode="hostname", service_name="chat")
     assert reason == f"cannot connect to epmd for {name} on 127.0.0.1:4369 of pod 'prod/chat-0': Connection refused"
@@ -45,7 +45,7 @@ def test_unlisted_member_without_a_pod_is_reported_as_down(api: KubeDouble) -> N
     assert error.is_down
 
 
-def test_finished_pod_is_not_used_for_an_unlisted_member(api: KubeDouble) -> None:
+def test_pod_lookup_by_ip_address_ignores_finished_pods(api: KubeDouble) -> None:
     api.add_pod("job-0", "10.1.0.8", phase="Succeeded")
     assert unreachable_reason(api, Node("chat@10.1.0.8")).endswith("no pod in namespace 'prod' has its address")
     api.add_pod("chat-8", "10.1.0.8")
@@ -60,7 +60,7 @@ def test_finished_pod_is_not_used_for_an_unlisted_member(api: KubeDouble) -> Non
         ("hostname", "chat@chat-0.chat.kube-system.svc.cluster.local"),
     ],
 )
-def test_unlisted_member_outside_the_topology_is_not_looked_up(api: KubeDouble, mode: str, name: str) -> None:
+def test_no_pod_is_looked_up_if_the_node_name_has_no_pod_address(api: KubeDouble, mode: str, name: str) -> None:
     assert mentions(unreachable_reason(api, Node(name), mode=mode, service_name="chat"), "its name", "address of a pod")
     assert api.requests == []
 

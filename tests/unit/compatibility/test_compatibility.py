@@ -31,7 +31,7 @@ CHAT = {
 KV = {"topology": "kv", "strategy": "static", "config": {"nodes": ["10.0.0.1", "10.0.0.2"]}, "driver": "etcd"}
 
 
-def test_every_released_name_is_still_documented():
+def test_every_name_in_the_released_public_interface_is_still_documented():
     today = interface_of(ROOT)
     released = json.loads(RELEASED.read_text())
     assert {owner: gone for owner, names in released.items() if (gone := set(names) - today.get(owner, set()))} == {}

@@ -37,7 +37,7 @@ def _lines(supported: Mapping[str, Options]) -> Iterator[str]:
 
 
 @pytest.mark.parametrize("key", SUPPORTED)
-def test_option_description_starts_with_its_strategies_or_drivers(key: str) -> None:
+def test_option_description_starts_by_naming_the_strategies_or_drivers_that_support_it(key: str) -> None:
     options = _documented(key)["suboptions"]
     for option, documented in options.items():
         supported_by = [f"V({name})" for name, options in SUPPORTED[key].items() if option in options.names]

@@ -36,7 +36,7 @@ def codes_under(heading: str) -> set[str]:
         (["Refused", "Kept, planned or done"], set(Reason)),
     ],
 )
-def test_guide_explains_exactly_the_existing_codes(headings: list[str], codes: set[str]) -> None:
+def test_guide_lists_exactly_the_existing_verdicts_statuses_and_reasons(headings: list[str], codes: set[str]) -> None:
     assert set().union(*map(codes_under, headings)) == codes
 
 
@@ -61,7 +61,7 @@ def source_strings() -> str:
     return "\n".join(found)
 
 
-def test_quoted_phrases_exist_in_the_source() -> None:
+def test_messages_quoted_in_the_guides_exist_in_the_source_code() -> None:
     source = source_strings()
     phrases = quoted_phrases() - FOREIGN_PHRASES
     assert phrases

@@ -37,7 +37,7 @@ def test_host_without_a_schedule_reports_no_files(tmp_path: Path) -> None:
     assert not {"programs", "own", "foreign", "files", "last"} & set(facts)
 
 
-def test_command_is_resolved_to_its_file_and_interpreter(tmp_path: Path) -> None:
+def test_host_probe_resolves_a_command_to_its_real_file_and_interpreter(tmp_path: Path) -> None:
     interpreter = tmp_path / "python3.99"
     interpreter.touch()
     (tmp_path / "python3").symlink_to(interpreter)
@@ -49,7 +49,7 @@ def test_command_is_resolved_to_its_file_and_interpreter(tmp_path: Path) -> None
     assert probe(link, tmp_path / "a", tmp_path / "b")["programs"] == [str(link), str(file), str(interpreter)]
 
 
-def test_files_are_classified_as_own_or_foreign_by_the_marker(tmp_path: Path) -> None:
+def test_only_files_with_the_marker_line_count_as_managed_by_the_schedule_role(tmp_path: Path) -> None:
     own, foreign = tmp_path / "of the role.service", tmp_path / "not ours.timer"
     own.write_text(f"[Unit]\n{MARKER}\n")
     foreign.write_text(f"[Unit]\n{MARKER} Or not\n")
@@ -57,7 +57,7 @@ def test_files_are_classified_as_own_or_foreign_by_the_marker(tmp_path: Path) ->
     assert (facts["own"], facts["foreign"]) == ([str(own)], [str(foreign)])
 
 
-def test_shared_directory_is_reported_only_for_the_last_schedule(tmp_path: Path) -> None:
+def test_shared_directory_is_reported_as_removable_only_if_no_other_schedule_uses_it(tmp_path: Path) -> None:
     directory, home = tmp_path / "etc" / "app", tmp_path / "var" / "app"
     directory.mkdir(parents=True)
     (directory / ".hidden.secret").touch()

@@ -65,7 +65,7 @@ def test_no_template_calls_query_which_a_user_variable_could_shadow(directory: s
     assert [str(file) for file in files if re.search(r"\b(query|q)\(", file.read_text())] == []
 
 
-def test_scanner_finds_every_way_of_setting_a_variable() -> None:
+def test_role_variable_scanner_finds_set_fact_register_loop_and_vars_names() -> None:
     task = {
         "block": [{"ansible.builtin.set_fact": {"fact": 1, "cacheable": True}, "register": "registered"}],
         "rescue": [{"loop_control": {"loop_var": "one", "index_var": "number"}}],

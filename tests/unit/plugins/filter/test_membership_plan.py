@@ -23,13 +23,13 @@ def mesh(*names: str) -> dict[str, list[str]]:
     return {name: [other for other in names if other != name] for name in names}
 
 
-def test_whole_cluster_is_converged() -> None:
+def test_fully_connected_cluster_is_converged_and_needs_no_action() -> None:
     plan = membership_plan(listing("a@1", "a@2"), mesh("a@1", "a@2"), node_basename="a")
     assert (plan["connect"], plan["prune"], plan["refused"], plan["converged"]) == ([], [], [], True)
     assert plan["islands"] == [["a@1", "a@2"]]
 
 
-def test_prune_requires_confirmed_discoveries() -> None:
+def test_member_is_pruned_only_after_repeated_discoveries_confirm_its_absence() -> None:
     desired, views = listing("a@1", "a@2", "a@3"), mesh("a@1", "a@2", "a@3", "a@4")
     options: dict[str, Any] = {"facts": REVERSIBLE, "node_basename": "a"}
     once = membership_plan(desired, views, **options)
@@ -40,7 +40,7 @@ def test_prune_requires_confirmed_discoveries() -> None:
 
 
 @pytest.mark.parametrize("policy", [{}, {"absent_for": 1}])
-def test_single_dns_discovery_prunes_no_live_member(
+def test_one_dns_lookup_is_not_enough_to_prune_a_running_member(
     policy: dict[str, Any],
 ) -> None:
     answer = {"question": "q A", "server": "s", "asked": 1.0, "ttl": 60.0}
@@ -70,7 +70,7 @@ def test_live_member_is_not_pruned_if_the_driver_declares_no_capabilities() -> N
     assert [line["node"] for line in plan["refused"]] == ["a@4"]
 
 
-def test_a_partial_discovery_connects_and_never_prunes() -> None:
+def test_partial_discovery_allows_connects_but_no_prunes() -> None:
     views = {**mesh("a@1", "a@2", "a@4"), "a@3": []}
     plan = membership_plan(
         listing("a@1", "a@2", "a@3", status="partial"), views, facts=REVERSIBLE, node_basename="a", confirmed=True
@@ -79,7 +79,7 @@ def test_a_partial_discovery_connects_and_never_prunes() -> None:
     assert plan["prune"] == []
 
 
-def test_without_a_scope_nothing_is_pruned() -> None:
+def test_nothing_is_pruned_if_the_policy_has_no_scope() -> None:
     plan = membership_plan(listing("a@1", "a@2"), mesh("a@1", "a@2", "a@3"), facts=REVERSIBLE, confirmed=True)
     assert plan["prune"] == []
 

@@ -18,7 +18,7 @@ def _arguments(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(context, "CLIARGS", CLIArgs({"syntax": False}))
 
 
-def test_no_error_if_there_are_topologies(tmp_path: Path) -> None:
+def test_inventory_with_topologies_gives_no_error(tmp_path: Path) -> None:
     assert why_play_has_no_topologies(["chat"], [str(tmp_path), "a,b"]) == ""
     assert why_play_has_no_topologies(["chat", "web"], [], "web", ["web", "other"]) == ""
 
@@ -34,7 +34,7 @@ def test_missing_inventory_is_an_error_even_if_others_have_topologies(tmp_path: 
     assert why_play_has_no_topologies(["chat"], [one, two]) == f"The inventory {one}, {two} do not exist."
 
 
-def test_limit_that_excludes_all_topologies_is_an_error() -> None:
+def test_ansible_limit_option_that_excludes_all_topologies_is_an_error() -> None:
     assert (
         why_play_has_no_topologies(["chat"], [], "web", ["web"])
         == "The inventory has no topologies inside --limit web."

@@ -21,6 +21,6 @@ topologies:
 """
 
 
-def test_value_is_read_verbatim_from_a_file_with_ansible_tags() -> None:
+def test_option_value_is_read_verbatim_from_yaml_that_contains_ansible_tags() -> None:
     assert value_in_text(_TEXT, "chat", "driver_config", "cookie") == "one !vault two"
     assert value_in_text(_TEXT, "chat", "driver_config", "port") == 7

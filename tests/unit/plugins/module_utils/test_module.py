@@ -46,7 +46,7 @@ def raising(error: BaseException) -> Work:
     return work
 
 
-def test_result_and_masked_warnings_are_returned(capsys: pytest.CaptureFixture[str]) -> None:
+def test_module_returns_its_result_and_masks_secrets_in_warnings(capsys: pytest.CaptureFixture[str]) -> None:
     result, text = outcome(capsys, lambda request: ModuleResult({"changed": True}, [f"odd: {SECRET}"]))
     assert result["changed"] is True
     assert "odd: " in text
@@ -77,7 +77,7 @@ def test_each_failure_is_one_message_that_names_the_topology(
     assert "Traceback" not in text
 
 
-def test_failed_round_returns_its_partial_result_and_warnings(capsys: pytest.CaptureFixture[str]) -> None:
+def test_failed_module_run_returns_its_partial_result_and_warnings(capsys: pytest.CaptureFixture[str]) -> None:
     error = RoundError("nobody answered", {"members": ["a@h"]}, ["look here"])
     result, text = outcome(capsys, raising(error))
     assert (result["msg"], result["members"]) == ("topology 'chat': nobody answered", ["a@h"])

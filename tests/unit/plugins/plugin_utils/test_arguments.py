@@ -32,7 +32,7 @@ def result(work: Any) -> dict[str, Any]:
     return run_command(Command({}, work), CommandRequest({"topology": "chat"}, False, {SECRET}))
 
 
-def test_secrets_are_masked_in_text_but_not_in_other_values() -> None:
+def test_secret_masking_changes_only_the_strings_in_a_result() -> None:
     found = result(lambda request: ModuleResult({"changed": True, "gone": None, "text": f"not {SECRET}", "count": 3}))
     assert found == {"changed": True, "gone": None, "text": "not ********", "count": 3}
 
@@ -64,7 +64,7 @@ def test_unserializable_argument_is_reported_without_its_value(config: Any, expe
     assert str(error.value).startswith(expected)
 
 
-def test_failed_run_keeps_its_result_and_masked_warnings() -> None:
+def test_failed_run_keeps_its_result_and_masks_secrets_in_its_error_and_warnings() -> None:
     def work(request: CommandRequest) -> ModuleResult:
         raise RoundError(f"nobody answered {SECRET}", {"changed": False}, [f"is it {SECRET}?"])
 
@@ -95,7 +95,7 @@ def test_secrets_are_collected_for_masking() -> None:
         ("darwin", sys.executable, False),
     ],
 )
-def test_runner_is_used_only_with_the_controllers_own_python(
+def test_interpreter_is_equivalent_only_if_it_is_the_ansible_controllers_own_python(
     monkeypatch: pytest.MonkeyPatch, platform: str, interpreter: str, expected: bool
 ) -> None:
     monkeypatch.setattr(sys, "platform", platform)
@@ -130,12 +130,12 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
         ("this/bin/python3", False),
     ],
 )
-def test_interpreter_is_compared_by_environment_not_by_path_spelling(
+def test_python_interpreters_are_compared_by_environment_and_not_by_path(
     folder: Path, interpreter: str, expected: bool
 ) -> None:
     assert is_equivalent_interpreter(interpreter.format(folder=folder)) is expected
 
 
-def test_other_environment_on_path_does_not_use_the_runner(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_python_on_path_from_another_venv_is_not_equivalent(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", str(folder / "other"), prepend=os.pathsep)
     assert not is_equivalent_interpreter("python3")

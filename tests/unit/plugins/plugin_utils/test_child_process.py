@@ -14,7 +14,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.child_
 pytestmark = pytest.mark.filterwarnings("ignore:.*multi-threaded:DeprecationWarning")  # pytest itself has threads
 
 
-def test_results_sent_before_a_kill_are_kept() -> None:
+def test_results_sent_before_the_child_process_is_killed_are_kept() -> None:
     def work(send: Send) -> None:
         send("chat", {"verdict": "whole"})
         os.kill(os.getpid(), signal.SIGKILL)
@@ -40,7 +40,7 @@ def test_signal_to_the_parent_is_forwarded_to_the_child() -> None:
     assert signal.getsignal(signal.SIGTERM) is before
 
 
-def test_full_pipe_does_not_block_the_exit() -> None:
+def test_child_process_exits_even_if_its_results_are_never_read() -> None:
     def work(send: Send) -> None:
         send("chat", {"members": ["app@127.0.0.1"] * 100_000})
 

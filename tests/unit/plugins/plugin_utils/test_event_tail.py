@@ -60,7 +60,7 @@ def test_appended_events_are_shown_once_and_only_when_complete(tmp_path: Path) -
 
 
 @pytest.mark.parametrize("rotate", ["away", "in place"])
-def test_rotated_file_is_followed(tmp_path: Path, rotate) -> None:
+def test_events_file_is_still_tailed_after_rotation(tmp_path: Path, rotate) -> None:
     file = tmp_path / "events"
     lines: list[str] = []
 
@@ -81,7 +81,7 @@ def test_rotated_file_is_followed(tmp_path: Path, rotate) -> None:
 
 
 @pytest.mark.timeout(60)
-def test_fifo_does_not_block_the_tailer(tmp_path: Path) -> None:
+def test_tailing_the_events_file_does_not_block_if_it_is_a_fifo(tmp_path: Path) -> None:
     pipe = tmp_path / "pipe"
     with EventTailer(pipe, pytest.fail):
         os.mkfifo(pipe)

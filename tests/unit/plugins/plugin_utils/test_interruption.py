@@ -36,14 +36,14 @@ def ansible_signals(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[int]]:
             signal.signal(number, handler)
 
 
-def test_signal_without_an_active_run_reaches_ansible(ansible_signals: list[int]) -> None:
+def test_signal_is_passed_to_ansible_if_no_run_is_active(ansible_signals: list[int]) -> None:
     with _track_active_run(lambda: None):
         pass
     os.kill(os.getpid(), signal.SIGINT)
     assert (ansible_signals, is_interrupted()) == ([signal.SIGINT], False)
 
 
-def test_first_signal_stops_the_runs_and_second_reaches_ansible(ansible_signals: list[int]) -> None:
+def test_first_signal_interrupts_active_runs_and_the_second_is_passed_to_ansible(ansible_signals: list[int]) -> None:
     with _track_active_run(lambda: None):
         os.kill(os.getpid(), signal.SIGINT)
         assert (ansible_signals, is_interrupted()) == ([], True)

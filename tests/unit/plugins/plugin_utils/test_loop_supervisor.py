@@ -60,7 +60,7 @@ def _failing(results: Iterator[dict[str, Any]], seen: list[Any]) -> Command:
     return Command(COMMAND.spec, run)
 
 
-def test_restarted_loop_keeps_the_changes_of_the_failed_attempt(tmp_path: Path) -> None:
+def test_result_of_a_restarted_loop_includes_changes_made_before_the_restart(tmp_path: Path) -> None:
     seen: list[Any] = []
     joined, left = {"event": "joined", "node": "a"}, {"event": "left", "node": "b"}
     results = iter(
@@ -80,7 +80,7 @@ def test_restarted_loop_keeps_the_changes_of_the_failed_attempt(tmp_path: Path) 
 
 
 @pytest.mark.parametrize("late", [0, 3], ids=["no time for another try", "the last try is late"])
-def test_repeated_failure_is_reported_once_and_again_at_the_end(tmp_path: Path, clock: _Clock, late: float) -> None:
+def test_repeated_loop_failure_is_logged_only_at_the_start_and_end(tmp_path: Path, clock: _Clock, late: float) -> None:
     clock.late = late
     seen: list[Any] = []
     failures = ({"msg": "no cookie"} for _try in iter(int, 1))
@@ -93,6 +93,6 @@ def test_repeated_failure_is_reported_once_and_again_at_the_end(tmp_path: Path, 
     assert "failed: no cookie" in last
 
 
-def test_missing_events_file_does_not_lose_the_result(tmp_path: Path) -> None:
+def test_loop_returns_its_result_even_if_the_events_file_cannot_be_written(tmp_path: Path) -> None:
     request = _request(tmp_path / "gone" / "events", duration=0.2)
     assert result_of_loop(_failing(iter([{"msg": "no cookie"}] * 99), []), request, lambda: False)["failed"]

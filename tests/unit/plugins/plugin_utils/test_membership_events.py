@@ -34,7 +34,7 @@ def _diff_after(*names: str, authoritative: bool = True) -> MembershipDiff:
     return diff
 
 
-def test_first_discovery_emits_started_with_all_nodes() -> None:
+def test_first_discovery_emits_a_started_event_with_all_nodes() -> None:
     event = MembershipDiff("chat", True).record_discovery(_complete("b@h2", "a@h1"))
     assert event == {
         "topology": "chat",
@@ -50,7 +50,7 @@ def test_unchanged_discovery_emits_no_event() -> None:
     assert _diff_after("a@h1").record_discovery(_complete("a@h1")) is None
 
 
-def test_one_event_has_joined_left_and_desired_nodes() -> None:
+def test_changed_event_lists_the_nodes_that_joined_and_left_and_all_desired_nodes() -> None:
     event = _diff_after("a@h1", "b@h2").record_discovery(_complete("b@h2", "c@h3", "d@h4"))
     assert event == {
         "topology": "chat",
@@ -90,7 +90,7 @@ def test_failed_discovery_is_reported_once_and_removes_no_node() -> None:
     assert diff.build_unchanged_event() is None
 
 
-def test_changes_during_an_outage_are_reported_on_recovery() -> None:
+def test_node_changes_during_a_discovery_outage_are_reported_on_recovery() -> None:
     diff = _diff_after("a@h1", "b@h2")
     diff.record_discovery(Discovery.failed(["no answer"]))
     event = diff.record_discovery(_complete("b@h2", "c@h3"))
@@ -103,7 +103,7 @@ def test_changes_during_an_outage_are_reported_on_recovery() -> None:
     assert diff.record_discovery(_complete("b@h2", "c@h3")) is None
 
 
-def test_recovery_is_reported_even_without_changes() -> None:
+def test_recovery_of_discovery_is_reported_even_if_no_node_changed() -> None:
     diff = _diff_after("a@h1")
     diff.record_discovery(Discovery.failed(["no answer"]))
     event = diff.record_discovery(_complete("a@h1"))
@@ -144,7 +144,7 @@ def test_non_authoritative_source_reports_no_node_as_left() -> None:
     assert diff.record_discovery(_complete("a@h1")) is None
 
 
-def test_node_that_reappears_in_a_non_authoritative_source_joins_again() -> None:
+def test_node_that_reappears_in_a_non_authoritative_source_is_reported_as_joined_again() -> None:
     diff = _diff_after("a@h1", "b@h2", authoritative=False)
     diff.record_discovery(_complete("a@h1"))
     event = diff.record_discovery(_complete("a@h1", "b@h2"))
@@ -198,7 +198,7 @@ def test_empty_source_after_an_outage_removes_no_node() -> None:
     assert "left" not in event
 
 
-def test_started_event_marks_an_empty_source() -> None:
+def test_started_event_is_flagged_as_empty_if_discovery_finds_no_nodes() -> None:
     diff = MembershipDiff("chat", True)
     event = diff.record_discovery(_complete())
     assert event is not None
@@ -212,17 +212,17 @@ def test_non_authoritative_source_is_never_reported_as_empty() -> None:
     assert _diff_after("a@h1", authoritative=False).record_discovery(_complete()) is None
 
 
-def test_unchanged_event_repeats_the_known_nodes() -> None:
+def test_event_of_type_unchanged_lists_the_known_nodes() -> None:
     event = _diff_after("a@h1").build_unchanged_event()
     assert event is not None
     assert (event["event"], event["desired"]) == ("unchanged", ["a@h1"])
 
 
-def test_no_unchanged_event_before_the_first_discovery() -> None:
+def test_event_of_type_unchanged_is_not_emitted_before_the_first_discovery() -> None:
     assert MembershipDiff("chat", True).build_unchanged_event() is None
 
 
-def test_events_contain_no_templates_from_the_source() -> None:
+def test_jinja_syntax_from_the_discovery_source_is_neutralised_in_events() -> None:
     diff = MembershipDiff("chat", True)
     diff.record_discovery(_complete())
     attributes = {"label": "{{ 1 + 1 }}"}

@@ -25,7 +25,7 @@ def _work(sending: Connection) -> None:
         sending.send(subprocess.run(["sleep", "60"], check=False).returncode)
 
 
-def test_module_that_starts_after_the_signal_is_stopped(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_module_process_started_after_an_interruption_is_terminated(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(interruption, "is_interrupted", lambda: True)
     fork = get_context("fork")
     receiving, sending = fork.Pipe(duplex=False)

@@ -33,7 +33,7 @@ def test_restart_order_is_members_in_maintenance_then_down_members_and_the_leade
     assert plan_member_order(info("a", down="d", in_maintenance="e"), nodes("abcde"), []) == (nodes("edbca"), {})
 
 
-def test_unlisted_members_other_nodes_and_skipped_members_are_left_out() -> None:
+def test_rolling_restart_leaves_out_unlisted_members_non_members_and_skipped_members() -> None:
     ordered, left_out = plan_member_order(info("a"), nodes("abcdx"), ["b"])
     assert (ordered, left_out.keys()) == (nodes("cda"), {"b", "e", "x"})
 
@@ -42,13 +42,13 @@ def test_unlisted_members_other_nodes_and_skipped_members_are_left_out() -> None
     ("hosts", "expected"),
     [(["mq1", "queue.rabbit@mq1"], "mq1"), (["queue.rabbit@mq1"], "queue.rabbit@mq1"), (["mq2"], "10.0.0.1")],
 )
-def test_user_defined_inventory_host_is_preferred_to_the_discovered_host_and_the_address(
+def test_tasks_are_delegated_to_the_users_inventory_host_before_a_discovered_host_or_address(
     hosts: list[str], expected: str
 ) -> None:
     assert find_delegate_host({"name": "rabbit@mq1", "address": "10.0.0.1"}, "queue", hosts) == expected
 
 
-def test_failure_of_the_tasks_names_the_member_and_the_option_to_resume() -> None:
+def test_failed_rolling_restart_names_the_member_and_the_option_to_resume() -> None:
     plan = {"members": nodes("abc"), "skip": ["e"]}
     visits: list[dict[str, Any]] = [{"begin": {}, "end": {"waited": 1}}, {"begin": {"until": "noon"}, "end": None}]
     message = failure_message(plan, visits)

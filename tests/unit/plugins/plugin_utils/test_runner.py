@@ -111,7 +111,7 @@ def test_loop_that_cannot_get_a_thread_fails_at_once(monkeypatch: pytest.MonkeyP
     assert "can't start new thread" in results["web"]["msg"]
 
 
-def test_role_and_plugin_have_the_same_hook_table() -> None:
+def test_converge_role_and_plugin_map_events_to_the_same_hook_variables() -> None:
     variables = yaml.safe_load((ROOT / "roles" / "converge" / "vars" / "main.yml").read_text())
     assert variables["__converge_hook_options"] == HOOKS
 
@@ -125,5 +125,5 @@ def test_role_and_plugin_have_the_same_hook_table() -> None:
         ({"failed": True, "msg": "no"}, {"topology_on_join": "a.yml"}, False),
     ],
 )
-def test_role_is_needed_only_for_an_event_with_a_hook(result, variables, expected) -> None:
+def test_converge_role_is_needed_only_if_a_hook_is_configured_for_an_event(result, variables, expected) -> None:
     assert RoleOptions(variables, variables.get).has_hook_for_events(result) is expected

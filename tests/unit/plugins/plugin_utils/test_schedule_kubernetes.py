@@ -75,7 +75,7 @@ def test_rbac_role_grants_the_resources_that_each_lookup_needs(lookup: str, grou
     assert [one for one in found if one != rule] == ([] if lookup == "pods" else [PODS, SERVICES])
 
 
-def test_topologies_in_one_namespace_share_one_role() -> None:
+def test_topologies_in_one_namespace_share_one_rbac_role() -> None:
     found = roles(
         kubernetes({"namespaces": ["b", "a", "b"]}),
         kubernetes({"namespace": "a", "lookup": "pods"}, driver_config={"transport": "port_forward"}),
@@ -92,7 +92,7 @@ def test_topologies_in_one_namespace_share_one_role() -> None:
 
 
 @pytest.mark.parametrize("config", [{"host": "https://10.0.0.1"}, {"kubeconfig": TEMPLATE}, {"context": "other"}])
-def test_topology_with_its_own_credentials_needs_no_role(config: dict[str, Any]) -> None:
+def test_topology_with_its_own_kubernetes_credentials_needs_no_rbac_role(config: dict[str, Any]) -> None:
     assert roles(kubernetes({"namespace": TEMPLATE, **config}), {"strategy": "dns", "config": {"query": "x"}}) == {}
 
 
@@ -203,7 +203,7 @@ def test_interval_that_cron_cannot_express_suggests_a_loop(seconds: float) -> No
         cron_expression(seconds)
 
 
-def test_checksum_depends_on_files_secrets_and_salt() -> None:
+def test_kubernetes_schedule_checksum_changes_with_files_secrets_and_salt() -> None:
     files, secrets = {"a": "1"}, {"b": "2"}
     first = content_checksum(files, secrets, "ops/selfheal")
     assert first == content_checksum({"a": "1"}, {"b": "2"}, "ops/selfheal")
@@ -243,7 +243,7 @@ def test_vault_and_unsafe_tags_are_accepted() -> None:
         ),
     ],
 )
-def test_invalid_or_secret_bearing_file_is_rejected_without_showing_the_secret(text: str, problem: str) -> None:
+def test_invalid_cluster_file_or_plaintext_secret_is_rejected_without_showing_secrets(text: str, problem: str) -> None:
     with pytest.raises(PluginError, match=problem) as caught:
         read(text)
     assert "geheim" not in str(caught.value)

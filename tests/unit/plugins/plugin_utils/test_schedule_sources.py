@@ -42,7 +42,7 @@ def cluster_file(directory: Path, config: Any, name: str = "app.cluster.yml") ->
         ({"argv": ["/opt/nodes"]}, [], ["/opt/nodes"]),
     ],
 )
-def test_files_beside_the_cluster_file_are_installed(
+def test_inventory_files_next_to_the_cluster_file_are_copied_for_scheduled_runs(
     directory: Path, config: Any, copied: list[str], expected: list[str]
 ) -> None:
     found = schedule_sources(cluster_file(directory, config), "selfheal")
@@ -80,14 +80,14 @@ def test_inventory_source_with_adjacent_host_vars_is_rejected(directory: Path) -
         schedule_sources(cluster_file(directory, {"sources": ["hosts.yml"]}), "selfheal")
 
 
-def test_two_sources_with_one_name_are_refused(directory: Path) -> None:
+def test_two_inventory_files_with_the_same_name_are_rejected(directory: Path) -> None:
     config = {"sources": ["hosts.yml"]}
     files = {**cluster_file(directory, config), **cluster_file(directory / "sub", config, "web.cluster.yml")}
     with pytest.raises(AnsibleFilterError, match=r"also named hosts\.yml"):
         schedule_sources(files, "selfheal")
 
 
-def test_kubernetes_schedule_gets_the_source_but_no_plain_secret(directory: Path) -> None:
+def test_kubernetes_schedule_includes_inventory_files_but_rejects_plaintext_secrets_in_them(directory: Path) -> None:
     def needs(text: str) -> dict[str, Any]:
         (directory / "hosts.yml").write_text(text)
         return schedule_kubernetes([*cluster_file(directory, {"sources": ["hosts.yml"]})], "selfheal", "ops", 60)

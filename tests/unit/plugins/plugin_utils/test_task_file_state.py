@@ -31,7 +31,7 @@ def state(memory: str) -> Any:
     return json.loads(file.read_text())
 
 
-def test_max_prune_counts_over_runs(memory: str) -> None:
+def test_max_prune_limit_applies_across_task_file_runs(memory: str) -> None:
     policy = {"max_prune": "1"}
     first = Cluster("abcxy", desired="abcx", memory=memory, policy=policy).run()
     assert events(first) == [("left", "y")]
@@ -39,7 +39,7 @@ def test_max_prune_counts_over_runs(memory: str) -> None:
     assert (events(second), refusals(second)) == ([("prune_refused", "x")], {"x": "max_prune"})
 
 
-def test_replaying_earlier_steps_writes_each_state_change_only_once(memory: str) -> None:
+def test_task_file_run_records_each_change_once_although_its_steps_are_replayed(memory: str) -> None:
     cluster = Cluster("abcx", memory=memory)
     cluster.run()
     assert cluster.step_names() == ["discover", "list", "discover", "list", "disconnect", "list", "end"]
@@ -54,7 +54,7 @@ def test_paused_cluster_is_not_changed(memory: str) -> None:
     assert (cluster.step_names(), refusals(end)) == (["discover", "list", "end"], {"c": "paused"})
 
 
-def test_concurrent_prune_counts_towards_max_prune(memory: str) -> None:
+def test_prune_by_a_concurrent_run_counts_towards_the_max_prune_limit(memory: str) -> None:
     """Each run plans one prune, and max_prune allows only one in total."""
     policy = {"max_prune": "1", "confirmation_interval": 0}
     late, other = (Cluster("abcxy", desired="abcxy", memory=memory, policy=policy) for _number in range(2))

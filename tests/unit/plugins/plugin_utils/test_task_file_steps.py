@@ -152,7 +152,7 @@ def test_failed_discovery_fails_before_any_node_is_queried() -> None:
     assert (end["result"]["failed"], end["result"]["changed"], end["result"]["status"]) == (True, False, "failed")
 
 
-def test_check_mode_predicts_without_acting() -> None:
+def test_check_mode_predicts_connects_and_prunes_without_running_them() -> None:
     cluster = Cluster("abx", "c", check_mode=True)
     end = cluster.run()
     assert cluster.step_names() == ["discover", "list", "discover", "list", "end"]
@@ -162,14 +162,14 @@ def test_check_mode_predicts_without_acting() -> None:
     assert result["connected"] == [{"observer": "a", "node": "c"}]
 
 
-def test_inspection_returns_the_plan() -> None:
+def test_read_only_run_returns_the_plan_without_executing_it() -> None:
     cluster = Cluster("ab", "c", inspect=True)
     end = cluster.run()
     assert cluster.step_names() == ["discover", "list", "end"]
     assert [(line["action"], line["node"]) for line in end["result"]["plan"]] == [("connect", "c")]
 
 
-def test_fail_on_fails_the_run_and_keeps_the_result() -> None:
+def test_matching_fail_on_option_fails_the_run_but_keeps_its_result() -> None:
     end = Cluster("ab", "c", inspect=True, fail_on=["split"]).run()
     assert (end["step"], end["msg"]) == ("fail", "topology 'web': fail_on: the verdict is split")
     assert (end["result"]["failed"], end["result"]["failed_on"], len(end["result"]["plan"])) == (True, ["split"], 1)
@@ -210,7 +210,7 @@ def test_live_member_is_kept_if_the_driver_declares_no_capabilities() -> None:
     assert end["result"]["refused"] == [{"node": "x", "action": "prune", "operation": None, "reason": "prune_live"}]
 
 
-def test_node_missing_from_the_views_is_unreachable() -> None:
+def test_node_omitted_by_the_list_nodes_tasks_is_unreachable() -> None:
     cluster = Cluster("abc")
     cluster.list = lambda: {"views": {"a": ["b", "c"], "b": ["a", "c"]}}
     end = cluster.run()
@@ -218,7 +218,7 @@ def test_node_missing_from_the_views_is_unreachable() -> None:
     assert cluster.step_names() == ["discover", "list", "end"]
 
 
-def test_list_failure_after_a_change_fails_the_run_and_reports_the_change() -> None:
+def test_list_nodes_failure_after_a_change_fails_the_run_but_reports_the_change() -> None:
     cluster = Cluster("ab", "c")
     answers = iter([cluster.read(), {"problem": "the switch is locked"}])
     cluster.list = lambda: next(answers)
@@ -227,7 +227,7 @@ def test_list_failure_after_a_change_fails_the_run_and_reports_the_change() -> N
     assert (end["result"]["changed"], events(end)) == (True, [])
 
 
-def test_run_stops_at_the_step_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_task_file_run_fails_at_the_maximum_number_of_steps(monkeypatch: pytest.MonkeyPatch) -> None:
     # Lower the limit, because each step replays all earlier steps.
     monkeypatch.setattr(_steps, "MAX_STEPS", 40)
     cluster = Cluster("abc", max_rounds=1000, policy={"confirmations": 1, "max_prune": "100%"})
@@ -258,7 +258,7 @@ def test_run_stops_at_the_step_limit(monkeypatch: pytest.MonkeyPatch) -> None:
         ({"views": {"a": []}, "unreachable": {"a": "x"}}, "'a' is in both converge_views and converge_unreachable"),
     ],
 )
-def test_invalid_views_fail_the_run_without_changes(listed: dict[str, Any], expected: str) -> None:
+def test_invalid_list_nodes_result_fails_the_run_without_changes(listed: dict[str, Any], expected: str) -> None:
     cluster = Cluster("ab", "c")
     cluster.list = lambda: listed
     end = cluster.run()
@@ -280,13 +280,13 @@ def test_invalid_views_fail_the_run_without_changes(listed: dict[str, Any], expe
         ({"config": {"nods": []}}, "nods"),
     ],
 )
-def test_options_are_checked_at_the_first_step(options: dict[str, Any], expected: str) -> None:
+def test_invalid_options_fail_a_task_file_run_at_its_first_step(options: dict[str, Any], expected: str) -> None:
     given = {"strategy": "static", "config": {"nodes": []}, "topology": "web", **options}
     with pytest.raises(AnsibleActionFail, match="topology 'web'") as error:
         next_step_from_options([], **given)
     assert expected in str(error.value)
 
 
-def test_log_that_does_not_match_the_run_is_an_error() -> None:
+def test_replaying_a_step_log_with_an_unexpected_step_is_an_error() -> None:
     with pytest.raises(AnsibleActionFail, match="entry 0 of the log is 'list' but 'discover'"):
         next_step_from_options([{"step": "list"}], "static", {"nodes": []})

@@ -59,7 +59,7 @@ def lines_of(*names: str, own: object = ()) -> list[str]:
         ("topology.driver_config.tls.ca", f"the key tls.ca {IN_POLICY.replace('policy', 'driver_config')}"),
     ],
 )
-def test_near_miss_of_a_topology_variable_is_an_error(name: str, expected: str) -> None:
+def test_misspelt_topology_variable_is_an_error(name: str, expected: str) -> None:
     (line,) = lines_of(name, "topology_policy", "inventory_hostname")
     assert line.startswith(f"{name}: ")
     assert line.endswith(expected)
@@ -81,7 +81,7 @@ def test_near_miss_of_a_topology_variable_is_an_error(name: str, expected: str) 
         ("converge_togehter", "did you mean converge_together?"),
     ],
 )
-def test_near_miss_of_a_role_variable_is_a_warning(name: str, expected: str, monkeypatch) -> None:
+def test_misspelt_role_variable_causes_a_warning(name: str, expected: str, monkeypatch) -> None:
     shown = []
     monkeypatch.setattr(Display(), "warning", shown.append)
     assert lines_of(name) == []
@@ -101,11 +101,11 @@ def test_near_miss_of_a_role_variable_is_a_warning(name: str, expected: str, mon
         *("ansible_host", "inventory_dir", "typology_of_users", "topologie_config_datei", "playbook_dir"),
     ],
 )
-def test_unrelated_and_internal_variables_are_not_reported(name: str) -> None:
+def test_unrelated_and_internal_variables_are_not_reported_as_typos(name: str) -> None:
     assert lines_of(name) == warn_of_typos([name]) == []
 
 
-def test_error_has_one_heading_and_one_line_per_variable() -> None:
+def test_unknown_variables_error_has_one_heading_and_one_line_per_variable() -> None:
     problem = check_variables("topology 'chat'", ["topology_polcy", "topology_confg", "topology_driver"])
     assert problem is not None
     head, *lines = problem.splitlines()
@@ -121,11 +121,11 @@ def test_user_variables_that_match_an_exempt_pattern_are_not_reported_as_typos()
 
 
 @pytest.mark.parametrize(("own", "left"), [(["topology_p*"], 1), ("topology_p*, topology_cookie", 0), (None, 2)])
-def test_own_variables_can_be_a_list_or_a_comma_separated_string(own: object, left: int) -> None:
+def test_typo_check_exemptions_can_be_a_list_or_a_comma_separated_string(own: object, left: int) -> None:
     assert len(lines_of("topology_prune", "topology_cookie", own=own)) == left
 
 
-def test_own_variables_are_not_resolved_if_all_variables_are_known() -> None:
+def test_typo_check_exemptions_are_not_evaluated_if_all_variables_are_known() -> None:
     assert check_variables("x", ["topology_policy"], lambda: pytest.fail("asked")) is None
 
 

@@ -37,13 +37,13 @@ def test_registries_list_every_strategy_and_driver() -> None:
     assert {path.parent.name for path in Path(_drivers.__path__[0]).glob("*/driver.py")} == set(drivers.NAMES)
 
 
-def test_registries_reject_an_unknown_name() -> None:
+def test_unknown_strategy_or_driver_name_is_rejected() -> None:
     for registry in (strategies, drivers):
         with pytest.raises(ValueError, match="zookeeper"):
             registry.get_declared_options("zookeeper")
 
 
-def test_merged_specs_have_all_options_and_mark_secrets_no_log() -> None:
+def test_merged_argument_specs_keep_option_types_and_mark_secrets_as_no_log() -> None:
     assert (CONFIG_SPEC["secret"], CONFIG_SPEC["port"]) == ({"type": "str", "no_log": True}, {"type": "int"})
     assert DRIVER_CONFIG_SPEC["cookie"] == {"type": "str", "no_log": True}
     secrets = {name for spec in (CONFIG_SPEC, DRIVER_CONFIG_SPEC) for name in spec if spec[name].get("no_log")}
@@ -79,7 +79,7 @@ def test_drivers_refer_only_to_options_that_exist() -> None:
             assert set(options.options[options.other_driver].choices) <= set(drivers.NAMES)
 
 
-def test_each_capability_is_declared_by_the_expected_strategies() -> None:
+def test_discovery_strategies_declare_the_expected_capabilities() -> None:
     def strategies_with(capability: str) -> set[str]:
         return {name for name in strategies.NAMES if getattr(strategies.get_declared_options(name), capability)}
 

@@ -63,7 +63,7 @@ def test_etcd_endpoint_is_parsed(entry: Any, node: Node) -> None:
     assert listed([entry]) == (node,)
 
 
-def test_one_string_lists_several_endpoints() -> None:
+def test_comma_separated_string_of_etcd_endpoints_gives_one_node_each() -> None:
     nodes = listed("http://a.test:2379,http://a.test:22379, [fd00::1]:2379,[fd00::2]:2379\n")
     assert [node.name for node in nodes] == ["a.test:2379", "a.test:22379", "[fd00::1]:2379", "[fd00::2]:2379"]
 
@@ -77,7 +77,7 @@ def test_port_is_not_part_of_an_erlang_name(driver: str) -> None:
     )
 
 
-def test_commands_and_task_files_get_names_and_addresses_as_written() -> None:
+def test_exec_and_task_file_drivers_receive_node_names_and_addresses_unchanged() -> None:
     nodes = ["sys@a:2551", "sys@a:2552", "web:0", {"name": "b", "address": "http://b:80/api"}]
     assert [(node.name, node.address, node.port) for node in listed(nodes, "exec")] == [
         ("sys@a:2551", "a:2551", 2551),
@@ -129,14 +129,14 @@ def test_commands_and_task_files_get_names_and_addresses_as_written() -> None:
         ([{"name": "app@a", "address": "http://a:1"}], {"driver": "erlang"}, "cannot be given as a URL"),
     ],
 )
-def test_bad_endpoint_is_refused_without_secrets(nodes: Any, options: dict[str, Any], problem: str) -> None:
+def test_invalid_endpoint_is_rejected_and_secrets_are_hidden(nodes: Any, options: dict[str, Any], problem: str) -> None:
     with pytest.raises(OptionError, match=problem) as caught:
         topology(nodes, **options)
     assert "hunter2" not in str(caught.value)
 
 
 @pytest.mark.parametrize(("driver", "node", "option"), [("etcd", "a:1", "client_port"), ("erlang", "app@a:1", "port")])
-def test_overridden_port_is_reported(driver: str, node: str, option: str) -> None:
+def test_driver_config_port_that_overrides_a_node_port_causes_a_warning(driver: str, node: str, option: str) -> None:
     assert topology([node], driver, driver_config={option: 1}).warnings == ()
     (warning,) = topology([node], driver, driver_config={option: 2}).warnings
     assert warning.startswith(f"driver_config.{option} (2) overrides the port of ")
@@ -154,7 +154,7 @@ def test_overridden_port_is_reported(driver: str, node: str, option: str) -> Non
         ("_http", [0], [("a.test", None, False, None)], True),
     ],
 )
-def test_srv_service_name_determines_the_kind_of_port(
+def test_srv_service_name_determines_whether_the_port_is_a_client_or_peer_port(
     service: str, ports: list[int], expected: list[Any], is_complete: bool
 ) -> None:
     answer = RecordsAnswer(tuple(SrvRecord(0, 0, port, "a.test.") for port in ports), {})
@@ -177,7 +177,7 @@ HTTP, DIST, UDP = {"name": "http", "port": 80}, {"name": "dist", "port": 9100}, 
         ([{"port": None}], None, (None, False)),
     ],
 )
-def test_kubernetes_port_is_treated_as_certain_only_if_selected_by_name(
+def test_kubernetes_port_is_only_a_hint_unless_port_name_selects_it(
     lookup: str, ports: list[Any], port_name: str | None, expected: tuple[int | None, bool]
 ) -> None:
     containers = [{"ports": [{**port, "containerPort": port["port"]}]} for port in ports]

@@ -29,13 +29,13 @@ def test_topology_gets_default_options_and_a_scope_from_its_node_basename() -> N
     assert topology.policy.max_prune == "34%"
 
 
-def test_scope_is_empty_without_a_basename() -> None:
+def test_prune_scope_is_empty_if_node_basename_is_not_set() -> None:
     topology = parse_topology({"strategy": "static", "config": {"nodes": ["app@10.0.0.1"]}})
     assert topology.policy.scope == ()
     assert not topology.policy.is_member_in_scope("app@10.0.0.1")
 
 
-def test_scope_follows_discovered_nodes_with_node_basename_label() -> None:
+def test_prune_scope_is_derived_from_discovered_nodes_if_node_basename_label_is_set() -> None:
     config = {"node_basename_label": "example.com/role"}
     policy = parse_topology({"strategy": "kubernetes", "config": config}).policy
     found = Discovery.complete([Node("worker@10.0.0.2"), Node("api@10.0.0.1"), Node("api@10.0.0.3")])
@@ -109,7 +109,7 @@ def test_include_not_ready_defaults_to_true_only_for_the_pods_lookup() -> None:
         ),
     ],
 )
-def test_an_error_names_the_option_and_the_value(params, option, expected) -> None:
+def test_invalid_topology_error_names_the_option_and_its_value(params, option, expected) -> None:
     error = error_of(**params)
     assert error.option == option
     assert expected in str(error)
@@ -137,7 +137,7 @@ def test_only_erlang_drivers_require_an_at_sign_in_names() -> None:
         assert parse_topology({**params, "driver": "exec"}).policy.scope == ()
 
 
-def test_source_options_are_valid_without_a_driver() -> None:
+def test_discovery_options_can_be_parsed_without_a_driver() -> None:
     assert parse_source({"strategy": "static", "config": {"nodes": []}}).topology == "default"
 
 
@@ -188,14 +188,14 @@ def test_option_that_the_driver_does_not_support_is_an_error(params, option, exp
 
 
 @pytest.mark.parametrize("preset", get_declared_options("erlang").options["preset"].choices)
-def test_preset_is_an_alias_for_a_driver(preset) -> None:
+def test_preset_option_is_equivalent_to_selecting_the_driver_of_that_name(preset) -> None:
     names = {"strategy": "dns", "config": DNS}
     connection = {"cookie": "c", "port": 4370, "transport": "direct"}
     old = parse_topology({**names, "driver_config": {**connection, "preset": preset, "mesh_only": False}})
     assert old == parse_topology({**names, "driver": preset, "driver_config": connection})
 
 
-def test_supported_options_are_accepted_and_builtin_calls_are_treated_as_unset() -> None:
+def test_custom_connect_function_is_kept_and_builtin_erlang_functions_count_as_unset() -> None:
     builtin_calls = {
         "connect": ["net_kernel", "connect_node", []],
         "disconnect": ["erlang", "disconnect_node", []],
@@ -211,7 +211,7 @@ def test_supported_options_are_accepted_and_builtin_calls_are_treated_as_unset()
 
 
 @pytest.mark.parametrize(("given", "seconds"), [("10m", 600), ("90", 90), (90, 90), ("0", 0)])
-def test_absent_for_accepts_seconds_or_a_unit(given, seconds) -> None:
+def test_absent_for_option_accepts_plain_seconds_or_a_duration_with_a_unit(given, seconds) -> None:
     assert (
         parse_topology({"strategy": "dns", "config": DNS, "policy": {"absent_for": given}}).policy.absent_for == seconds
     )

@@ -97,7 +97,7 @@ def test_date_alone_is_midnight_utc():
         *((text, "is not a time") for text in ("2027-01-15 08:00 IST", "2027-01-15 08:00 No/Where", "2027-01-15 18")),
     ],
 )
-def test_wrong_time_names_the_cause_and_an_accepted_form(given, fact):
+def test_error_for_an_invalid_time_gives_the_cause_and_a_valid_example(given, fact):
     with pytest.raises(OptionError, match=f"{fact}.* 2027-01-24 18:00"):
         parse_time("paused_until", given)
 
@@ -109,7 +109,7 @@ def test_list_option_accepts_a_single_string(given):
     assert found.policy.scope == found.policy.protect == ("a@h", "b@h")
 
 
-def test_comma_separated_strings_are_split_for_config_lists_and_accept_loss_and_fail_on():
+def test_list_options_accept_comma_separated_strings():
     config = {"query": "app.test", "node_basename": "app", "types": "A, AAAA", "nameservers": "::1, 127.0.0.1"}
     found = topology(strategy="dns", config=config, driver="rabbitmq", policy={"accept_loss": "queue:a b, stream:*"})
     assert (found.source.config["types"], found.source.config["nameservers"]) == (["A", "AAAA"], ["::1", "127.0.0.1"])
@@ -117,15 +117,15 @@ def test_comma_separated_strings_are_split_for_config_lists_and_accept_loss_and_
     assert parse_fail_on(["split", " not_whole"]) == ["split", "not_whole"]
 
 
-def test_comma_in_brackets_stays_in_its_pattern():
+def test_pattern_list_is_not_split_at_a_comma_inside_brackets():
     assert topology(policy={"protect": "app@10.0.0.[1,2], web@*"}).policy.protect == ("app@10.0.0.[1,2]", "web@*")
 
 
-def test_etcd_member_may_be_protected_by_the_name_that_is_shown():
+def test_protect_option_accepts_an_etcd_member_name_followed_by_its_id():
     assert topology(driver="etcd", policy={"protect": ["kv2 (8e9e05c5)"]}).policy.protect == ("kv2", "(8e9e05c5)")
 
 
-def test_scope_is_not_split_at_a_space():
+def test_scope_pattern_with_a_space_is_not_split_and_causes_a_warning():
     found = topology(policy={"scope": "web@ *"})
     assert not found.policy.is_member_in_scope("app@10.0.0.1")
     assert ["commas" in warning for warning in found.warnings] == [True]
@@ -141,13 +141,13 @@ def test_scope_is_not_split_at_a_space():
         ("erlang", " ", "is empty"),
     ],
 )
-def test_listed_entry_that_cannot_be_a_node_is_refused(driver, node, fact):
+def test_invalid_entry_in_the_static_node_list_is_rejected(driver, node, fact):
     with pytest.raises(OptionError, match=rf"config.nodes\[1\]: .*{fact}"):
         topology(driver=driver, config={"nodes": ["app@10.0.0.1", node]})
 
 
 @pytest.mark.parametrize("name", ["app@fd00::1", "app@fe80::1%eth0", "app@123456789012", "app@host.example.net."])
-def test_unusual_valid_name_is_accepted(name):
+def test_unusual_but_valid_node_name_is_accepted(name):
     assert topology(config={"nodes": [name]}).source.config["nodes"] == [name]
 
 

@@ -95,7 +95,7 @@ def test_interruption_finishes_running_atomic_operations_and_skips_queued_ones(
         ((25, 26), 26, ["a", "b"]),
     ],
 )
-def test_final_step_runs_after_an_interruption(at: tuple[float, ...], end: float, ended: list[str]) -> None:
+def test_finishing_step_still_runs_after_one_interruption(at: tuple[float, ...], end: float, ended: list[str]) -> None:
     log = PartLog()
     started: list[str] = []
 
@@ -126,7 +126,7 @@ def test_concurrent_operations_return_their_results_in_order() -> None:
 
 
 @pytest.mark.parametrize(("driver", "config"), [("etcd", {}), ("rabbitmq", {"cookie": "none"})])
-def test_a_driver_reports_the_change_that_it_finishes_after_an_interruption(
+def test_interrupted_driver_finishes_and_reports_its_current_change_and_skips_the_next(
     monkeypatch: pytest.MonkeyPatch, driver: str, config: dict[str, str]
 ) -> None:
     async def done(*_arguments: object) -> Outcome:

@@ -48,7 +48,7 @@ def test_tls_is_off_when_the_option_is_unset() -> None:
     assert load_tls({"tls": None}) is None
 
 
-def test_defaults_verify_with_the_system_ca_store() -> None:
+def test_tls_verifies_the_server_certificate_and_hostname_by_default() -> None:
     tls = build_tls()
     assert tls.context.verify_mode == ssl.CERT_REQUIRED
     assert tls.context.minimum_version == ssl.TLSVersion.TLSv1_2
@@ -109,7 +109,7 @@ def test_file_without_a_certificate_is_rejected(tmp_path: Path, key: str, conten
         ("", "there is no file ''"),
     ],
 )
-def test_unreadable_path_is_rejected(key: str, path: str, problem: str) -> None:
+def test_unreadable_tls_certificate_path_is_rejected(key: str, path: str, problem: str) -> None:
     assert option_error(**{key: path}).problem == problem
 
 

@@ -95,7 +95,7 @@ def test_join_succeeds_once_both_nodes_list_each_other() -> None:
     assert join(FakeMembers(alone(ONE, TWO), OK, starting, starting, alone(ONE, TWO), table(ONE, TWO))) is None
 
 
-def test_join_that_returns_ok_but_is_never_listed_fails() -> None:
+def test_join_fails_if_the_call_returns_ok_but_the_nodes_never_list_each_other() -> None:
     assert "do not list each other" in str(join(FakeMembers(alone(ONE, TWO), OK)))
 
 

@@ -30,7 +30,7 @@ def test_known_member_that_is_not_running_is_down() -> None:
     assert parse_view("x@1", ([ME], [ME, OTHER], [], STARTED, [])) == View("x@1", frozenset(["x@2"]))
 
 
-def test_mnesia_table_is_flagged_if_it_is_partly_replicated_or_only_on_down_nodes() -> None:
+def test_mnesia_table_is_flagged_if_some_members_lack_it_or_all_its_replicas_are_down() -> None:
     tables = [(Atom("own"), [DEAD]), (Atom("of two"), [OTHER, DEAD])]
     view = parse_view("x@1", ([ME, OTHER, DEAD], [ME, OTHER], [], STARTED, tables))
     assert view.partly_replicated == {("x@3", "table:own")}
@@ -54,12 +54,12 @@ def test_mnesia_table_is_flagged_if_it_is_partly_replicated_or_only_on_down_node
         ([ME], [ME], [], STARTED, [(Atom("passwd"), [b"x@1"])]),
     ],
 )
-def test_malformed_reply_is_an_error_and_not_an_empty_view(answer: Any) -> None:
+def test_malformed_ejabberd_reply_is_an_error_and_not_an_empty_member_list(answer: Any) -> None:
     with pytest.raises(UnreachableError):
         parse_view("x@1", answer)
 
 
-def test_error_message_shows_only_the_leading_atoms_of_a_reply() -> None:
+def test_ejabberd_error_shows_only_the_leading_atoms_of_a_reply_to_hide_secrets() -> None:
     assert parse_join_error(Atom("ok")) is None
     problem = parse_join_error((Atom("error"), (Atom("no_ping"), b"secret")))
     assert "ejabberd_cluster:join returned error no_ping;" in str(problem)

@@ -36,17 +36,17 @@ STATIC = {
         (Atom("unknown"), EmbeddedDatabaseReport(RABBITMQ, None)),
     ],
 )
-def test_valid_probe_reply_is_parsed_into_a_table_report(answer, table) -> None:
+def test_reply_to_the_check_for_rabbitmq_and_mnesia_is_parsed(answer, table) -> None:
     assert parse_table_report(answer) == table
 
 
 @pytest.mark.parametrize("answer", [None, 1, Atom("true"), b"mnesia", [1], (Atom("mnesia"),), [Atom("a\nb")]])
-def test_malformed_probe_reply_is_an_error(answer) -> None:
+def test_malformed_reply_to_the_check_for_rabbitmq_and_mnesia_is_an_error(answer) -> None:
     with pytest.raises(UnreachableError):
         parse_table_report(answer)
 
 
-def test_mesh_only_skips_the_member_table_probe() -> None:
+def test_mesh_only_option_skips_the_check_for_rabbitmq_and_mnesia() -> None:
     for mesh_only in (False, True):
         query = ConnectionsAndSettingsQuery(["app@10.0.0.1"], 1.0, mesh_only).with_global.encoded
         assert (b"rabbit" in query) != mesh_only
@@ -61,7 +61,7 @@ def test_mesh_only_skips_the_member_table_probe() -> None:
         ("list_nodes", ["my", "list", []]),
     ],
 )
-def test_custom_function_is_not_treated_as_a_link_operation(option, function) -> None:
+def test_custom_connect_disconnect_or_list_function_is_not_assumed_to_use_erlang_links(option, function) -> None:
     everything = {"connect", "disconnect", "list_nodes"}
     assert create_driver(parse_topology(STATIC)).rules.by_link == everything
     assert create_driver(parse_topology({**STATIC, option: function})).rules.by_link == everything - {option}

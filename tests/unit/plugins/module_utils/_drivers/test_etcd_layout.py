@@ -62,14 +62,14 @@ def test_peer_url_of_a_new_member_follows_the_pattern_of_existing_members(name: 
     assert found.peer_urls(Node(name.format(4), "10.0.0.4")) == (expected,)
 
 
-def test_unstarted_member_does_not_decide_the_scheme() -> None:
+def test_peer_url_scheme_is_not_copied_from_an_unstarted_member() -> None:
     plain = layout()
     unstarted = Member("3", peers=("https://10.0.0.3:2380",), started=False)
     found = MemberUrlGuesser(plain.config, [*plain.members, unstarted], plain.examples)
     assert found.peer_urls(Node("kv4", "fd00::4")) == ("http://[fd00::4]:2380",)
 
 
-def test_names_that_do_not_resolve_are_not_taken_for_a_peer_network() -> None:
+def test_unresolvable_peer_host_names_do_not_imply_a_separate_peer_network() -> None:
     found = layout("10.0.0.{}", peers="http://host{}.test:2380", clients="http://host{}.test:2379")
     assert found.peer_urls(Node("10.0.0.4", "10.0.0.4")) == ("http://10.0.0.4:2380",)
 
@@ -92,7 +92,7 @@ def test_new_member_on_a_separate_peer_network_requires_a_peer_address(options: 
     assert layout(**options).peer_urls(node._replace(peer_address="fd00::4")) == ("http://[fd00::4]:2380",)
 
 
-def test_option_overrides_the_peer_address_of_the_node() -> None:
+def test_peer_addresses_option_overrides_the_discovered_peer_address() -> None:
     found = layout(peer_port=7001, peer_addresses={"kv4": ["10.0.1.4", "https://[fd00::4]:7002"]})
     urls = found.peer_urls(Node("kv4", "10.0.0.4", peer_address="10.0.2.4"))
     assert urls == ("http://10.0.1.4:7001", "https://[fd00::4]:7002")

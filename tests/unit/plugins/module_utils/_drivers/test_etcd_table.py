@@ -72,7 +72,7 @@ def names(found: MemberTable) -> Mapping[str, str]:
     return {entry.id: entry.name for entry in found.entries}
 
 
-def test_responding_node_is_matched_by_its_id() -> None:
+def test_responding_node_is_matched_to_an_etcd_member_by_member_id() -> None:
     snapshot = snapshot_of({"a": report(2), "b": report(1), "c": report(3)})
     assert names(table(snapshot)) == {"1": "b", "2": "a", "3": "c"}
 
@@ -90,24 +90,24 @@ def test_only_unsupported_versions_cause_a_warning() -> None:
     assert "etcd 3.8.0" in note("3.8.0")
 
 
-def test_unknown_member_id_in_the_lost_option_is_reported() -> None:
+def test_unknown_member_id_in_driver_config_lost_is_reported() -> None:
     note = table(snapshot_of({"a": report(1), "b": report(2)}, lost={"3", "2379"})).note
     assert note.startswith("driver_config.lost: no member has the id 2379,")
 
 
-def test_running_member_in_the_lost_option_is_reported() -> None:
+def test_member_declared_lost_is_reported_if_it_is_still_running() -> None:
     note = table(snapshot_of({"a": report(1), "b": report(2)}, lost={"2", "3"})).note
     assert note.startswith("driver_config.lost: b is running, so remove 2 ")
 
 
-def test_unreachable_node_is_matched_by_its_address() -> None:
+def test_unreachable_node_is_matched_to_an_etcd_member_by_address() -> None:
     snapshot = snapshot_of({"a": report(1), "b": report(2)}, silent={"c": {"10.0.0.3"}})
     found = table(snapshot)
     assert names(found)["3"] == "c"
     assert found.missing == frozenset()
 
 
-def test_unreachable_node_is_matched_by_the_address_of_a_host_name() -> None:
+def test_unreachable_node_is_matched_to_a_member_whose_host_name_resolves_to_its_address() -> None:
     members = (listed(1), listed(2), listed(3, "kv3.example.net"))
     resolved = {"kv3.example.net": {"10.0.0.3"}}
     found = table(
@@ -116,7 +116,7 @@ def test_unreachable_node_is_matched_by_the_address_of_a_host_name() -> None:
     assert names(found)["3"] == "c"
 
 
-def test_member_whose_name_does_not_resolve_is_a_possible_match_for_any_unreachable_node() -> None:
+def test_member_with_an_unresolvable_host_name_could_be_any_unreachable_node() -> None:
     members = (listed(1), listed(2), listed(3, "kv3.example.net"))
     snapshot = snapshot_of(
         {"a": report(1, members), "b": report(2, members)},
@@ -129,7 +129,7 @@ def test_member_whose_name_does_not_resolve_is_a_possible_match_for_any_unreacha
     assert table(resolved).missing == {"c"}
 
 
-def test_unreachable_node_whose_name_does_not_resolve_is_a_possible_match_for_any_dead_member() -> None:
+def test_unreachable_node_with_an_unresolvable_host_name_could_be_any_dead_member() -> None:
     """A headless Service has no DNS record for a pod that is down."""
     known = {f"10.0.0.{n}": {f"10.0.0.{n}"} for n in (1, 2, 3)}
     snapshot = snapshot_of({"a": report(1), "b": report(2)}, silent={"c": {"kv-2.kv.example.net"}}, addresses=known)
@@ -148,7 +148,7 @@ def test_member_that_is_listed_twice_counts_once() -> None:
     assert aliases(silent) == {"d": "c"}
 
 
-def test_unreachable_node_at_the_address_of_a_running_member_is_an_alias() -> None:
+def test_unreachable_node_at_the_address_of_a_running_member_is_treated_as_that_member() -> None:
     members = (listed(1, "kv1.test"), listed(2))
     addresses = {"kv1.test": {"10.0.0.1", "fd00::1"}}
     snapshot = snapshot_of(
@@ -159,7 +159,7 @@ def test_unreachable_node_at_the_address_of_a_running_member_is_an_alias() -> No
     assert aliases(replace(snapshot, foreign_nodes={"c": report(9, (listed(9),), OTHER_CLUSTER)})) == {}
 
 
-def test_shared_client_url_does_not_make_a_node_an_alias() -> None:
+def test_node_is_not_matched_to_a_member_by_a_client_url_that_all_members_share() -> None:
     members = tuple(listed(number)._replace(clients=("http://kv.test:2379",)) for number in (1, 2))
     addresses = {"kv.test": {"10.0.0.1", "10.0.0.2", "10.0.0.3"}}
     snapshot = snapshot_of(
@@ -180,13 +180,13 @@ def test_two_members_at_the_address_of_one_unreachable_node_are_both_kept() -> N
     assert found.by_name["etcd-4"].may_be == "c"
 
 
-def test_partitioned_voter_does_not_count_towards_the_tolerance() -> None:
+def test_partitioned_voter_does_not_count_towards_failure_tolerance() -> None:
     five = tuple(listed(number) for number in range(1, 6))
     snapshot = snapshot_of({str(number): report(number, five, proven=number < 4) for number in range(1, 6)})
     assert (table(snapshot).failure_tolerance, table(snapshot).by_name["5"].state) == (0, SILENT)
 
 
-def test_new_node_with_the_name_of_an_old_member_is_not_that_member() -> None:
+def test_new_node_that_reuses_a_member_name_at_another_address_is_not_taken_for_that_member() -> None:
     snapshot = snapshot_of(
         {"a": report(1), "b": report(2)}, silent={"etcd-3": {"10.0.0.9"}}, addresses={"10.0.0.3": {"10.0.0.3"}}
     )
@@ -196,7 +196,7 @@ def test_new_node_with_the_name_of_an_old_member_is_not_that_member() -> None:
     assert found.missing == {"etcd-3"}
 
 
-def test_member_is_dead_only_if_a_majority_of_voters_has_lost_it() -> None:
+def test_member_is_dead_only_if_a_majority_of_voters_is_disconnected_from_it() -> None:
     five = tuple(listed(number) for number in range(1, 6))
     snapshot = snapshot_of({str(number): report(number, five) for number in range(1, 4)})
     lost, kept = set("123"), set("1235")
@@ -205,7 +205,7 @@ def test_member_is_dead_only_if_a_majority_of_voters_has_lost_it() -> None:
         assert found.by_name["etcd-5"].state == state
 
 
-def test_larger_cluster_is_chosen_even_during_an_election() -> None:
+def test_larger_of_two_etcd_clusters_is_authoritative_even_during_a_leader_election() -> None:
     alone = report(3, (listed(3),), OTHER_CLUSTER)
     snapshot = snapshot_of(
         {"a": report(1, proven=False), "b": report(2, proven=False)}, {}, {"c": alone}, {"c": {"10.0.0.3"}}
@@ -217,7 +217,7 @@ def test_larger_cluster_is_chosen_even_during_an_election() -> None:
     assert choose_trusted_report([report(1, (listed(1),)), alone]) is None
 
 
-def test_removed_member_that_still_runs_is_a_foreign_node() -> None:
+def test_removed_member_that_still_runs_is_reported_as_outside_the_cluster() -> None:
     two = THREE[:2]
     snapshot = snapshot_of({"a": report(1, two), "b": report(2, two)}, {}, {"c": report(3, THREE, proven=False)})
     found = table(snapshot)
@@ -251,7 +251,7 @@ def test_members_with_the_same_name_are_displayed_with_their_ids() -> None:
     assert [one.display_name for one in found.details.values()] == ["etcd-1 (1)", "etcd-1 (2)", "10.0.0.3"]
 
 
-def test_lag_is_measured_against_the_leader_and_ignored_when_tables_are_compared() -> None:
+def test_raft_lag_is_relative_to_the_leader_and_does_not_make_member_lists_differ() -> None:
     def with_indexes(*indexes: int) -> MemberTable:
         numbered = enumerate(indexes, start=1)
         return table(
@@ -276,7 +276,7 @@ def test_lag_is_measured_against_the_leader_and_ignored_when_tables_are_compared
     ],
     ids=["other name", "host is down", "same name", "address", "other address", "same address", "same pod"],
 )
-def test_member_without_a_dns_record_is_not_matched_to_a_refusing_node_with_another_name(
+def test_unresolvable_member_is_not_matched_to_a_differently_named_node_that_refuses_connections(
     node: Node, listed_as: dict[str, str], refuses: bool, is_other_server: bool
 ) -> None:
     members = (listed(1), listed(2), listed(3, "kv3.example.net"))

@@ -42,7 +42,7 @@ def test_placeholder_values_stay_inside_their_argument() -> None:
 
 
 @pytest.mark.parametrize(("word", "expected"), [("{{node}}", "{node}"), ("{{{node}}}", "{web2}"), ("a}}{{", "a}{")])
-def test_doubled_braces_become_literal_braces(word, expected) -> None:
+def test_doubled_braces_in_a_command_become_literal_braces(word, expected) -> None:
     assert filled(word) == [expected]
 
 

@@ -50,7 +50,7 @@ def test_member_that_does_not_list_itself_is_detected_as_renamed(
     assert find_renamed_members(found, AB) == expected
 
 
-def test_down_peer_is_not_a_candidate_name_for_a_renamed_member() -> None:
+def test_down_peer_is_not_suggested_as_the_new_name_of_a_renamed_member() -> None:
     found = {**listings(a="abxy"), "b": ListedNames(frozenset("axy"), down=frozenset("y"))}
     assert find_renamed_members(found, AB) == {"b": {"x"}}
 

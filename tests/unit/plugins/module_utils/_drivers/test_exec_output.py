@@ -41,7 +41,7 @@ def test_line_format_yields_one_name_per_line() -> None:
     assert read(LINES, b"") == read(LINES, b"\n \n") == ListedNames(frozenset())
 
 
-def test_json_format_yields_alive_down_and_unsettled_names() -> None:
+def test_json_member_list_is_parsed_into_alive_down_and_leaving_members() -> None:
     members = [{"name": f"web{n}", "status": status} for n, status in enumerate(("alive", "failed", "left", "leaving"))]
     expected = ListedNames(frozenset({"web0", "web1", "web3"}), frozenset({"web1"}), frozenset({"web3"}))
     assert read(SERF, {"members": members}) == read(SERF, {"members": members[::-1]}) == expected
@@ -73,7 +73,7 @@ def test_json_format_yields_alive_down_and_unsettled_names() -> None:
         ({**NAMES, "down_path": "gone"}, {"members": []}, "driver_config.down_path finds nothing"),
     ],
 )
-def test_invalid_output_is_an_error_and_not_an_empty_view(config, output, message) -> None:
+def test_invalid_list_nodes_output_is_an_error_and_not_an_empty_member_list(config, output, message) -> None:
     with pytest.raises(UnreachableError) as caught:
         read(config, output)
     assert message in caught.value.reason
@@ -82,7 +82,7 @@ def test_invalid_output_is_an_error_and_not_an_empty_view(config, output, messag
 
 
 @given(st.binary(max_size=200))
-def test_random_output_parses_or_raises_unreachable_error(output) -> None:
+def test_random_list_nodes_output_is_parsed_or_raises_unreachable_error(output) -> None:
     for config in (LINES, NAMES, SERF):
         with contextlib.suppress(UnreachableError):
             assert isinstance(read(config, output), ListedNames)
@@ -100,7 +100,7 @@ def test_random_output_parses_or_raises_unreachable_error(output) -> None:
         ({**SERF, "path": "(" * 3000 + "a" + ")" * 3000}, "path", "is nested too deeply"),
     ],
 )
-def test_invalid_output_options_are_rejected(config, option, message) -> None:
+def test_invalid_options_for_parsing_command_output_are_rejected(config, option, message) -> None:
     with pytest.raises(OptionError) as caught:
         build_output_parser(config)
     assert caught.value.option == f"driver_config.{option}"

@@ -147,7 +147,7 @@ def test_fresh_nodes_form_a_cluster_only_when_all_listed_nodes_respond() -> None
     assert planned({**clustered(A, B), **clustered(C)}, A, B, C, D).actions == {C: "connect", D: "no_answer"}
 
 
-def test_new_cluster_forms_around_the_node_with_data_or_the_most_definitions() -> None:
+def test_node_with_messages_or_the_most_definitions_is_the_seed_of_a_new_rabbitmq_cluster() -> None:
     assert planned({**clustered(A), **clustered(B, data=MESSAGES)}).actions == {A: "connect"}
     user = Definition("user", "ann", 1)
     views = {**clustered(A, definitions=frozenset({user})), **clustered(B, definitions=frozenset({user, ORDERS}))}
@@ -217,7 +217,7 @@ def test_nothing_is_changed_while_members_disagree_about_the_cluster(change: dic
 
 
 @pytest.mark.parametrize("store", ["mnesia", KHEPRI])
-def test_wiped_node_that_keeps_a_member_from_booting_is_reported(store: str) -> None:
+def test_member_that_cannot_boot_because_a_peer_was_wiped_is_reported(store: str) -> None:
     views = {A: clustered(A, B, C, store=store)[A], **clustered(C, store=store)}
     result = planned(views, A, B, C)
     assert result.verdict == "no_quorum"
@@ -245,7 +245,7 @@ def test_cluster_is_not_whole_while_a_replica_cannot_vote(problem: str) -> None:
     assert planned(clustered(A, B, C), replicas=replicas).verdict == "not_whole"
 
 
-def test_missing_replica_that_the_plan_restores_is_not_reported_as_a_blocker() -> None:
+def test_missing_queue_replica_does_not_block_the_plan_that_restores_it() -> None:
     replicas = ReplicaStatus(frozenset({C}), (ReplicaProblem("missing", C, "queue://orders"),))
     result = planned(clustered(A, B, C), replicas=replicas)
     assert (result.actions, result.plan.blockers) == ({C: "connect"}, ())
@@ -271,7 +271,7 @@ def test_script_that_adds_replicas_also_receives_the_members_that_are_down() -> 
     assert (inputs["members"], inputs["listed"]) == ({A, B}, {A, B, C})
 
 
-def test_surviving_member_is_reported_as_the_only_copy_if_its_peers_formed_a_new_cluster() -> None:
+def test_last_member_of_an_old_cluster_is_reported_as_holding_the_only_copy_of_the_data() -> None:
     survivor = replace(clustered(A, B, C)[A], state="booting")
     assert "only copy" in planned({A: survivor, **clustered(B, C)}, without_queues=(B, C)).text
 
@@ -316,7 +316,7 @@ def test_member_that_lost_its_disk_rejoins_only_if_no_queue_is_known_to_be_at_ri
     assert "shut the node down" in unlisted.text
 
 
-def test_alarms_and_mixed_releases_are_warnings() -> None:
+def test_rabbitmq_alarms_and_mixed_versions_cause_only_a_warning() -> None:
     views = clustered(A, B)
     assert not planned(views).observation.member_table.note
     views[B] = replace(views[B], version="4.0.6", alarms=frozenset({"disk"}))
@@ -325,7 +325,7 @@ def test_alarms_and_mixed_releases_are_warnings() -> None:
     assert re.search("alarm for disk.*4.0.5, 4.0.6", result.observation.member_table.note)
 
 
-def test_change_fails_if_the_member_chosen_to_run_it_is_gone() -> None:
+def test_membership_change_fails_if_the_member_chosen_to_execute_it_has_left() -> None:
     changes = MembershipChanger(
         cast(BeamMembers, None), cast(ClusterQueries, None), grow=False, may_lose=lambda _queue: False
     )

@@ -126,7 +126,7 @@ def test_removal_is_repeated_if_one_node_still_lists_the_removed_member():
 
 
 @pytest.mark.parametrize("accepted", [[], ["*"]])
-def test_dead_primary_with_a_replica_is_kept_regardless_of_accept_loss(accepted):
+def test_dead_primary_that_has_a_replica_is_not_removed_even_if_data_loss_is_accepted(accepted):
     nodes = {**healthy(), 1: Fake(THIRDS[0], runs=False, flags="fail")}
     assert planned(nodes, range(2, 7), {"accept_loss": accepted}) == [("owns_slots", 1)]
 
@@ -145,7 +145,7 @@ def test_replica_of_a_lost_primary_is_promoted_only_if_it_has_the_data(info, exp
     assert planned(nodes, range(2, 7)) == expected
 
 
-def test_lost_primary_that_may_be_an_unreachable_listed_node_is_left_alone():
+def test_primary_without_an_address_is_kept_if_it_could_be_an_unreachable_discovered_node():
     nodes = {**healthy(), 1: Fake(THIRDS[0], runs=False, flags="noaddr")}
     assert planned(nodes, [2, 3, 4, 5, 6, 9], {"accept_loss": ["*"]}) == [("unidentified", 1), ("no_answer", 9)]
 
@@ -165,7 +165,7 @@ def test_nothing_changes_without_a_majority_of_primaries():
         ((0, 1), [("changing", 1)]),
     ],
 )
-def test_open_slots_count_as_an_interrupted_drain_only_if_they_are_the_highest_of_the_primary(slots, expected):
+def test_slot_migration_is_resumed_as_a_drain_only_if_it_moves_the_highest_slots_of_the_primary(slots, expected):
     nodes = healthy()
     nodes[1].own = " ".join(f"[{slot}->-{id_of(2)}]" for slot in slots)
     nodes[2].own = " ".join(f"[{slot}-<-{id_of(1)}]" for slot in slots)
@@ -177,7 +177,7 @@ def test_replica_is_not_removed_while_its_shard_has_no_running_primary():
     assert planned(nodes, [1, 2, 3, 5, 6]) == [("no_answer", 4)]
 
 
-def test_dead_replica_of_a_lost_primary_stays_until_the_slots_are_given_up():
+def test_dead_replica_of_a_lost_primary_is_kept_while_the_primary_still_owns_slots():
     nodes = {**healthy(), 1: Fake(THIRDS[0], runs=False, flags="noaddr"), 4: Fake(primary=1, runs=False, flags="fail")}
     assert planned(nodes, [2, 3, 5, 6]) == [("last_copy", 1), ("last_copy", 4)]
     assert planned(nodes, [2, 3, 5, 6], {"accept_loss": ["slots:0-5460"]}) == [("forget", 1), ("last_copy", 4)]
@@ -203,7 +203,7 @@ def test_partial_discovery_neither_removes_a_member_nor_moves_a_replica():
         ({"rebalance": True, "replicas": 0}, [("migrate_slots", 7), ("migrate_slots", 8)]),
     ],
 )
-def test_new_nodes_get_the_roles_that_the_options_ask_for(config, roles):
+def test_new_redis_nodes_become_replicas_or_primaries_as_configured(config, roles):
     assert planned({**healthy(), 7: empty(), 8: empty()}, range(1, 9), **config) == [("meet", 7), ("meet", 8), *roles]
 
 
@@ -290,7 +290,7 @@ def test_malformed_slots_are_an_error(end):
         (["10.0.0.1", "10.0.0.1:6379"], {}, r"config.nodes\[1\]"),
     ],
 )
-def test_error_names_the_invalid_option(nodes, config, option):
+def test_invalid_redis_cluster_option_is_named_in_the_error(nodes, config, option):
     with pytest.raises(OptionError, match=option):
         parse_topology(
             {"strategy": "static", "config": {"nodes": nodes}, "driver": "redis_cluster", "driver_config": config}

@@ -123,7 +123,7 @@ def test_node_may_join_only_if_it_belongs_to_no_other_cluster() -> None:
     assert seen.member_table.foreign_nodes.keys() == seen.unreachable.keys() == {"foreign"}
 
 
-def test_without_cluster_ids_disjoint_lists_are_different_clusters() -> None:
+def test_members_without_cluster_ids_are_in_different_clusters_if_their_member_lists_are_disjoint() -> None:
     one, other = MemberReport("1", FIVE[:2]), MemberReport("3", FIVE[2:4], proven=True)
     assert choose_trusted_report([one, other]) is None
     assert choose_trusted_report([MemberReport("1", (*FIVE[:2], FIVE[4])), other]).id == "1"
@@ -138,7 +138,7 @@ def test_without_cluster_ids_disjoint_lists_are_different_clusters() -> None:
         (["busy", "lost"], Unknown("lost"), 2),
     ],
 )
-def test_only_a_temporary_refusal_is_retried(errors: list[str], outcome: Outcome, calls: int) -> None:
+def test_only_temporarily_refused_member_changes_are_retried(errors: list[str], outcome: Outcome, calls: int) -> None:
     driver = Simulated(errors=errors)
     assert performed(driver) == outcome
     assert [(step.via, step.member) for step in driver.steps] == [(NODES[0], FIVE[4])] * calls
@@ -148,7 +148,7 @@ def test_change_fails_if_every_retry_is_refused() -> None:
     assert performed(Simulated(errors=["busy"] * 1000)) == Failed("busy")
 
 
-def test_removal_is_done_only_when_all_members_with_a_quorum_show_it() -> None:
+def test_removal_is_done_only_when_no_member_that_has_quorum_still_lists_the_node() -> None:
     assert performed(Simulated(stale="3")) == Unknown("some members still list the removed node")
     assert performed(Simulated(cut_off="3")) == Done()
 
@@ -162,7 +162,7 @@ def test_removal_is_done_only_when_all_members_with_a_quorum_show_it() -> None:
     ],
     ids=["observer is gone", "member is gone", "already added"],
 )
-def test_outdated_step_is_not_applied(action: Action, outcome: type) -> None:
+def test_planned_change_is_not_applied_if_the_member_list_has_made_it_obsolete(action: Action, outcome: type) -> None:
     driver = Simulated()
     assert isinstance(performed(driver, action), outcome)
     assert not driver.steps

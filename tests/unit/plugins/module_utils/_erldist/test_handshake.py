@@ -45,7 +45,7 @@ def acknowledgement(reply: bytes, cookie: str = COOKIE) -> bytes:
     return b"a" + digest(cookie, our_challenge)
 
 
-def test_peer_assigns_our_node_name_when_none_is_set() -> None:
+def test_handshake_lets_the_peer_assign_our_node_name_if_none_is_configured() -> None:
     handshake = new_handshake()
     first = handshake.start()
     tag, flags, creation, size = struct.unpack_from(">cQIH", first, 2)

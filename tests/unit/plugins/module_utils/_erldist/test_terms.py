@@ -169,7 +169,7 @@ def test_nesting_depth_is_limited_in_encoding_and_decoding() -> None:
             decode(b"\x83" + opening * 100_000 + b"\x6a" * 200_000)
 
 
-def test_chain_of_list_tails_is_limited() -> None:
+def test_erlang_list_with_too_many_nested_tails_is_rejected() -> None:
     with pytest.raises(TermError):
         decode(b"\x83" + b"\x6c\x00\x00\x00\x01\x6a" * 100_000 + b"\x6a")
 
@@ -209,7 +209,7 @@ def test_malformed_term_is_rejected_quickly(malformed: bytes) -> None:
     assert_cheap(decode_malformed, seconds=0.1)
 
 
-def test_the_number_of_terms_is_bounded() -> None:
+def test_decoder_rejects_input_with_too_many_erlang_terms() -> None:
     many = b"\x83\x6c" + struct.pack(">I", MAX_TERMS) + b"\x6a" * (MAX_TERMS + 1)
     assert len(decode(many)) == MAX_TERMS
     for beyond in (
@@ -221,7 +221,7 @@ def test_the_number_of_terms_is_bounded() -> None:
 
 
 @pytest.mark.parametrize("data", [b"", b"\x82\x6a", b"\x83\x6a\x6a", b"\x6a"])
-def test_data_must_be_one_complete_term_with_a_version_byte(data: bytes) -> None:
+def test_decoder_rejects_anything_but_one_complete_erlang_term_with_a_version_byte(data: bytes) -> None:
     with pytest.raises(TermError):
         decode(data)
 
@@ -302,7 +302,7 @@ def test_truncated_atom_is_an_error_even_if_it_was_decoded_before() -> None:
                 decode(whole[:size])
 
 
-def test_many_distinct_atoms_decode_correctly_twice() -> None:
+def test_ten_thousand_distinct_atoms_survive_repeated_round_trips() -> None:
     names = [Atom(f"app@{number}") for number in range(10_000)]
     assert decode(encode(names)) == names
     assert decode(encode(names)) == names

@@ -63,7 +63,7 @@ def test_certificate_without_names_matches_no_host() -> None:
 
 
 @given(st.lists(LABEL, min_size=1, max_size=5), st.lists(LABEL, min_size=1, max_size=5))
-def test_host_matches_only_its_own_name_or_a_first_label_wildcard(name: list[str], host: list[str]) -> None:
+def test_certificate_name_matches_a_host_exactly_or_by_leftmost_wildcard_only(name: list[str], host: list[str]) -> None:
     if ".".join(name).replace(".", "").isdigit() or ".".join(host).replace(".", "").isdigit():
         return
     assert matches_host([".".join(name)], ".".join(host)) == (name == host)

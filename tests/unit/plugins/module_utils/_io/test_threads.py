@@ -29,7 +29,7 @@ def test_function_that_finishes_in_time_is_not_aborted() -> None:
     assert not aborts
 
 
-def test_function_that_times_out_is_aborted() -> None:
+def test_timeout_calls_the_abort_callback_and_raises_timeout_error() -> None:
     aborted = threading.Event()
     ended = threading.Event()
 

@@ -62,7 +62,7 @@ def advice_for(path: Path) -> str | None:
     )
 
 
-def test_advice_for_401_works_without_cryptography(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_http_401_advice_works_without_cryptography_installed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     path = CertificateAuthority(tmp_path).issue("client")
     assert "'CN=client'" in str(advice_for(path))
     monkeypatch.setitem(sys.modules, "cryptography", None)
@@ -74,6 +74,6 @@ def test_advice_for_401_works_without_cryptography(tmp_path: Path, monkeypatch: 
     [b"", b"junk", b"-----BEGIN CERTIFICATE-----\n\xff\n-----END CERTIFICATE-----"]
     + [b"-----BEGIN CERTIFICATE-----\n" + text + b"\n-----END CERTIFICATE-----" for text in (b"!", b"MAA=", b"MP8=")],
 )
-def test_unreadable_certificate_gets_generic_advice(tmp_path: Path, content: bytes) -> None:
+def test_http_401_gets_generic_advice_if_the_client_certificate_is_unreadable(tmp_path: Path, content: bytes) -> None:
     (tmp_path / "crt").write_bytes(content)
     assert advice_for(tmp_path / "crt") == advice_for(tmp_path / "gone") == "the client certificate is not accepted"

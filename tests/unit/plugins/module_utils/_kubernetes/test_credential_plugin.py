@@ -62,7 +62,7 @@ def print_credential(**status: Any) -> str:
     return f"echo '{json.dumps({'apiVersion': VERSION, 'kind': 'ExecCredential', 'status': status})}'"
 
 
-def test_plugin_can_return_a_token_and_a_certificate(directory: Path) -> None:
+def test_credential_plugin_can_return_a_token_and_a_certificate(directory: Path) -> None:
     assert run_plugin(directory, print_credential(token="abc")) == {"token": "abc"}
     user = run_plugin(directory, print_credential(clientCertificateData="crt", clientKeyData="key", token="abc"))
     assert user.pop("token") == "abc"
@@ -72,7 +72,7 @@ def test_plugin_can_return_a_token_and_a_certificate(directory: Path) -> None:
     }
 
 
-def test_plugin_receives_arguments_environment_and_cluster_info(directory: Path) -> None:
+def test_credential_plugin_receives_arguments_environment_and_cluster_info(directory: Path) -> None:
     ca = directory / "ca.crt"
     ca.write_text("authority")
     extensions = [{"name": "client.authentication.k8s.io/exec", "extension": {"audience": "x"}}]
@@ -102,7 +102,7 @@ def test_plugin_receives_arguments_environment_and_cluster_info(directory: Path)
     assert "cluster" not in json.loads((directory / "received").read_text().splitlines()[0])["spec"]
 
 
-def test_missing_or_unexecutable_plugin_is_reported(directory: Path) -> None:
+def test_missing_or_unexecutable_credential_plugin_is_reported(directory: Path) -> None:
     path = f"{directory}:/usr/bin:/bin"
     assert failure_message(directory, "", command="no-such-plugin") == (
         f"'no-such-plugin' is not on the PATH ({path!r})"
@@ -196,12 +196,12 @@ def test_secrets_from_environment_arguments_and_stdout_are_masked(
         ),
     ],
 )
-def test_output_without_credentials_is_reported(directory: Path, script: str, problem: str) -> None:
+def test_credential_plugin_that_prints_no_credentials_is_reported(directory: Path, script: str, problem: str) -> None:
     assert failure_message(directory, script) == f"'plugin' {problem}"
     assert failure_message(directory, f"{script}; echo why >&2") == f"'plugin' {problem}: why"
 
 
-def test_interactive_plugin_is_not_run(directory: Path) -> None:
+def test_interactive_credential_plugin_is_not_run(directory: Path) -> None:
     error_text = failure_message(directory, "touch ran", interactiveMode="Always")
     assert "interactiveMode: Always" in error_text
     assert not (directory / "ran").exists()
@@ -267,7 +267,7 @@ def test_kuberc_decides_whether_a_plugin_runs(directory: Path, monkeypatch, kube
     assert run_plugin(directory, script) == {"token": "abc"}
 
 
-def test_kuberc_may_be_named_in_the_environment(directory: Path, monkeypatch) -> None:
+def test_kuberc_environment_variable_selects_the_kuberc_file(directory: Path, monkeypatch) -> None:
     monkeypatch.setenv("KUBERC", str(directory / "own"))
     assert "cannot be read" in failure_message(directory, print_credential(token="abc"))
     (directory / "own").write_text("credentialPluginPolicy: DenyAll")

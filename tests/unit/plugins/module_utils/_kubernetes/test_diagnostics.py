@@ -49,7 +49,7 @@ def test_anonymous_403_reports_missing_credentials() -> None:
     )
 
 
-def test_advice_for_403_on_a_path_names_the_path_in_the_host() -> None:
+def test_http_403_for_a_non_resource_url_points_to_the_path_in_config_host() -> None:
     """A 403 for a resource is an RBAC problem, whether or not the host has a path."""
     refused = body('forbidden: User "system:anonymous" cannot get path "/api/api/v1"')
     expected = http_error_advice(connection("https://127.0.0.1:6443/api"), 403, refused)
@@ -88,6 +88,6 @@ def test_other_http_statuses_get_no_generic_advice() -> None:
         assert http_error_advice(connection(), status, b"\xff{") is None
 
 
-def test_advice_for_404_mentions_the_path_of_the_host() -> None:
+def test_http_404_advice_points_to_the_url_path_in_config_host() -> None:
     assert "config.host needs a path" in not_found_advice(connection())
     assert "'/api', the path in config.host" in not_found_advice(connection("https://127.0.0.1/api"))

@@ -71,7 +71,7 @@ def option_error(*paths: Path | str, **more: Any) -> str:
 
 
 @pytest.mark.parametrize("must_exist", [False, True])
-def test_first_current_context_and_first_entry_of_each_name_win(first: Path, second: Path, must_exist: bool) -> None:
+def test_first_kubeconfig_wins_for_context_and_duplicate_names(first: Path, second: Path, must_exist: bool) -> None:
     found = chosen(first, second, must_exist=must_exist)
     assert (found.context, found.cluster, found.user) == ("a", cluster(1), {"token": "one"})
     found = chosen(first, second, context="b", must_exist=must_exist)
@@ -80,20 +80,20 @@ def test_first_current_context_and_first_entry_of_each_name_win(first: Path, sec
     assert (found.context, found.cluster, found.user) == ("b", cluster(3), {"token": "two", "as": "nobody"})
 
 
-def test_empty_current_context_is_skipped(first: Path, second: Path) -> None:
+def test_empty_current_context_falls_back_to_the_next_kubeconfig_file(first: Path, second: Path) -> None:
     write(first, first.read_text().replace("current-context: a", "current-context: ''"))
     assert chosen(first, second).context == "b"
 
 
 @pytest.mark.parametrize("nothing", ["", "# hi\n", "---\n", "{}"])
-def test_missing_and_empty_files_are_skipped(first: Path, tmp_path: Path, nothing: str) -> None:
+def test_missing_and_empty_kubeconfig_files_are_skipped(first: Path, tmp_path: Path, nothing: str) -> None:
     empty, gone = write(tmp_path / "empty", nothing), tmp_path / "gone"
     found = chosen(gone, empty, "", first, first)
     assert (found.context, found.source.paths) == ("a", (str(empty), str(first)))
     assert option_error(empty).endswith(f"{str(empty)!r} is not a kubeconfig: it is empty")
 
 
-def test_error_lists_all_paths_if_no_file_exists(tmp_path: Path) -> None:
+def test_error_lists_all_paths_if_no_kubeconfig_file_exists(tmp_path: Path) -> None:
     one, other = tmp_path / "one", tmp_path / "other"
     assert option_error(one, other).startswith("config.kubeconfig: ")
     assert option_error(one, other).endswith(f"KUBECONFIG variable exists: {str(one)!r}, {str(other)!r}")
@@ -107,18 +107,18 @@ def test_missing_kubeconfig_is_an_error_if_the_topology_names_it(first: Path, tm
     assert option_error(gone, must_exist=True) == error_text
 
 
-def test_invalid_or_unreadable_second_file_is_an_error(first: Path, tmp_path: Path) -> None:
+def test_invalid_or_unreadable_second_kubeconfig_file_is_an_error(first: Path, tmp_path: Path) -> None:
     bad = write(tmp_path / "bad", "users: 5")
     assert mentions(option_error(first, bad), f"config.kubeconfig: {str(bad)!r}", "'users'", "not a list")
     assert f"{str(tmp_path)!r} can't be read: Is a directory" in option_error(first, tmp_path)
 
 
-def test_existing_path_with_a_colon_is_not_split(first: Path, tmp_path: Path) -> None:
+def test_existing_kubeconfig_path_with_a_colon_is_not_split(first: Path, tmp_path: Path) -> None:
     odd = first.rename(tmp_path / "a:b.yml")
     assert chosen(odd, must_exist=True).context == "a"
 
 
-def test_paths_are_relative_to_the_file_that_holds_them(
+def test_paths_in_a_kubeconfig_are_relative_to_that_file(
     first: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     users = entries(

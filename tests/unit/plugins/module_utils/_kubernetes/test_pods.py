@@ -50,7 +50,7 @@ def test_pod_name_is_recovered_from_a_generated_node_name() -> None:
         ("hostname", "a.chat-0.chat.prod.svc.cluster.local"),
     ],
 )
-def test_name_that_does_not_fit_the_mode_gives_no_pod(mode: str, host: str) -> None:
+def test_no_pod_is_derived_from_a_node_name_that_does_not_fit_the_naming_mode(mode: str, host: str) -> None:
     assert pod_hints_from_node_name(host, mode, DOMAIN) is None
 
 

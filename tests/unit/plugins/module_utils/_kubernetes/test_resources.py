@@ -14,7 +14,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resou
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 
 
-def test_list_page_is_parsed_into_items_and_continue_token_or_rejected() -> None:
+def test_kubernetes_list_response_gives_items_and_continue_token_or_is_rejected_if_malformed() -> None:
     payload = {"kind": "PodList", "metadata": {"continue": "x"}, "items": [1]}
     assert parse_list_page(payload, RESOURCES["pods"]) == ([1], "x")
     assert parse_list_page({**payload, "metadata": {}}, RESOURCES["pods"]) == ([1], "")

@@ -44,7 +44,7 @@ class TestDecoder:
             ("BOOKMARK", "4"),
         ]
 
-    def test_incomplete_line_is_not_decoded_yet(self) -> None:
+    def test_watch_stream_line_is_not_decoded_until_it_is_complete(self) -> None:
         assert events(line("ADDED", "1") + line("ADDED", "2")[:-1]) == [WatchEvent("ADDED", "1", {})]
 
     @given(st.lists(st.integers(1, 60)))
@@ -56,7 +56,7 @@ class TestDecoder:
             data = data[size:]
         assert [event.version for event in events(*chunks, data)] == ["1", "2", "3", "4", "5"]
 
-    def test_error_event_carries_its_status_code(self) -> None:
+    def test_watch_error_event_carries_its_http_status_code(self) -> None:
         status = {"kind": "Status", "code": 410, "message": "too old resource version"}
         [event] = events(json.dumps({"type": "ERROR", "object": status}).encode() + b"\n")
         assert (event.type, event.version, event.http_status_code) == ("ERROR", "", 410)
@@ -64,11 +64,11 @@ class TestDecoder:
         assert event.http_status_code is None
 
     @pytest.mark.parametrize("chunks", [[b" " * 101], [b"x" * 50] * 3, [b" " * 100, b" \n"], [b"\n" + b"x" * 101]])
-    def test_line_longer_than_the_limit_is_rejected(self, chunks: list[bytes]) -> None:
+    def test_watch_stream_line_over_the_size_limit_is_rejected(self, chunks: list[bytes]) -> None:
         with pytest.raises(InvalidStreamError, match="longer than 0 MiB"):
             events(*chunks, limit=100)
 
-    def test_size_limit_applies_per_line_not_per_chunk(self) -> None:
+    def test_watch_stream_size_limit_applies_per_line_not_per_chunk(self) -> None:
         assert len(events(line("ADDED") * 1000, limit=100)) == 1000
 
     def test_events_before_an_invalid_line_are_delivered(self) -> None:
@@ -102,13 +102,13 @@ class TestDecoder:
             b'{"type": "ERROR", "object": "gone"}\n',
         ],
     )
-    def test_invalid_event_is_rejected(self, data: bytes) -> None:
+    def test_invalid_kubernetes_watch_event_is_rejected(self, data: bytes) -> None:
         with pytest.raises(InvalidStreamError):
             events(data)
 
 
 class TestBackoff:
-    def test_delay_doubles_up_to_the_maximum(self) -> None:
+    def test_retry_delay_doubles_up_to_the_maximum(self) -> None:
         backoff = Backoff(lambda: 0.0)
         assert [backoff.next_delay() for _try in range(8)] == [1, 2, 4, 8, 16, 30, 30, 30]
         backoff.reset()
@@ -150,7 +150,7 @@ class TestWatchErrorReporter:
         reporter.report_error("a", ApiError("is away"))
         assert lines == ["is away; trying again", "a: works again", "is away; trying again"]
 
-    def test_different_errors_are_each_reported(self) -> None:
+    def test_each_distinct_watch_error_is_reported(self) -> None:
         lines: list[str] = []
         reporter = WatchErrorReporter(lines.append)
         for error in (ApiError("is away"), ApiError("forbids it", 403), ApiError("forbids it", 403), ApiError("away")):
@@ -161,7 +161,7 @@ class TestWatchErrorReporter:
         assert lines[-1] == "a: works again"
 
     @pytest.mark.parametrize("status", [None, 401, 429, 500, 503])
-    def test_server_wide_error_is_reported_once_and_ends_with_the_last_watch(self, status: int | None) -> None:
+    def test_api_server_error_is_reported_once_and_clears_when_all_watches_recover(self, status: int | None) -> None:
         lines: list[str] = []
         reporter = WatchErrorReporter(lines.append)
         for what in ("a", "b"):

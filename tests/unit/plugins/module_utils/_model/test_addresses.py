@@ -30,7 +30,7 @@ from hypothesis import strategies as st
         ("64:ff9b::10.0.0.1", "64:ff9b::a00:1"),
     ],
 )
-def test_address_is_normalised(text: str, expected: str) -> None:
+def test_ip_address_is_converted_to_canonical_form(text: str, expected: str) -> None:
     assert canonical_ip(text) == expected
 
 
@@ -39,7 +39,7 @@ def test_address_is_normalised(text: str, expected: str) -> None:
     ["", "app", "ab", "10.0.0", "10.0.0.256", "10.0.0.01", "::ffff:10.0.0.01", "10.0.0.1.1", "10.0.0.1\n", "fd00::7%1"]
     + ["fd00:::7", "1:2:3:4:5:6:7:8:9", "a::b::c", "\u0661.0.0.1", "x" * 100_000, "a:" * 50_000, None, 7, b"10.0.0.1"],
 )
-def test_non_address_has_no_canonical_form(text: object) -> None:
+def test_text_that_is_not_an_ip_address_has_no_canonical_form(text: object) -> None:
     assert canonical_ip(text) is None
 
 

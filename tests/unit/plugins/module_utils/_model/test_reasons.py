@@ -35,7 +35,7 @@ def test_reason_and_verdict_enums_print_as_their_values() -> None:
         assert types_in(printed) == {str}
 
 
-def test_filter_returns_plain_strings() -> None:
+def test_membership_plan_filter_returns_plain_strings_instead_of_enums() -> None:
     names = ["app@a", "app@b", "app@old", "other@c"]
     views = {name: [peer for peer in names if peer != name] for name in names}
     listing = {"status": "complete", "nodes": [{"name": name} for name in ("app@a", "app@b", "app@new")]}
@@ -45,7 +45,7 @@ def test_filter_returns_plain_strings() -> None:
 
 
 @pytest.mark.parametrize("max_prune", ["0", "1"])
-def test_results_events_and_stored_verdict_are_plain_strings(max_prune: str) -> None:
+def test_results_events_and_stored_verdict_contain_plain_strings_instead_of_enums(max_prune: str) -> None:
     discovery, observation = discovered(1, 2, 4), mesh((1, 2, 3), (4,))
     planned = plan(discovery, observation, replace(AT_ONCE, max_prune=max_prune), EXCLUSIVE)
     record = RunRecord("chat", True, earlier=PreviousRunEndState(verdict="whole"))

@@ -31,7 +31,7 @@ NAMES = st.text("abc_", max_size=6)
         ("timeott", "timeout", 1),
     ],
 )
-def test_edit_distance_is_symmetric_and_as_expected(one: str, other: str, expected: int) -> None:
+def test_edit_distance_counts_each_typo_once_in_either_direction(one: str, other: str, expected: int) -> None:
     assert {edit_distance(*pair) for pair in _both_ways(one, other)} == {expected}
 
 
@@ -45,7 +45,7 @@ def test_edit_distance_is_zero_only_for_equal_names(one: str, other: str) -> Non
     assert abs(len(one) - len(other)) <= edit_distance(one, other) <= max(len(one), len(other))
 
 
-def test_nearest_returns_the_closest_name_or_none() -> None:
+def test_typo_suggestion_is_the_closest_known_name_or_none() -> None:
     known = ("prune", "prune_live", "protect")
     assert closest_name("prun", known) == "prune"
     assert closest_name("Prune_Life", known) == "prune_live"
@@ -54,7 +54,7 @@ def test_nearest_returns_the_closest_name_or_none() -> None:
     assert closest_name("prone_life", known, most=1) is None
 
 
-def test_short_name_matches_a_word_of_a_longer_name_but_not_a_distant_short_name() -> None:
+def test_suggestion_for_a_short_name_must_contain_it_or_be_spelt_almost_the_same() -> None:
     assert closest_name("port", ("client_port", "lost")) == "client_port"
     assert closest_name("port", ("lost",)) is None
     assert closest_name("lots", ("client_port", "lost")) == "lost"

@@ -68,7 +68,7 @@ def test_member_is_pruned_after_being_absent_for_the_whole_period() -> None:
     assert reason_for(5, discovered(1, 2, 3, 4), after(*polls), 300) == "not_desired"
 
 
-def test_absence_starts_at_first_omission_and_resets_when_listed_again() -> None:
+def test_absence_timer_starts_when_discovery_omits_a_member_and_resets_when_it_is_listed_again() -> None:
     listed = after(*[(second, 1, 2, 3, 4, 5) for second in range(0, 600, 30)], (600, 1, 2, 3, 4))
     assert listed.build_absence_evidence(600).seconds_absent(name(5)) == 0
     back = after((0, 1, 2, 3, 4), (90, 1, 2, 3, 4), (180, 1, 2, 3, 4, 5), (200, 1, 2, 3, 4), (260, 1, 2, 3, 4))
@@ -76,21 +76,21 @@ def test_absence_starts_at_first_omission_and_resets_when_listed_again() -> None
 
 
 @pytest.mark.parametrize(("gap", "fewest"), [(100, 4), (3600, 4), (50, 7)])
-def test_gap_between_polls_counts_at_most_a_third_of_the_period(gap, fewest) -> None:
+def test_gap_between_polls_adds_at_most_a_third_of_absent_for_to_the_absence_timer(gap, fewest) -> None:
     for number in range(1, fewest + 1):
         absences = after(*[(index * gap, 1, 2, 3, 4) for index in range(number)])
         is_prunable = reason_for(5, discovered(1, 2, 3, 4), absences, number * gap) == "not_desired"
         assert is_prunable == (number == fewest)
 
 
-def test_failed_or_partial_discovery_neither_counts_nor_resets_absence() -> None:
+def test_failed_or_partial_discovery_neither_advances_nor_resets_the_absence_timer() -> None:
     absences = after((0, 1, 2, 3, 4), (60, 1, 2, 3, 4))
     absences.record_poll(Discovery.failed(["SERVFAIL"]), 70)
     absences.record_poll(Discovery.partial(discovered(1, 2, 3, 4, 5).nodes, ["half"]), 80)
     assert absences.build_absence_evidence(80).seconds_absent(name(5)) == 60
 
 
-def test_absence_starts_at_first_poll_after_node_became_a_member() -> None:
+def test_absence_timer_starts_at_the_first_poll_after_the_node_became_a_member() -> None:
     absences, four, five = Poller().absences, discovered(1, 2, 3, 4), names(1, 2, 3, 4, 5)
     for now in (0, 100, 200):
         absences.record_poll(four, now)
@@ -135,7 +135,7 @@ def test_cached_dns_answer_can_reset_an_absence_timer_but_cannot_start_one() -> 
     assert poller.absences.build_absence_evidence(661).seconds_absent(name(5)) == 61
 
 
-def test_dns_default_prunes_dead_member_at_once_but_waits_for_live_member() -> None:
+def test_dns_strategy_by_default_prunes_a_dead_member_at_once_but_delays_pruning_a_live_member() -> None:
     policy = parse_topology({"strategy": "dns", "config": {"query": "app.example.test", "node_basename": "app"}}).policy
     policy = dataclasses.replace(policy, confirmations=1)
     views = {
@@ -172,7 +172,7 @@ def test_members_waiting_for_absence_count_towards_max_prune() -> None:
     assert reason_for(5, discovered(1, 2, 3), absences, 330, policy=policy) == "max_prune"
 
 
-def test_running_members_that_are_alternately_unlisted_block_pruning_for_a_day() -> None:
+def test_pruning_is_blocked_for_a_day_if_successive_discoveries_omit_different_running_members() -> None:
     polls = ((0, 1, 2, 3, 4, 5), (5, 1, 2, 3, 4), (10, 1, 2, 3, 5), (15, 1, 2, 3, 4, 5))
     absences = after(*polls)
     assert reason_for(5, discovered(1, 2, 3, 4), absences, 20) == "samples"
@@ -215,7 +215,7 @@ def test_absent_for_zero_disables_the_detection_of_partial_dns_answers() -> None
     assert reason_for(5, discovered(1, 2, 3, 4), absences, 20, policy=AT_ONCE) == "not_desired"
 
 
-def test_answers_count_as_random_subsets_only_if_each_omits_a_node_that_the_other_lists() -> None:
+def test_two_dns_answers_count_as_partial_only_if_each_lacks_a_node_that_the_other_has() -> None:
     assert merge_partial_discoveries([discovered(1, 2), discovered(1, 2, 3)]) is None
     assert merge_partial_discoveries([discovered(1, 2, 3), discovered(1, 2)]) is None
     union = merge_partial_discoveries([discovered(1, 2, 3), discovered(1, 2, 3, 4), discovered(1, 2, 4)])
@@ -292,13 +292,13 @@ def test_member_that_is_unlisted_but_known_to_be_running_is_not_pruned() -> None
     ("observation", "allow_empty", "converged"),
     [(FIVE, False, False), (mesh(), False, False), (mesh(), True, True), (FIVE, True, False)],
 )
-def test_empty_discovery_converges_only_with_allow_empty_and_no_members(observation, allow_empty, converged) -> None:
+def test_empty_discovery_is_converged_only_with_allow_empty_and_no_members(observation, allow_empty, converged) -> None:
     found = plan(discovered(), observation, dataclasses.replace(AT_ONCE, allow_empty=allow_empty), EXCLUSIVE)
     assert found.converged == converged
     assert bool(found.blockers) != converged
 
 
-def test_allow_empty_is_not_advised_if_the_empty_discovery_is_partial() -> None:
+def test_allow_empty_option_is_not_suggested_if_a_discovery_is_empty_because_of_errors() -> None:
     (complete,) = plan(discovered(), FIVE, AT_ONCE, EXCLUSIVE).blockers
     partial = plan(Discovery.partial([], ["a host has no address"]), FIVE, AT_ONCE, EXCLUSIVE).blockers
     assert "allow_empty" in complete

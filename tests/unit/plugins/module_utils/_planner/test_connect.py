@@ -29,14 +29,14 @@ def without_link(observation, one, other):
     return Observation(views)
 
 
-def test_each_island_is_joined_to_the_largest_by_one_connect() -> None:
+def test_each_disconnected_group_is_joined_to_the_largest_group_with_one_connect_call() -> None:
     found = plan(discovered(1, 2, 3, 4, 5, 6), mesh((1,), (2, 3), (4, 5, 6)), AT_ONCE, EXCLUSIVE)
     assert edges(found) == [(name(4), name(2)), (name(4), name(1))]
     assert found.islands == ((name(4), name(5), name(6)), (name(2), name(3)), (name(1),))
 
 
 @pytest.mark.parametrize("count", [7, 10])
-def test_pairwise_plan_links_every_pair_once_and_spreads_the_calls(count) -> None:
+def test_pairwise_plan_connects_each_pair_once_and_spreads_the_calls_evenly_over_the_nodes(count) -> None:
     found = plan(discovered(*range(count)), mesh(*((n,) for n in range(count))), AT_ONCE, PAIRWISE)
     pairs = count * (count - 1) // 2
     assert len({frozenset(edge) for edge in edges(found)}) == len(found.connects) == pairs
@@ -50,7 +50,7 @@ def test_one_sided_link_is_repaired_from_the_node_that_lacks_it() -> None:
     assert edges(plan(discovered(1, 2), Observation(views), AT_ONCE, PAIRWISE)) == [(name(2), name(1))]
 
 
-def test_exclusive_mesh_repairs_a_missing_link_by_rejoin() -> None:
+def test_missing_link_is_repaired_by_leave_and_rejoin_if_the_mesh_forbids_partial_connectivity() -> None:
     found = plan(discovered(1, 2, 3, 4, 5), without_link(mesh((1, 2, 3, 4, 5)), 4, 5), AT_ONCE, EXCLUSIVE)
     assert [(action.node, action.rejoin) for action in found.connects] == [(name(5), True)]
     assert edges(plan(discovered(1, 2, 3, 4, 5), without_link(mesh((1, 2, 3, 4, 5)), 4, 5), AT_ONCE, TRANSITIVE)) == [
@@ -58,7 +58,7 @@ def test_exclusive_mesh_repairs_a_missing_link_by_rejoin() -> None:
     ]
 
 
-def test_fully_linked_but_unsynchronised_node_rejoins() -> None:
+def test_fully_connected_but_unsynchronised_node_is_made_to_leave_and_rejoin() -> None:
     observation = mesh((1, 2, 3, 4), synced=True)
     views = dict(observation.views)
     views[name(3)] = dataclasses.replace(views[name(3)], synced=frozenset())
@@ -86,7 +86,7 @@ def test_no_node_rejoins_while_a_member_is_busy(rules) -> None:
     assert f"`global` on {name(2)} is busy" in found.refusals[0].detail
 
 
-def test_majority_of_an_island_is_never_made_to_rejoin() -> None:
+def test_leave_and_rejoin_is_refused_if_it_would_affect_a_majority_of_the_connected_nodes() -> None:
     views = {name(n): View(name(n), names(1, 2, 3, 4, 5) - {name(n)}, frozenset()) for n in range(1, 6)}
     found = plan(discovered(1, 2, 3, 4, 5), Observation(views), AT_ONCE, EXCLUSIVE)
     assert not found.connects
@@ -115,7 +115,7 @@ def test_node_unreachable_from_the_controller_is_connected_through_members() -> 
     assert edges(plan(discovered(1, 2, 3), refused, AT_ONCE, PAIRWISE)) == [(name(1), name(3)), (name(2), name(3))]
 
 
-def test_connect_of_an_unresponsive_node_is_refused() -> None:
+def test_planner_refuses_to_connect_an_unresponsive_node() -> None:
     frozen = Observation(mesh((1, 2)).views, {name(3): Unreachable("it said nothing", silent=True)})
     for rules in (EXCLUSIVE, TRANSITIVE, PAIRWISE):
         found = plan(discovered(1, 2, 3), frozen, AT_ONCE, rules)
@@ -132,7 +132,7 @@ def test_link_to_an_unresponsive_node_counts_if_the_other_end_lists_it() -> None
         assert plan(discovered(1, 2, 3), silent, AT_ONCE, rules).converged
 
 
-def test_partly_linked_unreachable_node_cannot_rejoin_an_exclusive_mesh() -> None:
+def test_planner_refuses_leave_and_rejoin_for_a_partly_connected_node_that_is_unreachable() -> None:
     views = {name(1): View(name(1), names(2, 3)), name(2): View(name(2), names(1))}
     observation = Observation(views, {name(3): Unreachable("no route")})
     found = plan(discovered(1, 2, 3), observation, AT_ONCE, EXCLUSIVE)

@@ -38,7 +38,7 @@ def test_member_reported_down_by_all_is_pruned_without_prune_live(rules) -> None
     assert verdicts(found, "prune") == {(name(n), name(4), "not_desired") for n in (1, 2, 3)}
 
 
-def test_member_is_kept_while_one_peer_reports_it_alive() -> None:
+def test_member_is_not_pruned_as_dead_while_any_peer_reports_it_alive() -> None:
     found = plan(discovered(1, 2, 3), observed(n1=(4,), n2=(4,)), AT_ONCE, GOSSIP)
     assert verdicts(found, "refuse") == {(None, name(4), "prune_live")}
 
@@ -56,7 +56,7 @@ def test_desired_member_that_is_down_is_reconnected_and_not_pruned() -> None:
     assert found.actions[0].detail == "app@10.0.0.1 reports it unreachable"
 
 
-def test_halves_that_report_each_other_unreachable_are_two_islands() -> None:
+def test_cluster_halves_that_report_each_other_as_down_count_as_disconnected_groups() -> None:
     views = {name(n): View(name(n), names(1, 2, 3, 4) - {name(n)}, down=names(3, 4)) for n in (1, 2)}
     views.update({name(n): View(name(n), names(1, 2, 3, 4) - {name(n)}, down=names(1, 2)) for n in (3, 4)})
     found = plan(discovered(1, 2, 3, 4), Observation(views), AT_ONCE, GOSSIP)
@@ -70,7 +70,7 @@ def test_halves_that_report_each_other_unreachable_are_two_islands() -> None:
     assert len(pairwise.connects) == 4
 
 
-def test_prediction_keeps_down_members_and_drops_pruned_members() -> None:
+def test_predicted_cluster_state_keeps_down_members_and_drops_pruned_members() -> None:
     doubtful = plan(discovered(1, 2, 3), observed(n1=(4,)), AT_ONCE, IRREVERSIBLE)
     kept = IRREVERSIBLE.predict_observation(doubtful, observed(n1=(4,)))
     assert kept.views[name(1)].down == names(4)

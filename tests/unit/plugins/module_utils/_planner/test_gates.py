@@ -31,19 +31,19 @@ def planned(gates: ChangeBlockers) -> Plan:
         (ChangeBlockers(paused="upgrade", pending_change="a removal", recent_connects={name(6): 2}), "paused"),
     ],
 )
-def test_pause_or_pending_change_refuses_every_change(gates, reason):
+def test_no_change_is_allowed_while_paused_or_while_an_earlier_change_is_pending(gates, reason):
     assert refused(planned(gates)) == [("prune", name(5), reason), ("connect", name(6), reason)]
     assert not planned(gates).stages
 
 
-def test_node_is_connected_twice_but_not_a_third_time():
+def test_connect_is_refused_for_a_node_that_was_recently_connected_twice():
     assert planned(ChangeBlockers(recent_connects={name(6): 1})) == planned(ChangeBlockers())
     third = planned(ChangeBlockers(recent_connects={name(6): 2}))
     assert refused(third) == [("connect", name(6), "unsteady")]
     assert third.prunes
 
 
-def test_node_is_made_to_rejoin_only_once():
+def test_leave_and_rejoin_is_refused_for_a_node_that_was_recently_connected():
     inputs = (discovered(1, 2, 3, 4, 5), without_link(mesh((1, 2, 3, 4, 5)), 4, 5), AT_ONCE, EXCLUSIVE)
     (rejoin,) = plan(*inputs).connects
     assert refused(plan(*inputs, gates=ChangeBlockers(recent_connects={rejoin.node: 1}))) == [

@@ -136,7 +136,7 @@ def test_member_reported_dead_during_a_partition_is_not_pruned() -> None:
         pytest.param((View(name(2), names(1)), View(name(3), names(1, 2))), id="one side has removed a member"),
     ],
 )
-def test_members_that_do_not_agree_are_partitioned(views) -> None:
+def test_members_that_disagree_about_the_cluster_are_reported_as_partitioned(views) -> None:
     found = planned(discovered(1, 2, 3), with_views(mesh(), *views))
     assert edges(found) == []
     assert {name(2), name(3)} <= refused(found).keys()
@@ -151,7 +151,7 @@ def test_stopping_member_or_lost_member_list_is_not_a_partition() -> None:
     assert edges(planned(discovered(1, 2, 3), with_views(observed, View(name(3), frozenset())))) == [(name(1), name(3))]
 
 
-def test_prune_advises_deleting_the_database_if_the_node_could_return() -> None:
+def test_prune_advises_deleting_the_nodes_database_if_the_node_could_rejoin_by_itself() -> None:
     comes_back = dataclasses.replace(JOINS_ALONE, comes_back=True)
     for rules, has_advice in ((JOINS_ALONE, False), (comes_back, True)):
         (prune,) = plan(discovered(1, 2), seen_down(mesh((1, 2, 3)), 3), AT_ONCE, rules).prunes
@@ -164,14 +164,14 @@ def test_no_join_is_planned_while_only_one_of_two_nodes_lists_the_other() -> Non
     assert (edges(found), refused(found)) == ([], {name(2): "unsteady"})
 
 
-def test_member_that_lost_its_list_and_data_joins_again() -> None:
+def test_member_that_lost_its_member_list_and_its_data_is_joined_again() -> None:
     observation = with_views(seen_down(mesh((1, 2, 3)), 3), View(name(3), frozenset()))
     assert edges(planned(discovered(1, 2, 3), observation)) == [(name(1), name(3))]
     of_two = with_views(seen_down(mesh((1, 2)), 2), View(name(2), frozenset()))
     assert edges(planned(discovered(1, 2), of_two)) == [(name(1), name(2))]
 
 
-def test_member_that_lost_its_list_but_kept_its_data_does_not_join() -> None:
+def test_member_that_lost_its_member_list_but_kept_its_data_is_not_joined_again() -> None:
     observation = with_views(seen_down(mesh((1, 2, 3)), 3), View(name(3), frozenset(), holds=DATA))
     found = planned(discovered(1, 2, 3), observation)
     assert (edges(found), refused(found)) == ([], {name(3): "data"})
@@ -183,7 +183,7 @@ def test_dead_desired_member_needs_no_action() -> None:
     assert found.converged
 
 
-def test_unreachable_node_that_is_not_a_member_is_refused() -> None:
+def test_join_is_refused_for_an_unreachable_node() -> None:
     found = planned(discovered(1, 2, 3), without(mesh((1, 2), (3,)), 3))
     assert (edges(found), refused(found)) == ([], {name(3): "no_answer"})
     all_down = planned(discovered(1, 2), without(mesh((1,), (2,)), 1, 2))
@@ -197,7 +197,7 @@ def test_new_cluster_is_not_formed_while_a_node_is_unreachable() -> None:
     assert edges(planned(leaving, without(mesh((1,), (2,), (3,)), 3))) == [(name(1), name(2))]
 
 
-def test_no_node_joins_a_minority_whose_majority_is_unreachable() -> None:
+def test_no_node_joins_a_cluster_while_most_of_its_members_are_down() -> None:
     observation = seen_down(mesh((1, 2, 3), (4,)), 2, 3)
     found = planned(discovered(1, 2, 3, 4), observation)
     assert (edges(found), refused(found)) == ([], {name(4): "split"})

@@ -160,7 +160,7 @@ EVENTS = st.lists(
 @example(5, {"kv1", "kv4"}, set(), [("stop", "kv4"), ("run", "kv1")], LIVE)
 @example(5, {"kv1"}, set(), [("stop", "kv4"), ("stop", "kv5"), ("run", "kv1")], LIVE)
 @settings(max_examples=4 * settings().max_examples)
-def test_runs_keep_the_quorum_and_converge(
+def test_reconciliation_keeps_quorum_and_converges_under_random_member_stops_and_starts(
     size: int, gone: set[str], new: set[str], events: list[tuple[str, str]], policy: Policy
 ) -> None:
     cluster = Cluster()
@@ -192,7 +192,7 @@ def test_runs_keep_the_quorum_and_converge(
         assert planned(cluster, desired, policy)[0].converged
 
 
-def test_source_that_lists_a_minority_of_voters_removes_no_running_member() -> None:
+def test_no_running_member_is_removed_if_discovery_lists_only_a_minority_of_voters() -> None:
     cluster = Cluster()
     for name in NAMES[:5]:
         cluster.add(name)
@@ -200,7 +200,7 @@ def test_source_that_lists_a_minority_of_voters_removes_no_running_member() -> N
     assert {action.reason for action in found.refusals} == {"too_few_desired"}
 
 
-def test_dead_member_is_removed_although_most_listed_nodes_are_new() -> None:
+def test_dead_member_is_removed_even_if_most_discovered_nodes_are_not_yet_members() -> None:
     cluster = Cluster()
     for name in NAMES[:3]:
         cluster.add(name)
@@ -220,7 +220,7 @@ def test_no_member_is_removed_without_a_state_directory() -> None:
     assert [(action.node, action.reason) for action in found.refusals] == [("kv3", "no_memory")]
 
 
-def test_absence_is_counted_by_the_name_that_the_source_used() -> None:
+def test_absence_timer_of_a_member_uses_its_discovered_name_and_not_its_member_name() -> None:
     cluster = Cluster()
     for name in NAMES[:3]:
         cluster.add(name)
@@ -291,7 +291,7 @@ def test_learner_outside_the_scope_still_blocks_an_addition() -> None:
     assert [(action.node, action.reason) for action in found.refusals] == [("kv5", "changing")]
 
 
-def test_source_that_lists_a_minority_removes_a_dead_member_only_if_it_lists_replacements() -> None:
+def test_discovery_that_omits_most_voters_must_list_replacements_before_a_dead_member_is_removed() -> None:
     assert not planned(_cluster(3, dead="kv3"), ["kv1"], LIVE)[0].prunes
     found, _rules = planned(_cluster(3, dead="kv3"), ["kv1", "kv4", "kv5"], LIVE)
     assert [action.node for action in found.prunes] == ["kv3"]

@@ -48,7 +48,7 @@ def refused(planned):
 @pytest.mark.parametrize("table", [RABBIT, SHARED])
 @pytest.mark.parametrize("rules", ALL_RULES)
 @pytest.mark.parametrize("owner", [1, 3], ids=["desired member", "undesired member"])
-def test_no_member_is_disconnected_if_any_member_has_a_table(table, rules, owner) -> None:
+def test_no_member_is_disconnected_if_any_member_runs_rabbitmq_or_mnesia(table, rules, owner) -> None:
     """One member's report applies to the whole mesh, even with ``policy.fence``."""
     observation = with_tables(mesh((1, 2, 3), synced=True), {owner: table})
     for policy in (AT_ONCE, replace(AT_ONCE, fence=True)):
@@ -58,7 +58,7 @@ def test_no_member_is_disconnected_if_any_member_has_a_table(table, rules, owner
         assert not planned.converged
 
 
-def test_unresponsive_undesired_member_is_not_disconnected_if_there_is_a_table() -> None:
+def test_unresponsive_undesired_member_is_not_disconnected_from_a_rabbitmq_cluster() -> None:
     observation = with_tables(mesh((1, 2, 3)), {1: RABBIT})
     views = {key: view for key, view in observation.views.items() if key != name(3)}
     silent = Observation(views, {name(3): Unreachable("said nothing", silent=True)})
@@ -77,7 +77,7 @@ def test_rabbitmq_nodes_are_not_connected_with_plain_erlang_links(rules) -> None
     assert len(planned.islands) == 3
 
 
-def test_mnesia_allows_connects_but_not_rejoins() -> None:
+def test_nodes_that_share_mnesia_may_be_connected_but_not_made_to_leave_and_rejoin() -> None:
     apart = with_tables(mesh((1, 2), (3,), synced=True), {1: SHARED})
     planned = plan(discovered(1, 2, 3), apart, AT_ONCE, EXCLUSIVE)
     assert [(action.observer, action.node, action.rejoin) for action in planned.connects] == [(name(1), name(3), False)]
@@ -94,7 +94,7 @@ def test_mnesia_allows_connects_but_not_rejoins() -> None:
 
 
 @pytest.mark.parametrize("table", [RABBIT, SHARED])
-def test_full_mesh_is_not_converged_if_its_nodes_keep_their_own_member_table(table) -> None:
+def test_fully_connected_nodes_are_not_converged_if_rabbitmq_or_mnesia_manages_their_membership(table) -> None:
     planned = plan(discovered(1, 2), with_tables(mesh((1, 2)), {2: table}), AT_ONCE, TRANSITIVE)
     assert not planned.actions
     assert not planned.converged
@@ -105,7 +105,7 @@ def test_full_mesh_is_not_converged_if_its_nodes_keep_their_own_member_table(tab
 
 
 @pytest.mark.parametrize("option", ["connect", "disconnect", "list_nodes"])
-def test_custom_function_lifts_the_member_table_refusal_only_for_its_own_operation(option) -> None:
+def test_custom_function_permits_only_its_own_operation_on_rabbitmq_nodes(option) -> None:
     rules = replace(TRANSITIVE, by_link=TRANSITIVE.by_link - {option})
     apart = with_tables(mesh((1, 9), (2,)), {1: RABBIT, 2: RABBIT})
     planned = plan(discovered(1, 2), apart, AT_ONCE, rules)
@@ -139,7 +139,7 @@ def test_partitions_are_reported_for_each_member() -> None:
     ]
 
 
-def test_mesh_without_a_member_table_is_pruned_normally() -> None:
+def test_mesh_without_rabbitmq_or_mnesia_is_pruned_normally() -> None:
     planned = plan(discovered(1, 2), mesh((1, 2, 9), synced=True), AT_ONCE, EXCLUSIVE)
     assert planned.prunes
     assert not planned.blockers

@@ -120,7 +120,7 @@ FOUR_KINDS = st.sampled_from([EXCLUSIVE, TRANSITIVE, PAIRWISE, JOINS_ALONE])
 
 
 @given(scenarios(FOUR_KINDS) | arbitrary_scenarios(FOUR_KINDS))
-def test_successful_plan_leaves_nothing_to_do(scenario) -> None:
+def test_planning_again_after_a_successful_plan_gives_no_actions(scenario) -> None:
     discovery, observation, policy, rules = scenario[:4]
     policy = dataclasses.replace(policy, confirmations=1)
     # A plan cannot connect unreachable nodes or repair a mostly unsynchronised mesh, so those cases are excluded.
@@ -139,7 +139,7 @@ def test_successful_plan_leaves_nothing_to_do(scenario) -> None:
 @given(
     scenarios(st.sampled_from([EXCLUSIVE, TRANSITIVE])) | arbitrary_scenarios(st.sampled_from([EXCLUSIVE, TRANSITIVE]))
 )
-def test_transitive_plan_connects_every_responding_wanted_node(scenario) -> None:
+def test_plan_for_a_transitive_mesh_connects_all_responding_desired_nodes(scenario) -> None:
     discovery, observation, policy, rules = scenario[:4]
     found = plan(discovery, observation, policy, rules)
     after = rules.predict_observation(found, observation)
@@ -193,7 +193,7 @@ def test_no_joins_or_prunes_while_members_disagree(scenario) -> None:
 
 
 @given(scenarios(st.sampled_from(SHARED_LIST_RULES)) | arbitrary_scenarios(st.sampled_from(SHARED_LIST_RULES)))
-def test_prune_that_propagates_is_sent_once_per_island(scenario) -> None:
+def test_prune_that_propagates_is_sent_to_only_one_member_of_each_connected_group(scenario) -> None:
     parts = find_connected_groups(scenario.observation.views, scenario.observation.members)
     calls = [(action.node, part) for action in scenario.plan().prunes for part in parts if action.observer in part]
     assert len(calls) == len(set(calls))

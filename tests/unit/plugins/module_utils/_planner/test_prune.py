@@ -41,7 +41,7 @@ def test_nothing_is_planned_from_a_failed_discovery() -> None:
         plan(Discovery.failed(["NXDOMAIN"]), FIVE, AT_ONCE, EXCLUSIVE)
 
 
-def test_scope_derived_from_nodes_excludes_other_applications() -> None:
+def test_prune_scope_derived_from_discovered_nodes_excludes_other_applications() -> None:
     """The nodes api and worker form one mesh, to which an operator's remote shell is also connected."""
     members = ["api@10.0.0.1", "api@10.0.0.2", "worker@10.0.0.3", "worker@10.0.0.4", "shell@10.0.0.5"]
     seen = Observation({one: View(one, frozenset(members) - {one}) for one in members})
@@ -54,7 +54,7 @@ def test_scope_derived_from_nodes_excludes_other_applications() -> None:
     assert set(empty.values()) == {"no_scope"}
 
 
-def test_a_partial_discovery_connects_and_never_prunes() -> None:
+def test_partial_discovery_allows_connects_but_no_prunes() -> None:
     partial = Discovery.partial([Node(name(n)) for n in (1, 2, 6)], ["half of it"])
     observation = mesh((1, 2, 3), (6,))
     assert refusals(partial, observation, AT_ONCE, EXCLUSIVE) == {name(3): "partial"}
@@ -83,12 +83,12 @@ def test_an_empty_discovery_prunes_only_when_the_policy_allows_it() -> None:
         ({"prune_live": False}, "prune_live"),
     ],
 )
-def test_each_policy_limit_refuses_with_its_own_reason(policy, reason) -> None:
+def test_each_policy_limit_refuses_a_prune_with_its_own_reason_code(policy, reason) -> None:
     policy = dataclasses.replace(AT_ONCE, **policy)
     assert refusals(discovered(1, 2, 3, 4), FIVE, policy, EXCLUSIVE) == {name(5): reason}
 
 
-def test_unauthoritative_source_prunes_only_with_prune_unauthoritative() -> None:
+def test_non_authoritative_source_causes_prunes_only_if_prune_unauthoritative_is_set() -> None:
     heard = Discovery.complete([Node(name(n)) for n in (1, 2, 3, 4)], authoritative=False)
     assert refusals(heard, FIVE, AT_ONCE, EXCLUSIVE) == {name(5): "unauthoritative"}
     allowed = dataclasses.replace(AT_ONCE, prune_unauthoritative=True)
@@ -149,7 +149,7 @@ def test_member_with_an_unsynchronised_link_is_not_pruned(rules, prune_live) -> 
     assert refusals(discovered(1, 2, 3, 4), Observation(views), policy, rules) == {name(5): "unsteady"}
 
 
-def test_member_with_an_unsynchronised_link_can_leave_an_exclusive_mesh() -> None:
+def test_member_with_an_unsynchronised_link_can_be_pruned_if_it_disconnects_itself() -> None:
     """The member leaves through a call on itself, which does not need its links to be complete."""
     views = dict(FIVE.views)
     views[name(3)] = dataclasses.replace(views[name(3)], synced=names(1, 2, 4))
@@ -188,7 +188,7 @@ def test_driver_with_irreversible_removal_prunes_only_members_reported_down() ->
     assert {action.node: action.reason for action in prunes.refusals} == {name(4): "prune_live"}
 
 
-def test_pruned_node_that_still_responds_is_ignored() -> None:
+def test_pruned_node_that_still_responds_does_not_prevent_convergence() -> None:
     found = plan(discovered(1, 2, 3, 4), mesh((1, 2, 3, 4), (5,)), AT_ONCE, EXCLUSIVE)
     assert found.converged
     assert found.islands == ((name(1), name(2), name(3), name(4)),)

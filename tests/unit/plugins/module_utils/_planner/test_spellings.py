@@ -57,10 +57,10 @@ def test_similar_name_of_another_node_does_not_keep_a_member(member, listed):
         ("my member", "member"),
     ],
 )
-def test_protect_matches_any_spelling_of_the_name_or_host(member, pattern):
+def test_protect_option_matches_equivalent_spellings_of_a_node_name_or_host(member, pattern):
     assert reason_for(member, protect=(pattern,)) == "protected"
 
 
 @pytest.mark.parametrize("pattern", ["10.0.0.30", "web@10.0.0.3", "10.0.1.*"])
-def test_protect_does_not_match_other_nodes(pattern):
+def test_protect_pattern_does_not_match_other_nodes(pattern):
     assert reason_for("app@10.0.0.3", protect=(pattern,)) == "pruned"

@@ -77,12 +77,12 @@ def test_refusal_to_stop_names_the_member_that_is_down() -> None:
     assert obstacle.detail.endswith("behind: c")
 
 
-def test_refusal_to_stop_suggests_force_if_a_stop_can_never_be_safe() -> None:
+def test_refusal_to_stop_a_member_suggests_force_if_stopping_it_can_never_be_safe() -> None:
     assert "force" in rules(table(RUNS, RUNS)).may_stop("a").obstacles[0].detail
     assert "force" in rules(HEALTHY, group("ab", "ab")).may_stop("a").obstacles[0].detail
 
 
-def test_min_tolerance_must_hold_after_the_stop() -> None:
+def test_member_may_stop_only_if_the_cluster_still_tolerates_min_tolerance_failures() -> None:
     assert reasons(rules(table(*[RUNS] * 5), min_tolerance=1)) == {}
     assert reasons(rules(table(*[RUNS] * 4, DEAD), min_tolerance=1)) == {name: ["min_tolerance"] for name in "abcd"}
 
@@ -102,7 +102,7 @@ def test_no_member_may_stop_if_none_responds() -> None:
     assert reasons(decider) == {"a": ["no_answer"]}
 
 
-def test_partition_blocks_every_stop() -> None:
+def test_no_member_may_stop_during_a_partition() -> None:
     observation = table(RUNS, RUNS, RUNS, blocker="a and b disagree", is_partitioned=True)
     assert reasons(rules(observation)) == {name: ["partitioned"] for name in "abc"}
 
@@ -131,7 +131,7 @@ def test_member_of_a_shard_may_stop_only_if_another_replica_is_up_to_date() -> N
     assert reasons(rules(HEALTHY, group("ab", "a", needs_majority=False))) == {"a": ["no_quorum"]}
 
 
-def test_classic_queue_causes_a_warning_but_does_not_block_a_stop() -> None:
+def test_classic_queue_causes_a_warning_but_does_not_prevent_stopping_its_node() -> None:
     decider = rules(HEALTHY, group("a", "a", needs_majority=False, is_optional=True))
     assert reasons(decider) == {}
     assert "queue:shop/orders" in decider.may_stop("a").warnings[0]

@@ -39,18 +39,18 @@ def with_state(number, state):
 
 
 @pytest.mark.parametrize("rules", [EXCLUSIVE, PAIRWISE, JOINS_ALONE])
-def test_fully_linked_cluster_is_whole(rules) -> None:
+def test_verdict_is_whole_for_a_fully_connected_cluster(rules) -> None:
     assert found(discovered(1, 2, 3), mesh((1, 2, 3)), rules) == ("whole",)
 
 
-def test_failed_discovery_gives_only_the_discovery_failed_verdict() -> None:
+def test_verdict_after_a_failed_discovery_is_discovery_failed_and_nothing_else() -> None:
     failed = Discovery.failed(["403"])
     assert find_verdicts(failed, mesh((1, 2, 3)), plan(discovered(1), mesh((1,)), AT_ONCE, EXCLUSIVE)) == (
         "discovery_failed",
     )
 
 
-def test_a_run_that_saw_no_cluster_has_no_verdict() -> None:
+def test_run_that_observed_no_nodes_has_no_verdict() -> None:
     assert find_verdicts(None, Observation({}), None) == ()
     assert find_verdicts(discovered(1, 2), Observation({}), None) == ()
 
@@ -67,7 +67,7 @@ def test_verdict_is_empty_if_the_source_lists_no_nodes() -> None:
     assert found(Discovery.complete([]), Observation({}), policy=may_be) == ("empty",)
 
 
-def test_ready_nodes_in_two_islands_are_a_split() -> None:
+def test_verdict_is_split_if_ready_nodes_form_two_disconnected_groups() -> None:
     assert found(discovered(1, 2, 3), mesh((1, 2), (3,))) == ("split", "not_whole")
 
 
@@ -76,28 +76,28 @@ def test_separate_node_that_is_not_ready_or_terminating_is_not_a_split(state) ->
     assert found(with_state(3, state), mesh((1, 2), (3,))) == ("whole",)
 
 
-def test_included_not_ready_node_makes_cluster_not_whole_but_not_split() -> None:
+def test_disconnected_not_ready_node_gives_verdict_not_whole_if_include_not_ready_is_set() -> None:
     waits = replace(AT_ONCE, include_not_ready=True)
     assert found(with_state(3, NOT_READY), mesh((1, 2), (3,)), policy=waits) == ("not_whole",)
 
 
-def test_undesired_member_makes_cluster_not_whole() -> None:
+def test_verdict_is_not_whole_if_there_is_an_undesired_member() -> None:
     assert found(discovered(1, 2), mesh((1, 2, 3))) == ("not_whole",)
     assert found(discovered(1, 2, 3), mesh((1, 2, 3)), policy=AT_ONCE) == ("whole",)
 
 
-def test_unreachable_ready_node_makes_cluster_not_whole() -> None:
+def test_verdict_is_not_whole_if_a_ready_node_is_unreachable() -> None:
     """Its peers list the node, but it is unknown whether the node lists them."""
     assert found(discovered(1, 2, 3), without(mesh((1, 2, 3)), 3)) == ("not_whole",)
     assert found(with_state(3, NOT_READY), without(mesh((1, 2, 3)), 3)) == ("whole",)
 
 
-def test_partial_discovery_makes_cluster_not_whole() -> None:
+def test_verdict_is_not_whole_after_a_partial_discovery() -> None:
     half = Discovery.partial(discovered(1, 2, 3).nodes, ["a list was cut off"])
     assert found(half, mesh((1, 2, 3))) == ("not_whole",)
 
 
-def test_members_that_disagree_are_partitioned() -> None:
+def test_verdict_is_partitioned_if_members_report_each_other_as_down() -> None:
     apart = seen_down(mesh((1, 2, 3)), 3)
     other_side = seen_down(mesh((1, 2, 3)), 1, 2)
     disagree = Observation({**apart.views, **other_side.views})

@@ -39,7 +39,7 @@ def logged(work: Callable[[], object], topology: str = "chat") -> list[str]:
 
 
 @pytest.mark.parametrize(("verbosity", "keys"), [(0, set()), (2, set()), (3, {"debug_log"}), (4, {"debug_log"})])
-def test_log_is_returned_from_verbosity_three(verbosity, keys):
+def test_debug_log_is_returned_at_verbosity_three_or_higher(verbosity, keys):
     result = execute_command(
         Command({}, lambda _request: ModuleResult({})), CommandRequest({}, False, set(), verbosity)
     )
@@ -47,7 +47,7 @@ def test_log_is_returned_from_verbosity_three(verbosity, keys):
 
 
 @pytest.mark.parametrize("error", [RoundError("aborted", {}), ClusterError("wrong"), KeyError(), KeyboardInterrupt()])
-def test_log_is_returned_on_failure(error):
+def test_debug_log_is_returned_on_failure(error):
     def work() -> None:
         with debug_log.log_duration("observe"):
             raise error
@@ -56,7 +56,7 @@ def test_log_is_returned_on_failure(error):
     assert line.startswith(f"chat: observe raised exception {type(error).__name__} after ")
 
 
-def test_concurrent_runs_get_only_their_own_lines():
+def test_concurrent_runs_get_only_their_own_debug_log_lines():
     barrier = threading.Barrier(2, timeout=30)
 
     def run(topology: str) -> list[str]:
@@ -66,7 +66,7 @@ def test_concurrent_runs_get_only_their_own_lines():
         assert list(pool.map(run, ["chat", "web"])) == [["chat: in chat"], ["web: in web"]]
 
 
-def test_only_the_newest_lines_are_kept(monkeypatch):
+def test_debug_log_keeps_only_the_newest_lines(monkeypatch):
     monkeypatch.setattr(debug_log, "MAX_LINES", 2)
     lines = logged(lambda: [log.debug("line %d", number) for number in range(5)])
     assert lines == ["chat: 3 earlier lines were dropped", "chat: line 3", "chat: line 4"]
@@ -113,7 +113,7 @@ def test_debug_log_records_each_discovery_member_report_decision_and_call(tmp_pa
         assert any(re.search(pattern, line) for line in remaining), (pattern, lines)
 
 
-def test_run_logs_no_secret_option_or_attribute(tmp_path):
+def test_debug_log_contains_no_secrets_from_options_or_node_attributes(tmp_path):
     runs = Runs(tmp_path, Cluster(names(1, 2)), driver_config={"cookie": "an-undeclared-secret"})
     nodes = [Node(name(number), attributes={"token": "an-undeclared-secret"}) for number in (1, 2)]
     text = "\n".join(logged(lambda: runs.converge(Discovery.partial(nodes, [f"the server rejected {SECRET}"]))))

@@ -75,7 +75,7 @@ def warnings_of(run: Run) -> str:
     return "; ".join(run.record.warnings)
 
 
-def test_pending_action_is_planned_again_and_blocks_later_stages() -> None:
+def test_pending_action_is_retried_in_the_next_round_before_later_actions_start() -> None:
     cluster = Cluster(names(1, 2, 5), names(3))
     run = Run(SimulatedDriver(cluster, outcomes={name(5): Pending("it hands over", "3 of 9 slots")}), 1, 2, 3)
     result = run.complete()
@@ -166,7 +166,7 @@ class CountingDriver(SimulatedDriver):
 @pytest.mark.parametrize(
     ("rules", "observations"), [(ConnectEveryPairRules(reversible=True), 2), (GuardedRules(reversible=True), 3)]
 )
-def test_driver_that_rechecks_between_stages_can_cancel_planned_actions(rules, observations) -> None:
+def test_driver_that_observes_the_cluster_again_during_a_plan_can_cancel_remaining_actions(rules, observations) -> None:
     driver = CountingDriver(Cluster(names(1, 2, 9), names(3), names(4), transitive=False), rules)
     run = Run(driver, 1, 2, 3, 4, max_rounds=1)
     result = run.complete()

@@ -12,7 +12,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs i
 
 
 @pytest.mark.parametrize(("words", "failed_on"), [(["busy"], ["busy"]), (["split"], ["split"])])
-def test_fail_on_error_carries_the_full_result_and_warnings(words, failed_on) -> None:
+def test_error_raised_by_the_fail_on_option_carries_the_full_result_and_warnings(words, failed_on) -> None:
     values = {"verdict": "split", "verdict_reasons": ["split"], "busy": "process 7 changes this cluster"}
     with pytest.raises(RoundError, match="^fail_on: ") as caught:
         run_with_fail_on_check(words, lambda: ModuleResult(values, ["a member is silent"]))

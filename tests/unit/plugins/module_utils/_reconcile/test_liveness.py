@@ -40,7 +40,7 @@ def test_repeated_runs_make_the_cluster_whole_from_any_state_with_a_quorum(
 
 
 @SYSTEMS
-def test_liveness_check_fails_if_the_advice_in_warnings_is_not_followed(
+def test_simulated_cluster_does_not_recover_if_the_advice_in_warnings_is_ignored(
     system: type[SimulatedTable], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     cluster = system(10, tmp_path, monkeypatch)

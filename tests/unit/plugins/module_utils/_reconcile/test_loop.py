@@ -146,7 +146,7 @@ def test_member_that_dies_and_returns_is_reported_as_lost_and_then_as_back(loop)
     ]
 
 
-def test_no_lost_events_while_no_node_responds(loop) -> None:
+def test_members_are_not_reported_as_lost_while_all_nodes_are_unreachable(loop) -> None:
     cluster = Cluster(names(1, 2, 3))
 
     def before_poll(number) -> None:
@@ -181,7 +181,7 @@ def test_each_change_of_the_verdict_is_an_event(loop) -> None:
     assert changes == [("split", "whole"), ("whole", "discovery_failed"), ("discovery_failed", "not_whole")]
 
 
-def test_first_verdict_is_compared_with_the_previous_runs_verdict(loop, tmp_path) -> None:
+def test_first_verdict_of_a_loop_is_an_event_only_if_it_differs_from_the_stored_verdict(loop, tmp_path) -> None:
     def changes_of(cluster):
         result = loop(
             Scenario(SimulatedDriver(cluster), [discovered(1, 2, 3)]), LoopTiming(duration=10, interval=5), tmp_path
@@ -211,7 +211,7 @@ def test_interruption_during_discovery_keeps_the_previous_result(loop_in_real_ti
     assert (result["converged"], result["status"], len(result["desired"])) == (True, "complete", 3), result
 
 
-def test_max_prune_spans_all_runs_and_each_refusal_is_emitted_once(loop) -> None:
+def test_max_prune_applies_across_all_runs_of_a_loop_and_each_refusal_is_emitted_once(loop) -> None:
     shrinking = [discovered(*range(1, left + 1)) for left in (10, 9, 8, 7, 6, 5)]
     scenario = Scenario(SimulatedDriver(Cluster(names(*range(1, 11)))), shrinking)
     result = loop(scenario, LoopTiming(duration=60, interval=5), max_prune="3")
@@ -254,7 +254,7 @@ def test_node_is_reconnected_every_time_if_each_connect_succeeds(loop) -> None:
     assert kinds(result["events"]) == [("joined", name(3))] * scenario.polls
 
 
-def test_result_keeps_only_the_newest_events(loop, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_loop_result_keeps_only_the_newest_events(loop, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(_history, "MAX_ENTRIES", 3)
     answers = [discovered(1, 2, 3), FAILED] * 50
     scenario = Scenario(SimulatedDriver(Cluster(names(1, 2, 3))), answers)
@@ -266,7 +266,7 @@ def test_result_keeps_only_the_newest_events(loop, monkeypatch: pytest.MonkeyPat
     assert result["events"] == without_lifecycle(scenario.emitted)[-3:]
 
 
-def test_temporary_state_problem_is_reported_and_a_later_pause_applies(loop, tmp_path, monkeypatch) -> None:
+def test_loop_reports_a_temporary_state_write_error_and_still_obeys_a_later_pause(loop, tmp_path, monkeypatch) -> None:
     real = os.replace
 
     def before_poll(number) -> None:
@@ -299,7 +299,7 @@ def watched(changes):
     return watch
 
 
-def test_source_change_triggers_a_run_at_once_and_a_burst_triggers_one(loop, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_watch_event_triggers_a_run_at_once_and_bursts_are_coalesced(loop, monkeypatch: pytest.MonkeyPatch) -> None:
     times = []
     monkeypatch.setattr(_loop, "watch", watched([30, *[0.001] * 50]))
     scenario = Scenario(

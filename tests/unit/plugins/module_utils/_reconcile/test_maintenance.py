@@ -143,7 +143,7 @@ def test_entering_and_leaving_maintenance_are_idempotent_and_predicted_by_check_
         assert not call(A, check_mode=True)["changed"]
 
 
-def test_timeout_names_the_cause_shows_progress_and_changes_nothing(scene: Scene) -> None:
+def test_timeout_while_waiting_to_enter_maintenance_reports_the_cause_and_changes_nothing(scene: Scene) -> None:
     scene.driver.down = {D, E}
     result = scene.begin(A)
     assert (result["changed"], codes(result), scene.recorded, scene.driver.drained) == (False, ["no_quorum"], [], set())
@@ -160,7 +160,7 @@ def test_check_mode_fails_at_once_if_a_real_run_would_wait(scene: Scene) -> None
     assert result["waited"] < 1
 
 
-def test_wait_ends_when_a_member_returns(scene: Scene) -> None:
+def test_wait_to_enter_maintenance_ends_when_the_down_members_return(scene: Scene) -> None:
     async def both() -> dict[str, Any]:
         asyncio.get_running_loop().call_later(20, scene.driver.down.clear)
         return await scene.call(A, True)
@@ -170,14 +170,14 @@ def test_wait_ends_when_a_member_returns(scene: Scene) -> None:
     assert scene.recorded == [A]
 
 
-def test_failed_hand_over_is_undone(scene: Scene) -> None:
+def test_failed_drain_before_maintenance_is_rolled_back(scene: Scene) -> None:
     scene.driver.problem = "a client is stuck"
     result = scene.begin(A)
     assert "a client is stuck" in result["msg"]
     assert (result["changed"], scene.recorded, scene.driver.drained) == (False, [], set())
 
 
-def test_member_does_not_enter_maintenance_if_others_fail_during_the_hand_over(scene: Scene) -> None:
+def test_member_does_not_enter_maintenance_if_others_fail_while_it_is_drained(scene: Scene) -> None:
     async def both() -> dict[str, Any]:
         asyncio.get_running_loop().call_later(1, scene.driver.down.update, {D, E})
         return await scene.call(A, True)
@@ -186,7 +186,7 @@ def test_member_does_not_enter_maintenance_if_others_fail_during_the_hand_over(s
     assert (scene.recorded, scene.driver.drained) == ([], set())
 
 
-def test_interrupted_run_finishes_the_hand_over_and_keeps_the_maintenance_record(scene: Scene) -> None:
+def test_interrupted_run_finishes_draining_the_member_and_keeps_it_in_maintenance(scene: Scene) -> None:
     with pytest.raises(TimeoutError):
         virtual_time.run(asyncio.wait_for(scene.call(A, True), 1))
     assert (scene.recorded, scene.driver.drained) == ([A], {A})
@@ -201,7 +201,7 @@ def test_only_one_of_two_concurrent_calls_puts_its_member_into_maintenance(scene
     assert len(scene.recorded) == len(scene.driver.drained) == 1
 
 
-def test_second_play_waits_for_the_same_member_only_while_the_first_runs(scene: Scene) -> None:
+def test_maintenance_of_a_member_blocks_other_playbooks_only_while_its_own_playbook_runs(scene: Scene) -> None:
     running, ended = process_identity(os.getpid()), process_identity(os.getpid()).replace(":", ":1")
     scene.begin(A, holder=running)
     assert codes(scene.begin(A, holder="other")) == codes(scene.end(A, holder="other")) == ["maintenance"]
@@ -221,7 +221,7 @@ def test_member_that_does_not_return_stays_in_maintenance_until_forced(scene: Sc
     assert "connection refused" in forced["warnings"][0]
 
 
-def test_force_stops_a_single_member_with_a_warning(scene: Scene) -> None:
+def test_force_lets_the_only_member_enter_maintenance_with_a_warning(scene: Scene) -> None:
     scene.driver.members, scene.listed = {A}, [A]
     assert "force" in scene.begin(A, wait_timeout=0)["msg"]
     forced = scene.begin(A, force=True)
@@ -230,12 +230,12 @@ def test_force_stops_a_single_member_with_a_warning(scene: Scene) -> None:
 
 
 @pytest.mark.parametrize(("node", "text"), [("app@x", "matches no member"), ("app", f"matches {A}, {B}")])
-def test_node_must_match_exactly_one_member(scene: Scene, node: str, text: str) -> None:
+def test_node_named_for_maintenance_must_match_exactly_one_member(scene: Scene, node: str, text: str) -> None:
     with pytest.raises(OptionError, match=text):
         scene.begin(node)
 
 
-def test_member_is_not_handed_over_if_its_record_cannot_be_written(scene: Scene) -> None:
+def test_member_is_not_drained_if_its_maintenance_record_cannot_be_written(scene: Scene) -> None:
     (scene.runs.folder / "state.json.new").mkdir(parents=True, mode=0o700)
     scene.runs.folder.parent.chmod(0o700)
     scene.runs.folder.chmod(0o700)
@@ -253,7 +253,7 @@ def test_failed_discovery_changes_nothing(scene: Scene, monkeypatch: pytest.Monk
     assert not scene.recorded
 
 
-def test_converge_changes_no_member_until_the_maintenance_record_expires(scene: Scene) -> None:
+def test_no_member_is_pruned_during_maintenance_until_the_maintenance_expires(scene: Scene) -> None:
     scene.begin(A, expires_after=600)
     scene.driver.down, scene.listed = {E}, NAMES[:4]
     assert refusals(scene.converge()) == {E: "maintenance"}
@@ -261,7 +261,7 @@ def test_converge_changes_no_member_until_the_maintenance_record_expires(scene: 
     assert pruned(scene.converge()) == [E]
 
 
-def test_absence_is_counted_only_after_the_maintenance(tmp_path: Path) -> None:
+def test_absence_timer_of_a_member_starts_only_after_its_maintenance_ends(tmp_path: Path) -> None:
     scene = Scene(tmp_path, Brokers(), absent_for=300)
     scene.converge()
     scene.begin(A)

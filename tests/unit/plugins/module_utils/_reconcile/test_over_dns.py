@@ -75,7 +75,7 @@ def pruned(strategy, config, poll, interval, **policy):
         pytest.param(counted_down(60), counted_down(30), id="PowerDNS, a minute"),
     ],
 )
-def test_stale_records_cause_no_prune(before, expired) -> None:
+def test_expired_records_from_a_dns_cache_cause_no_prune(before, expired) -> None:
     assert pruned_in_two_hours(before, expired) == []
 
 
@@ -89,11 +89,11 @@ def test_stale_records_cause_no_prune(before, expired) -> None:
         pytest.param(always(0), always(0), False, id="TTL 0, as in Consul"),
     ],
 )
-def test_unlisted_member_is_pruned_with_common_ttl_setups(before, after, from_source) -> None:
+def test_member_removed_from_dns_is_pruned_under_common_ttl_configurations(before, after, from_source) -> None:
     assert pruned_in_two_hours(before, after, from_source) == [name(5)]
 
 
-def test_loop_with_ttl_interval_confirms_despite_a_long_cache_ttl() -> None:
+def test_loop_that_polls_at_the_dns_ttl_prunes_a_removed_member_despite_a_long_ttl() -> None:
     assert pruned_in_two_hours(counted_down(300), counted_down(300), interval=None) == [name(5)]
 
 

@@ -26,7 +26,7 @@ def test_watch_auto_enables_watching_only_if_the_source_supports_it(strategy: st
 
 
 @pytest.mark.parametrize("watch", [True, "true", "True", "yes", "on", "1"])
-def test_watch_accepts_ansible_booleans(watch: Any) -> None:
+def test_watch_option_accepts_ansible_booleans(watch: Any) -> None:
     assert watches("kubernetes", watch) is True
 
 
@@ -40,6 +40,6 @@ def test_watch_true_falls_back_to_polling_with_one_warning(strategy: str, durati
     assert [strategy in warning and "polled" in warning for warning in pace.warnings] == [True]
 
 
-def test_watch_rejects_other_values() -> None:
+def test_watch_option_rejects_values_other_than_auto_true_and_false() -> None:
     with pytest.raises(OptionError, match="watch: 'maybe' is not 'auto', true or false"):
         watches("kubernetes", "maybe")

@@ -9,7 +9,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.names impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import group_by_cause
 
 
-def test_problems_that_differ_only_in_the_node_share_a_cause() -> None:
+def test_errors_that_differ_only_in_node_name_and_address_are_grouped() -> None:
     nodes = ("app@10.0.0.9", "app@10.0.0.10")
     problems = {name: f"{name} ({name[4:]}:{4000 + len(name)}) is silent" for name in nodes}
     assert group_by_cause(problems) == [(nodes, "is silent")]
@@ -17,7 +17,7 @@ def test_problems_that_differ_only_in_the_node_share_a_cause() -> None:
     assert group_by_cause(problems) == [(nodes, "cookie rejected by …: check it")]
 
 
-def test_problem_of_a_single_node_keeps_its_name() -> None:
+def test_error_that_affects_only_one_node_keeps_its_original_text() -> None:
     assert group_by_cause({"app@10.0.0.9": "no epmd on 10.0.0.9"}) == [(("app@10.0.0.9",), "no epmd on 10.0.0.9")]
 
 

@@ -24,7 +24,7 @@ def test_diagram_groups_nodes_by_island_and_shows_their_problems() -> None:
     ]
 
 
-def test_large_mesh_is_summarised_by_island() -> None:
+def test_diagram_of_a_large_mesh_has_one_line_per_connected_group() -> None:
     lines = draw_mesh_diagram("chat", names(*range(1, 61)), mesh(tuple(range(1, 31)), tuple(range(31, 61))))
     assert lines == [
         "chat: 60 desired, 60 members, 2 islands",
@@ -33,5 +33,5 @@ def test_large_mesh_is_summarised_by_island() -> None:
     ]
 
 
-def test_empty_cluster_shows_only_the_heading() -> None:
+def test_diagram_of_an_empty_cluster_shows_only_the_heading() -> None:
     assert draw_mesh_diagram("chat", frozenset(), Observation({})) == ["chat: 0 desired, 0 members, 0 islands"]

@@ -31,16 +31,16 @@ NODES = [Node("a@h"), Node("b@h", "10.0.0.1", "terminating", {"zone": "x"})]
         replace(Discovery.partial(NODES, ["one"]), still_running=frozenset({"c@h", "b@h"}), notes=("large",)),
     ],
 )
-def test_discovery_survives_a_round_trip(discovery: Discovery) -> None:
+def test_discovery_survives_conversion_to_a_result_and_back(discovery: Discovery) -> None:
     assert discovery_from_result(discovery_to_result(discovery), discovery.authoritative) == discovery
 
 
-def test_partial_listing_without_reasons_is_rejected() -> None:
+def test_partial_discovery_result_without_reasons_is_rejected() -> None:
     with pytest.raises(ValueError, match="at least one reason"):
         discovery_from_result({"nodes": [], "status": "partial"})
 
 
-def test_empty_optional_keys_are_omitted() -> None:
+def test_discovery_result_omits_empty_optional_keys() -> None:
     assert set(discovery_to_result(Discovery.complete(NODES))) == {"nodes", "status", "reasons"}
 
 
@@ -68,6 +68,6 @@ def test_still_running_nodes_are_sorted_in_the_result() -> None:
         {"notes": [7]},
     ],
 )
-def test_malformed_optional_keys_are_rejected(wrong: dict[str, object]) -> None:
+def test_discovery_result_with_malformed_optional_keys_is_rejected(wrong: dict[str, object]) -> None:
     with pytest.raises(ValueError, match="|".join(("answer", *wrong))):
         discovery_from_result({"nodes": [], "status": "complete", **wrong})

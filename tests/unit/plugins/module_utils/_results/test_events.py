@@ -61,7 +61,7 @@ def listing(**peers):
         pytest.param(["12", "3"], ["12", "3"], "", id="nothing happened"),
     ],
 )
-def test_joined_returns_the_nodes_added_to_the_largest_island(before, after, expected) -> None:
+def test_nodes_added_to_the_largest_connected_group_count_as_joined(before, after, expected) -> None:
     assert joined_nodes([tuple(part) for part in before], [tuple(part) for part in after]) == frozenset(expected)
 
 
@@ -93,7 +93,7 @@ def test_node_that_is_disconnected_again_has_no_joined_event() -> None:
     assert events.build_events() == []
 
 
-def test_joined_event_of_an_indirectly_connected_node_names_no_connecting_member() -> None:
+def test_joined_event_has_no_observer_if_the_node_was_connected_indirectly() -> None:
     events = PlannedEvents(1, 2, 3, 4, 5)
     events.observe(mesh((1, 2, 3), (4, 5)))
     events.record_outcomes({connect(4, 1): Done()})

@@ -72,7 +72,7 @@ def test_healthy_node_passes_all_phases_and_needs_no_action() -> None:
     }
 
 
-def test_explanation_stops_at_the_failed_phase_and_gives_its_advice() -> None:
+def test_node_explanation_stops_at_the_failed_connection_step_and_gives_advice_for_it() -> None:
     failed = Observation({A: View(A, frozenset())}, {B: Unreachable("rejected", phase="cookie")})
     lines = _explain(B, _sight(observation=failed, plan=Plan((), ((A,),))))
     assert lines["node"] == f"{B} is not in the cluster"
@@ -103,7 +103,7 @@ def test_explanation_stops_at_the_failed_phase_and_gives_its_advice() -> None:
         ),
     ],
 )
-def test_unlisted_member_shows_its_plan_and_advice(action: Action, plan: str, now: str) -> None:
+def test_explanation_of_an_unlisted_member_shows_the_plan_and_advice(action: Action, plan: str, now: str) -> None:
     observed = Observation({A: View(A, frozenset({C}))}, {C: NOT_QUERIED})
     lines = _explain(C, _sight(observation=observed, plan=Plan((action,), ((A, C),))))
     assert lines["discovery"] == "dns does not list it"
@@ -112,7 +112,7 @@ def test_unlisted_member_shows_its_plan_and_advice(action: Action, plan: str, no
     assert now in lines["now"]
 
 
-def test_node_listed_under_another_name_is_pointed_out() -> None:
+def test_node_explanation_says_if_discovery_lists_the_node_under_another_name() -> None:
     observed = Observation({A: View(A, frozenset({"app@db"}))}, {B: Unreachable("answers as", answers_as="app@db")})
     assert (
         f"lists {B}, which reports this name as its own"
@@ -133,13 +133,13 @@ def test_node_listed_under_another_name_is_pointed_out() -> None:
         ("app@10.0.0.9", ()),
     ],
 )
-def test_query_matches_name_address_or_attribute(query: str, expected: tuple[str, ...]) -> None:
+def test_node_to_explain_is_found_by_name_address_or_attribute(query: str, expected: tuple[str, ...]) -> None:
     pod = Node(C, "10.0.0.3", attributes={ADDRESSES: ["10.0.0.3", "fd00::7"], "pod_name": "chat-7f9"})
     found = Discovery.complete([Node(A), Node(B), pod])
     assert matching_nodes(query, found, Observation({}, {B: Unreachable("no", answers_as="own@name")})) == expected
 
 
-def test_unknown_or_ambiguous_query_gets_a_hint() -> None:
+def test_unknown_or_ambiguous_node_to_explain_gets_suggestions() -> None:
     assert _explain("ap@10.0.0.1", _sight())["node"].endswith(f"did you mean {A}?")
     assert _explain("app", _sight())["node"].startswith(f"'app' matches several nodes: {A}, {B}")
 
@@ -163,7 +163,7 @@ def test_every_referenced_guide_and_section_exists() -> None:
     assert not [path for path in ignored if f"{subject.DOCUMENTATION}/".startswith(f"{path}/")], "guides must ship"
 
 
-def test_a_member_of_a_table_is_found_by_any_of_its_names() -> None:
+def test_member_to_explain_is_found_by_name_address_or_member_id() -> None:
     table = MemberTable("etcd", (MemberEntry("kv3", "fd42", "dead", ("kv3", "10.0.0.3", "10.0.0.3:2380", "fd42")),))
     observed = Observation({"kv1": View("kv1", frozenset({"kv3"}))}, member_table=table)
     for query in ("10.0.0.3", "fd42", "KV3"):

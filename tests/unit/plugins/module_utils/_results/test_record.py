@@ -62,7 +62,7 @@ def test_added_member_that_has_not_started_counts_as_a_change() -> None:
     assert events == [("added", added.node, "it is on the list and has not started")]
 
 
-def test_steps_list_every_call_with_its_outcome() -> None:
+def test_steps_in_the_result_list_every_action_with_its_outcome() -> None:
     record, planned = recorded(discovered(1, 2, 3), mesh((1,), (2,), (3,)))
     one, other = planned.connects
     record.record_outcomes({one: Done()})
@@ -75,7 +75,7 @@ def test_steps_list_every_call_with_its_outcome() -> None:
     assert (steps[1]["reason"], steps[1]["progress"]) == ("it copies its data", "half of it")
 
 
-def test_predicted_steps_are_in_stage_order() -> None:
+def test_check_mode_lists_predicted_steps_in_execution_order() -> None:
     record, planned = recorded(discovered(1, 2), mesh((1, 3), (2,)))
     record.record_check_mode_prediction(planned)
     steps = record.membership_result()["steps"]
@@ -85,7 +85,7 @@ def test_predicted_steps_are_in_stage_order() -> None:
     ]
 
 
-def test_info_result_has_the_plan_instead_of_changes() -> None:
+def test_info_module_result_contains_the_plan_and_no_changes() -> None:
     record, _planned = recorded(discovered(1, 2), mesh((1,), (2,)))
     result = record.info_result()
     assert result["plan"] == [
@@ -95,7 +95,7 @@ def test_info_result_has_the_plan_instead_of_changes() -> None:
     assert result["converged"] is False
 
 
-def test_verdict_is_compared_with_the_earlier_runs_verdict() -> None:
+def test_verdict_that_differs_from_the_previous_run_produces_an_event() -> None:
     for earlier, expected in ((None, []), ("whole", []), ("split", ["whole (was split)"])):
         record = RunRecord("chat", False, earlier=PreviousRunEndState(verdict=earlier))
         record.record_plan(
@@ -119,7 +119,7 @@ def test_check_mode_reports_predicted_changes_like_real_changes() -> None:
     assert "chat: 2 desired, 2 members, 1 island\n" in result["diff"]["after"]
 
 
-def test_result_of_a_large_cluster_has_only_differing_views_unless_all_are_requested() -> None:
+def test_large_cluster_result_omits_peer_lists_that_match_the_others_unless_all_are_requested() -> None:
     everyone = tuple(range(1, 61))
     observation = mesh(everyone)
     views = dict(observation.views)

@@ -12,7 +12,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results import w
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 
 
-def test_waiting_event_repeats_only_while_a_slow_phase_lasts(monkeypatch) -> None:
+def test_waiting_event_is_repeated_during_a_slow_phase_and_stops_when_the_phase_ends(monkeypatch) -> None:
     monkeypatch.setattr(waiting, "FIRST_REPORT_DELAY", 0.05)
     monkeypatch.setattr(waiting, "_REPEAT_INTERVAL", 0.01)
     emitted: list[Any] = []

@@ -31,7 +31,7 @@ def test_fleet_status_reads_the_state_file_of_each_topology_only_once(tmp_path, 
     assert len(read) == len(fleet)
 
 
-def test_outdated_index_of_other_topologies_never_allows_a_prune(tmp_path):
+def test_outdated_cache_of_other_topologies_state_does_not_allow_pruning_their_nodes(tmp_path):
     cluster = Cluster(FIVE)
     chat, web = (Runs(tmp_path, cluster, topology=topology) for topology in ("chat", "web"))
     with share_instances():

@@ -234,7 +234,7 @@ def refusing(real: Callable[..., Any], number: int, path: str) -> Callable[..., 
         (builtins, "open", errno.EIO, "state.json"),
     ],
 )
-def test_failed_write_keeps_the_stored_pause_prunes_and_intent(
+def test_failed_state_write_keeps_the_stored_pause_recent_prunes_and_pending_change(
     runs: Runs, monkeypatch, module, function, number, path
 ) -> None:
     state = runs.open_state()

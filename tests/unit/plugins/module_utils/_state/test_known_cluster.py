@@ -57,7 +57,7 @@ def identity(directory: Path, **policy: bool) -> ClusterIdentity:
         "driver that creates no clusters",
     ],
 )
-def test_cluster_is_recognised_by_its_id_or_members(
+def test_replaced_cluster_is_detected_by_its_cluster_id_or_its_members(
     tmp_path: Path, known: MemberTable, seen: MemberTable, is_new: bool
 ) -> None:
     identity(tmp_path).record_cluster(known, may_replace=False)
@@ -66,13 +66,13 @@ def test_cluster_is_recognised_by_its_id_or_members(
 
 
 @pytest.mark.parametrize(("removed", "is_new"), [({"node-b", "node-c"}, False), ({"node-b"}, True)])
-def test_cluster_without_an_id_stays_known_if_runs_shrink_it_to_one_node(tmp_path, removed, is_new):
+def test_cluster_without_an_id_is_still_recognised_after_being_pruned_to_one_node(tmp_path, removed, is_new):
     identity(tmp_path).record_cluster(table("abc"), may_replace=True)
     identity(tmp_path).record_removal(removed)
     assert bool(identity(tmp_path).describe_mismatch(table("a"))) == is_new
 
 
-def test_known_cluster_is_replaced_only_with_allow_new_cluster_and_outside_check_mode(tmp_path: Path) -> None:
+def test_stored_cluster_identity_changes_only_with_allow_new_cluster_and_not_in_check_mode(tmp_path: Path) -> None:
     old, new = table("abc", "one"), table("de", "two")
     identity(tmp_path).record_cluster(old, may_replace=True)
     assert not identity(tmp_path, allow_new_cluster=True).describe_mismatch(new)
@@ -84,7 +84,7 @@ def test_known_cluster_is_replaced_only_with_allow_new_cluster_and_outside_check
     assert identity(tmp_path).describe_mismatch(old)
 
 
-def test_state_of_an_older_version_knows_the_cluster_by_its_members(tmp_path: Path) -> None:
+def test_cluster_is_recognised_by_its_members_if_an_old_state_file_has_no_cluster_identity(tmp_path: Path) -> None:
     open_state(parse_topology(TOPOLOGY), str(tmp_path)).table.record_member_names(table("abc"), {"node-a", "node-b"})
     (file,) = tmp_path.glob("*/state.json")
     file.write_text(json.dumps({key: value for key, value in json.loads(file.read_text()).items() if key != "cluster"}))

@@ -107,7 +107,7 @@ def test_failed_lock_attempt_leaves_no_file_open(runs: Runs, monkeypatch) -> Non
     assert not [path for path in open_files() if path.startswith(str(runs.folder))]
 
 
-def test_change_made_by_another_run_before_the_lock_is_not_repeated(runs: Runs, monkeypatch) -> None:
+def test_change_that_another_run_made_before_the_lock_was_acquired_is_not_repeated(runs: Runs, monkeypatch) -> None:
     real = ClusterLock.acquire
 
     async def acquire_after_another_run(ours: ClusterLock, timeout: float) -> str | None:
@@ -143,7 +143,7 @@ def test_paused_run_reports_but_changes_nothing(runs: Runs) -> None:
     assert runs.converge(names(1, 2, 3))["connected"]
 
 
-def test_pause_that_ends_later_applies_if_two_are_set(tmp_path: Path) -> None:
+def test_longer_pause_wins_if_both_the_option_and_the_state_file_set_a_pause(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(names(1, 2), names(3)), paused_until="2027-01-15T10:00:00Z")
     assert "2027-01-15 10:00 UTC" in str(runs.converge(names(1, 2, 3))["memory"]["paused"])
     runs.open_state().pause.set_or_clear_pause(Pause(runs.clock.now.wall + 3600))

@@ -50,7 +50,7 @@ class TableRuns(Runs):
         return [action.reason for action in todo.actions if action.node == third.name]
 
 
-def test_absence_starts_when_another_server_takes_over_the_members_name(tmp_path: Path) -> None:
+def test_absence_timer_of_a_member_starts_when_another_server_takes_over_its_name(tmp_path: Path) -> None:
     runs = TableRuns(tmp_path)
     for _run in range(4):
         assert runs.run_with(THIRD, "node1", "node2", "node3") == []
@@ -58,7 +58,7 @@ def test_absence_starts_when_another_server_takes_over_the_members_name(tmp_path
     assert found == [["not_yet"], ["not_yet"], ["not_yet"], ["not_desired"]]
 
 
-def test_absence_of_an_unidentified_member_starts_when_its_possible_node_is_unlisted(tmp_path: Path) -> None:
+def test_absence_timer_of_an_unidentified_member_starts_when_no_discovered_node_can_match_it(tmp_path: Path) -> None:
     runs = TableRuns(tmp_path)
     runs.run_with(THIRD, "node1", "node2", "node3")
     for _run in range(4):

@@ -41,7 +41,7 @@ def test_max_prune_applies_across_runs(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("interval", "fewest"), [(3600, 4), (200, 4), (60, 11)])
-def test_absence_time_accumulates_across_runs_and_a_gap_counts_at_most_a_third_of_the_period(
+def test_absence_timer_persists_across_runs_and_each_gap_adds_at_most_a_third_of_absent_for(
     tmp_path, interval, fewest
 ) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
@@ -51,7 +51,7 @@ def test_absence_time_accumulates_across_runs_and_a_gap_counts_at_most_a_third_o
         runs.clock.advance(interval)
 
 
-def test_inspections_count_towards_absence_and_listing_resets_it(tmp_path: Path) -> None:
+def test_read_only_runs_advance_the_absence_timer_and_reset_it_if_the_member_is_listed_again(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     for _poll in range(3):
         runs.inspect(names(1, 2, 3, 4))
@@ -65,7 +65,7 @@ def test_inspections_count_towards_absence_and_listing_resets_it(tmp_path: Path)
 
 
 @pytest.mark.parametrize("doubtful", [Discovery.failed(["SERVFAIL"]), Discovery.partial(discovered(1).nodes, ["half"])])
-def test_failed_or_partial_discovery_neither_counts_nor_resets_absence(tmp_path, doubtful) -> None:
+def test_failed_or_partial_discovery_neither_advances_nor_resets_the_absence_timer(tmp_path, doubtful) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     for listed in (names(1, 2, 3, 4), names(1, 2, 3, 4), names(1, 2, 3, 4), doubtful, names(1, 2, 3, 4)):
         try:
@@ -76,7 +76,7 @@ def test_failed_or_partial_discovery_neither_counts_nor_resets_absence(tmp_path,
     assert not runs.cluster.peers(name(5)) or pruned(runs.converge(names(1, 2, 3, 4)))
 
 
-def test_absence_of_an_unlisted_node_starts_when_it_joins(tmp_path: Path) -> None:
+def test_absence_timer_of_an_undiscovered_node_starts_only_when_it_joins_the_cluster(tmp_path: Path) -> None:
     """The node may have the name of an earlier node, because addresses are reused."""
     runs = Runs(tmp_path, Cluster(names(1, 2, 3, 5)), policy={**TEN_MINUTES, "max_prune": "100%"})
     for listed in (names(1, 2, 3, 5), *[names(1, 2, 3)] * 8):
@@ -182,14 +182,14 @@ def sharing_a_mesh(place: Path, **options: Any) -> tuple[Runs, Runs]:
     return one, Runs(place, one.cluster, one.clock, topology="web", **options)
 
 
-def test_nodes_from_partial_discoveries_stay_protected_from_other_topologies(tmp_path: Path) -> None:
+def test_nodes_from_a_partial_discovery_cannot_be_pruned_by_other_topologies(tmp_path: Path) -> None:
     one, other = sharing_a_mesh(tmp_path)
     other.inspect(Discovery.partial([Node(name(4))], ["a namespace is forbidden"]))
     other.inspect(Discovery.partial([Node(name(5))], ["another one is"]))
     assert refusals(one.converge(names(1, 2, 3))) == {name(4): "claimed", name(5): "claimed"}
 
 
-def test_nodes_stay_protected_from_other_topologies_while_their_source_fails(tmp_path: Path) -> None:
+def test_other_topologies_cannot_prune_the_nodes_of_a_topology_whose_discovery_fails(tmp_path: Path) -> None:
     one, other = sharing_a_mesh(tmp_path, policy={"prune": False})
     other.converge(names(5))
     for _run in range(6):
@@ -220,7 +220,7 @@ def answered(asked: float, ttl: float, *listed: int) -> Discovery:
         (Discovery.complete([Node(name(4))], authoritative=False), {"prune_unauthoritative": True}, 2),
     ],
 )
-def test_node_is_protected_from_other_topologies_until_its_own_topology_would_prune_it(
+def test_other_topologies_cannot_prune_a_node_until_its_own_topology_would_prune_it(
     tmp_path: Path, later, policy, fewest
 ) -> None:
     one, other = sharing_a_mesh(tmp_path, policy=policy)
@@ -232,7 +232,7 @@ def test_node_is_protected_from_other_topologies_until_its_own_topology_would_pr
         assert pruned(result) == ([name(5)] if number == fewest else []), number
 
 
-def test_protection_from_other_topologies_is_renewed_when_the_node_is_listed_again(tmp_path: Path) -> None:
+def test_other_topologies_cannot_prune_a_node_that_its_own_topology_lists_again(tmp_path: Path) -> None:
     one, other = sharing_a_mesh(tmp_path)
     for listed in (names(4, 5), names(4), names(4, 5), names(4)):
         one.clock.advance(60)
@@ -241,7 +241,7 @@ def test_protection_from_other_topologies_is_renewed_when_the_node_is_listed_aga
 
 
 @pytest.mark.parametrize(("first", "then", "stay"), [((31, 29), (32, 28), True), ((61, 29), (121, 29), False)])
-def test_cached_dns_answers_do_not_end_the_protection_from_other_topologies(tmp_path: Path, first, then, stay) -> None:
+def test_cached_dns_answers_do_not_let_other_topologies_prune_a_node(tmp_path: Path, first, then, stay) -> None:
     one, other = sharing_a_mesh(tmp_path)
     other.inspect(answered(30, 30, 4, 5))
     for asked, ttl in (first, then):
@@ -259,7 +259,7 @@ class CrossCheckedRuns(Runs):
         return replace(found, still_running=self.running) if attempt else found
 
 
-def test_running_pod_missing_from_the_endpoints_stays_protected_from_other_topologies(tmp_path: Path) -> None:
+def test_running_pod_missing_from_the_endpoints_cannot_be_pruned_by_other_topologies(tmp_path: Path) -> None:
     unlimited = {"max_prune": "100%"}
     one = Runs(tmp_path, Cluster(FIVE), policy=unlimited)
     config = {"namespace": "b", "service_name": "web", "node_basename": "app", "lookup": "endpoint_slices"}
@@ -278,7 +278,7 @@ def test_running_pod_missing_from_the_endpoints_stays_protected_from_other_topol
     assert pruned(one.converge(names(1, 2, 3, 4))) == [name(5)]
 
 
-def test_nodes_listed_before_a_topology_was_edited_stay_protected_for_an_hour(tmp_path: Path) -> None:
+def test_nodes_listed_before_a_topology_was_edited_cannot_be_pruned_for_an_hour(tmp_path: Path) -> None:
     before = Runs(tmp_path, Cluster(FIVE))
     before.converge(FIVE)
     before.clock.advance(60)
@@ -316,7 +316,7 @@ def test_same_node_name_in_another_cluster_does_not_block_a_prune(tmp_path: Path
 
 
 @pytest.mark.parametrize(("later", "goes"), [(60, True), (3600, False)])
-def test_same_names_at_other_addresses_count_as_another_cluster(tmp_path: Path, later, goes) -> None:
+def test_nodes_with_the_same_names_at_other_addresses_count_as_another_cluster(tmp_path: Path, later, goes) -> None:
     """This happens with StatefulSets in production and staging. After an hour, all pods may have new addresses."""
 
     def listed(network: str, *numbers: int) -> Discovery:
@@ -375,7 +375,7 @@ def test_nothing_is_pruned_while_the_state_directory_cannot_be_listed(tmp_path: 
     assert pruned(one.converge(names(1, 2, 3))) == [name(4)]
 
 
-def test_runs_of_another_cluster_that_shares_the_state_file_do_not_make_a_prune_happen_sooner(tmp_path: Path) -> None:
+def test_runs_for_another_cluster_that_shares_the_state_file_do_not_advance_absence_timers(tmp_path: Path) -> None:
     one = Runs(tmp_path, Cluster(names(1, 2, 3)), policy=TEN_MINUTES)
     other = Runs(tmp_path, Cluster(names(7, 8, 9)), one.clock, policy=TEN_MINUTES)
     assert one.folder == other.folder
@@ -386,7 +386,7 @@ def test_runs_of_another_cluster_that_shares_the_state_file_do_not_make_a_prune_
     assert refusals(one.converge(names(1, 2))) == {name(3): "not_yet"}
 
 
-def test_protected_members_stay_and_the_cluster_is_whole(tmp_path: Path) -> None:
+def test_protected_member_is_not_pruned_and_the_cluster_counts_as_converged(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy={"protect": ["*.5"]})
     result = runs.converge(names(1, 2, 3, 4))
     assert (pruned(result), result["converged"]) == ([], True)

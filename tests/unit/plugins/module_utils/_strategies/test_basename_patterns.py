@@ -45,36 +45,36 @@ def discovered(*hosts: str, still_running: tuple[str, ...] = (), port: int | Non
     return discover_with_pattern(CONFIG, strategy)
 
 
-def test_each_matching_name_is_a_node() -> None:
+def test_each_epmd_name_that_matches_the_basename_pattern_becomes_a_node() -> None:
     found = discovered("old", "both")
     assert (found.status, found.names) == ("complete", {"shop-01AAAA@old", "shop-01AAAA@both", "shop-01BBBB@both"})
 
 
-def test_port_from_the_source_selects_among_several_matching_node_names() -> None:
+def test_discovered_port_selects_among_several_nodes_that_match_the_basename_pattern() -> None:
     assert discovered("both", port=2).names == {"shop-01BBBB@both"}
 
 
 @pytest.mark.parametrize(
     ("host", "fact"), [("other", "epmd lists Shop-1, web"), ("empty", "epmd lists no nodes"), ("down", "refused")]
 )
-def test_address_without_a_matching_name_makes_the_discovery_partial(host: str, fact: str) -> None:
+def test_host_with_no_node_matching_the_basename_pattern_makes_the_discovery_partial(host: str, fact: str) -> None:
     found = discovered("old", host)
     assert (found.status, found.names) == ("partial", {"shop-01AAAA@old"})
     assert f"shop-*@{host}" in found.reasons[0]
     assert fact in found.reasons[0]
 
 
-def test_basename_pattern_also_names_running_nodes_that_the_source_omits() -> None:
+def test_basename_pattern_is_also_resolved_for_unlisted_hosts_that_are_still_running() -> None:
     assert discovered("both", still_running=("old",)).still_running == {"shop-01AAAA@old"}
     assert discovered("both", still_running=("down",)).status == "partial"
 
 
-def test_failed_discovery_stays_failed() -> None:
+def test_basename_pattern_leaves_a_failed_discovery_unchanged() -> None:
     failed = Discovery.failed(["no answer"])
     assert discover_with_pattern(CONFIG, lambda _config: failed) == failed
 
 
-def test_pattern_sets_the_scope_and_uses_the_epmd_port_of_the_driver() -> None:
+def test_basename_pattern_sets_the_prune_scope_and_uses_the_drivers_epmd_port() -> None:
     config = {"query": "shop.internal", "node_basename": "shop-*"}
     topology = parse_topology({"strategy": "dns", "config": config, "driver_config": {"epmd_port": 4370}})
     assert topology.source.config["epmd_port"] == 4370
@@ -82,7 +82,7 @@ def test_pattern_sets_the_scope_and_uses_the_epmd_port_of_the_driver() -> None:
     assert not topology.policy.is_member_in_scope("web@10.0.0.1")
 
 
-def test_pattern_is_refused_with_port_forwarding() -> None:
+def test_basename_pattern_is_rejected_with_port_forwarding() -> None:
     config = {"service_name": "shop", "node_basename": "shop-*"}
     with pytest.raises(OptionError, match=r"^config\.node_basename.*port_forward"):
         parse_topology({"strategy": "kubernetes", "config": config, "driver_config": {"transport": "port_forward"}})

@@ -21,7 +21,7 @@ def discovered(*argv: str, **config: Any) -> Discovery:
     return discover(parse_source({"strategy": "command", "config": {"argv": list(argv), **config}}))
 
 
-def test_output_is_read_like_a_static_list() -> None:
+def test_discovery_command_output_is_parsed_like_a_static_node_list() -> None:
     output = '["app@10.0.0.1:4371", {"name": "app@b", "address": "10.0.0.2", "state": "not_ready"}]'
     found = discovered("echo", output)
     assert found.status == "complete"
@@ -35,7 +35,7 @@ def test_command_that_prints_an_empty_list_gives_a_complete_discovery() -> None:
     assert discovered("echo", "[]") == Discovery.complete([])
 
 
-def test_basename_is_added_only_to_names_without_one() -> None:
+def test_node_basename_is_prefixed_only_to_names_without_an_at_sign() -> None:
     found = discovered("echo", '["10.0.0.1:4371", "[fd00::2]:4371", "web@10.0.0.3"]', node_basename="app")
     assert (found.status, found.names) == ("complete", {"app@10.0.0.1", "app@fd00::2", "web@10.0.0.3"})
 
@@ -72,7 +72,7 @@ def test_relative_command_paths_are_resolved_against_the_configured_directory(tm
         ("yes", "more than 4 MB"),
     ],
 )
-def test_broken_command_fails_the_discovery(code: str, fact: str) -> None:
+def test_command_that_fails_or_prints_invalid_output_fails_the_discovery(code: str, fact: str) -> None:
     found = discovered("sh", "-c", code)
     assert (found.status, found.nodes) == ("failed", ())
     assert fact in found.reasons[0]
@@ -106,7 +106,7 @@ def test_text_on_standard_error_makes_the_discovery_partial() -> None:
 
 
 @pytest.mark.parametrize("code", ["echo $CMDB_TOKEN", "echo $CMDB_TOKEN; exit 1", "echo no $CMDB_TOKEN >&2; exit 1"])
-def test_messages_do_not_show_secrets(code: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_errors_of_a_discovery_command_do_not_show_secrets(code: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("CMDB_TOKEN", SECRET)
     found = discovered("sh", "-c", code, SECRET)
     assert found.status == "failed"

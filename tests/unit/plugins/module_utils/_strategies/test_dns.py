@@ -25,7 +25,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 
-def test_each_address_is_a_node_ipv4_first_in_numerical_order() -> None:
+def test_each_dns_address_becomes_a_node_sorted_numerically_with_ipv4_first() -> None:
     nodes, left_out = dns.nodes_from_addresses("app", ["fd00::1", "10.0.0.10", "10.0.0.9", "10.0.0.10"])
     assert [(node.name, node.address) for node in nodes] == [
         ("app@10.0.0.9", "10.0.0.9"),
@@ -55,7 +55,7 @@ def test_link_local_address_without_zone_is_skipped() -> None:
 
 
 @given(st.lists(st.ip_addresses(), max_size=20))
-def test_no_address_is_lost_and_order_does_not_matter(addresses: list[object]) -> None:
+def test_every_usable_dns_address_maps_to_a_node_regardless_of_record_order(addresses: list[object]) -> None:
     texts = [str(address) for address in addresses]
     nodes, left_out = dns.nodes_from_addresses("app", texts)
     assert len(nodes) + len(left_out) <= len(set(texts))

@@ -19,7 +19,7 @@ def answer(*texts: str, addresses: dict[str, list[str]] | None = None) -> Record
     return RecordsAnswer(tuple(records), addresses or {})
 
 
-def test_each_target_is_a_node_with_port_priority_and_weight() -> None:
+def test_each_srv_target_becomes_a_node_with_port_priority_and_weight() -> None:
     given = answer("1 50 4369 b.test.", "0 10 4370 a.test.", addresses={"a.test.": ["10.0.0.1", "fd00::1"]})
     assert dns_srv.nodes_from_srv_records("app", given) == (
         [
@@ -42,7 +42,7 @@ def test_each_target_is_a_node_with_port_priority_and_weight() -> None:
     )
 
 
-def test_preferred_record_of_a_target_supplies_the_attributes() -> None:
+def test_node_with_several_srv_records_gets_the_attributes_of_the_preferred_record() -> None:
     """Records that differ only in priority and weight describe one node."""
     nodes, left_out = dns_srv.nodes_from_srv_records("app", answer("5 0 1 a.test.", "0 1 1 a.test.", "0 9 1 a.test."))
     assert [node.attributes for node in nodes] == [{"port": 1, "priority": 0, "weight": 9}]
@@ -52,7 +52,7 @@ def test_preferred_record_of_a_target_supplies_the_attributes() -> None:
 FIVE = [f"1 1 {20000 + number} web.node.dc1.consul." for number in range(5)]
 
 
-def test_several_ports_on_one_target_are_reported_as_a_name_collision() -> None:
+def test_several_ports_on_one_srv_target_are_reported_as_a_node_name_collision() -> None:
     """Consul 1.19 and newer returns such records for services that have no address of their own."""
     given = answer(*FIVE, addresses={"web.node.dc1.consul.": [f"10.0.0.{number}" for number in range(1, 6)]})
     nodes, left_out = dns_srv.nodes_from_srv_records("app", given)
@@ -70,7 +70,7 @@ def test_several_ports_on_one_target_are_reported_as_a_name_collision() -> None:
         (["10.0.0.1", "0.0.0.0"], ""),
     ],
 )
-def test_several_addresses_of_one_family_on_a_target_are_reported_as_a_name_collision(
+def test_srv_target_with_several_addresses_of_one_ip_family_is_reported_as_a_node_name_collision(
     addresses: list[str], what: str
 ) -> None:
     """One pod or host has at most one address per family."""
@@ -92,7 +92,7 @@ def test_targets_that_differ_only_in_case_are_one_node() -> None:
     assert [node.name for node in nodes] == ["app@A.Test"]
 
 
-def test_unusable_additional_addresses_are_ignored() -> None:
+def test_unusable_addresses_in_the_dns_additional_section_are_ignored() -> None:
     """The node keeps its host name as its address, to be resolved later."""
     nothing = ["0.0.0.0", "255.255.255.255", "::", "fe80::1", "ff02::1"]
     nodes, left_out = dns_srv.nodes_from_srv_records("app", answer("0 0 1 a.test.", addresses={"a.test.": nothing}))
@@ -104,7 +104,7 @@ def test_single_srv_record_with_a_dot_as_target_gives_no_nodes() -> None:
 
 
 @pytest.mark.parametrize("target", [".", "a\\032b.test.", "{{7*7}}.test.", "x" * 57 + 4 * ("." + "y" * 48) + "."])
-def test_invalid_target_is_skipped_with_a_reason(target: str) -> None:
+def test_invalid_srv_target_is_skipped_with_a_reason(target: str) -> None:
     nodes, left_out = dns_srv.nodes_from_srv_records("app", answer("0 0 1 a.test.", f"0 0 1 {target}"))
     assert [node.name for node in nodes] == ["app@a.test"]
     assert len(left_out) == 1

@@ -107,12 +107,12 @@ def test_file_without_hosts_is_an_error_not_an_empty_cluster(places: dict[str, P
     ("content", "problem"),
     [("'a'.\n" * 300_000, "is larger than 1 MiB"), ("", "5000 hosts; the maximum is 4096")],
 )
-def test_a_file_that_is_too_large_is_an_error(places: dict[str, Path], content: str, problem: str) -> None:
+def test_oversized_erlang_hosts_file_is_an_error(places: dict[str, Path], content: str, problem: str) -> None:
     (places["here"] / ".hosts.erlang").write_text(content or "".join(f"h{n}.\n" for n in range(5000)))
     assert problem in failure()
 
 
-def test_atoms_strings_and_comments_are_parsed() -> None:
+def test_erlang_hosts_file_may_contain_atoms_strings_and_comments() -> None:
     text = (
         "%% coding: latin-1 \xe9\n'a.example.test'. % one\n\n\"b.example.test\"\t.\nc.%\n"
         "'10.0.0.1'. 'fd00::1' .\n'a.example.test'."
@@ -155,7 +155,7 @@ def test_syntax_error_is_reported_with_its_line_number(text: str, line: int, pro
 
 
 @given(st.text(alphabet="'\"ab.%\\ \n@[{,", max_size=40))
-def test_arbitrary_text_gives_hosts_or_a_discovery_error(text: str) -> None:
+def test_arbitrary_hosts_file_content_is_parsed_or_raises_discovery_error(text: str) -> None:
     try:
         hosts = parse_hosts_text(text)
     except DiscoveryError:
@@ -163,7 +163,7 @@ def test_arbitrary_text_gives_hosts_or_a_discovery_error(text: str) -> None:
     assert all(re.fullmatch(r"[a-z0-9.]+", host) for host in hosts)
 
 
-def test_each_name_on_each_host_is_a_node() -> None:
+def test_each_name_registered_in_epmd_on_each_host_becomes_a_node() -> None:
     found = discovery_from_epmd_answers(
         {"a.test": [("web", 4002), ("app", 4001)], "b.test": [], "c.test": [("app", 4003)]}
     )

@@ -37,7 +37,7 @@ def result(collector: HeartbeatCollector, dropped: int = 0) -> Discovery:
     return collector.build_discovery("a channel", 6.0, dropped)
 
 
-def test_each_announced_name_becomes_one_node(collector: HeartbeatCollector) -> None:
+def test_each_name_announced_by_gossip_becomes_one_node(collector: HeartbeatCollector) -> None:
     for now, (packet, sender) in enumerate([(b"app@b", "10.0.0.2"), (b"app@a", "10.0.0.1"), (b"app@b", "10.0.0.2")]):
         collector.collect_packet(packet, sender, PORT, now)
     found = result(collector)
@@ -48,7 +48,7 @@ def test_each_announced_name_becomes_one_node(collector: HeartbeatCollector) -> 
     )
 
 
-def test_name_from_several_addresses_makes_the_discovery_partial(collector: HeartbeatCollector) -> None:
+def test_same_node_name_from_several_senders_makes_the_discovery_partial(collector: HeartbeatCollector) -> None:
     """This happens if every host calls its node app@127.0.0.1."""
     for number in (3, 1, 2, 4):
         collector.collect_packet(b"app@127.0.0.1", f"10.0.0.{number}", PORT, 0)
@@ -60,14 +60,14 @@ def test_name_from_several_addresses_makes_the_discovery_partial(collector: Hear
     assert "4 addresses (10.0.0.1, 10.0.0.2, 10.0.0.3, …)" in reason
 
 
-def test_no_packets_is_a_failure_that_names_the_channel_and_duration(collector: HeartbeatCollector) -> None:
+def test_gossip_without_packets_fails_and_says_where_and_how_long_it_listened(collector: HeartbeatCollector) -> None:
     with pytest.raises(DiscoveryError) as error:
         result(collector)
     text = str(error.value)
     assert mentions(text, "no heartbeat", "6 s", "a channel", "no packet arrived", "config.port")
 
 
-def test_only_unreadable_packets_is_a_failure_that_counts_them(collector: HeartbeatCollector) -> None:
+def test_gossip_discovery_fails_with_packet_counts_if_no_packet_is_readable(collector: HeartbeatCollector) -> None:
     for number in range(5):
         collector.collect_packet(b"undecipherable", f"10.0.0.{number}", PORT, 0)
         collector.collect_packet(b"alien", "10.0.0.1", PORT, 0)
@@ -108,7 +108,7 @@ def test_packets_are_rate_limited_per_sender(collector: HeartbeatCollector) -> N
     )
 
 
-def test_names_are_limited_per_sender(collector: HeartbeatCollector) -> None:
+def test_gossip_accepts_a_limited_number_of_node_names_per_sender(collector: HeartbeatCollector) -> None:
     for number in range(MAX_NAMES_PER_SENDER + 3):
         collector.collect_packet(f"fake@{number}".encode(), "10.0.0.9", PORT, number)
     collector.collect_packet(b"fake@0", "10.0.0.9", PORT, 0)
@@ -146,7 +146,7 @@ def sizes(thing: object) -> Iterator[int]:
                 yield from sizes(inner)
 
 
-def test_senders_stored_per_name_are_limited(collector: HeartbeatCollector) -> None:
+def test_gossip_stores_a_limited_number_of_senders_per_node_name(collector: HeartbeatCollector) -> None:
     for number in range(100):
         collector.collect_packet(b"app@a", f"10.0.0.{number}", PORT, 0)
     assert len(result(collector).nodes[0].attributes["heard_from"]) == 8

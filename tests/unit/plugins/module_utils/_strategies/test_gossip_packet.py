@@ -240,7 +240,7 @@ def test_damaged_heartbeat_is_parsed_or_rejected(data: st.DataObject) -> None:
     st.from_regex(r"[A-Za-z0-9_-]{1,60}@[a-z0-9][A-Za-z0-9_.:%-]{0,180}", fullmatch=True),
     st.binary(min_size=16, max_size=16),
 )
-def test_every_name_survives_encryption(name: str, iv: bytes) -> None:
+def test_any_node_name_is_read_from_both_plain_and_encrypted_heartbeats(name: str, iv: bytes) -> None:
     packet = PRELUDE + encode({Atom("node"): Atom(name)})
     assert plain_node(packet) == name
     assert secret_node(encrypted(packet, iv=iv)) == name

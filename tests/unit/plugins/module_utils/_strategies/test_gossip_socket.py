@@ -67,7 +67,7 @@ def test_options_determine_the_listening_address_and_interface(config: dict[str,
         ({"node_basename": "app"}, "config.node_basename", "is not an option of 'gossip'"),
     ],
 )
-def test_invalid_option_is_rejected_by_name(config: dict[str, object], option: str, text: str) -> None:
+def test_invalid_gossip_option_is_named_in_the_error(config: dict[str, object], option: str, text: str) -> None:
     with pytest.raises(OptionError) as error:
         channel(**config)
     assert error.value.option == option

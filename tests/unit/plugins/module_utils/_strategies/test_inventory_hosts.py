@@ -30,7 +30,7 @@ def test_address_is_ansible_host_or_else_the_host_name() -> None:
     assert discovered({"one": {}, "two": {}}, node_basename="chat").names == {"chat@one", "chat@two"}
 
 
-def test_only_the_chosen_variables_become_attributes() -> None:
+def test_only_host_variables_named_in_the_options_become_node_attributes() -> None:
     variables = {"net": {"ip": "10.0.0.1", "key": "secret"}, "dist": "4371", "state": "terminating", "password": "x"}
     options = {"address_variable": "net.ip", "port_variable": "dist", "state_variable": "state"}
     (node,) = discovered({"one": variables}, name_variable="inventory_hostname", node_basename="chat", **options).nodes
@@ -43,13 +43,13 @@ def test_only_the_chosen_variables_become_attributes() -> None:
     }
 
 
-def test_port_distinguishes_nodes_without_a_basename_on_one_address() -> None:
+def test_nodes_on_one_address_are_named_with_their_ports_if_there_is_no_basename() -> None:
     hosts = {f"kv{port}": {"ansible_host": "10.0.0.1", "client": port} for port in (2379, 2479)}
     found = discovered(hosts, port_variable="client")
     assert (found.status, found.names) == ("complete", {"10.0.0.1:2379", "10.0.0.1:2479"})
 
 
-def test_address_may_be_a_url() -> None:
+def test_inventory_address_variable_may_hold_a_url() -> None:
     (node,) = discovered({"kv": {"url": "https://kv1.example.net:2379"}}, address_variable="url").nodes
     assert (node.address, node.port, node.scheme) == ("kv1.example.net", 2379, "https")
 
@@ -92,7 +92,7 @@ def test_host_with_an_unknown_state_is_listed_as_not_ready(variables: dict[str, 
     assert (found.status, [node.state for node in found.nodes]) == ("partial", ["not_ready"])
 
 
-def test_number_of_reported_problems_is_limited() -> None:
+def test_inventory_discovery_lists_at_most_ten_problems_and_counts_the_rest() -> None:
     found = discovered({f"host{number}": {} for number in range(1000)}, address_variable="ip")
     assert (len(found.reasons), found.reasons[-1]) == (11, "and 990 more problems")
 
@@ -101,7 +101,7 @@ def test_number_of_reported_problems_is_limited() -> None:
     "config",
     [{"hosts": ","}, {"hosts": " "}, {"hosts": "a,@file"}, {"address_variable": "{{ ip }}"}, {"sources": []}],
 )
-def test_invalid_option_is_refused(config: dict[str, Any]) -> None:
+def test_invalid_option_of_the_inventory_strategy_is_rejected(config: dict[str, Any]) -> None:
     with pytest.raises(OptionError, match=rf"^config\.{next(iter(config))}"):
         discovered({}, **config)
 

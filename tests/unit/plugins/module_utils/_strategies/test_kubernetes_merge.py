@@ -61,7 +61,7 @@ class TestAddressReusedByNewPod:
         ]
         assert problems == []
 
-    def test_not_ready_new_pod_wins_over_a_terminating_pod(self) -> None:
+    def test_not_ready_new_pod_is_preferred_to_a_terminating_pod_with_the_same_address(self) -> None:
         found, problems = in_each_order(one("10.0.0.1", "old", **TERMINATING), one("10.0.0.1", "new", **NOT_READY))
         assert [(node.state, node.attributes["pod_name"]) for node in found] == [("not_ready", "new")]
         assert problems == []
@@ -71,19 +71,19 @@ class TestAddressReusedByNewPod:
         assert ([node.state for node in found], problems) == (["terminating"], [])
 
     @pytest.mark.parametrize("old", [{"ready": False}, {"terminating": True}, {"terminating": True, "ready": False}])
-    def test_new_pod_also_wins_with_lookup_pods(self, old: dict[str, Any]) -> None:
+    def test_pods_lookup_prefers_a_ready_pod_to_an_old_pod_with_the_same_address(self, old: dict[str, Any]) -> None:
         pods = [pod("old", "10.0.0.1", namespace=NS, **old), pod("new", "10.0.0.1", namespace=NS)]
         found, problems = read("pods", *pods)
         assert [(node.state, node.attributes["pod_name"]) for node in found] == [("ready", "new")]
         assert problems == []
 
-    def test_hostname_mode_uses_the_address_of_the_new_pod(self) -> None:
+    def test_new_pod_supplies_the_address_if_a_terminating_pod_has_the_same_hostname(self) -> None:
         old, new = one("10.0.0.1", "old", hostname="a", **TERMINATING), one("10.0.0.2", "new", hostname="a")
         found, problems = in_each_order(old, new, mode="hostname")
         assert [(node.name, node.address) for node in found] == [("app@a.chat.prod.svc.cluster.local", "10.0.0.2")]
         assert problems == []
 
-    def test_new_pod_without_an_address_wins_over_a_terminating_pod(self) -> None:
+    def test_new_pod_without_an_address_is_preferred_to_a_terminating_pod_with_the_same_hostname(self) -> None:
         old = pod("old", "10.0.0.1", namespace=NS, hostname="a", terminating=True)
         new = pod("new", None, namespace=NS, hostname="a", ready=False)
         found, problems = read("pods", old, new, mode="hostname", service="chat")
@@ -99,29 +99,29 @@ class TestInstancesSharingOneName:
         (message,) = problems
         assert mentions(message, "2 pods or endpoints", "one node name", "app@chat.chat.prod.svc.cluster.local")
 
-    def test_host_network_pods_with_one_address_are_reported(self) -> None:
+    def test_host_network_pods_with_one_address_are_reported_as_a_name_collision(self) -> None:
         found, problems = read("pods", *(pod(name, "10.0.0.1", namespace=NS) for name in "abc"))
         assert len(found) == 1
         assert problems[0].startswith("3 pods or endpoints share one node name")
 
-    def test_pods_in_two_namespaces_with_one_address_are_reported(self) -> None:
+    def test_pods_in_two_namespaces_with_one_address_are_reported_as_a_name_collision(self) -> None:
         pods = [pod("a", "10.0.0.1", namespace=namespace) for namespace in ("x", "y")]
         assert read("pods", *pods)[1][0].startswith("2 pods or endpoints share one node name")
 
-    def test_two_addresses_without_target_ref_are_reported(self) -> None:
+    def test_two_endpoints_with_one_hostname_and_no_target_ref_are_reported_as_a_conflict(self) -> None:
         both = [one(f"10.0.0.{n}", hostname="chat") for n in (1, 2)]
         assert in_each_order(*both, mode="hostname")[1][0].startswith("2 pods or endpoints share one node name")
 
-    def test_hostnames_that_differ_only_in_case_are_reported(self) -> None:
+    def test_hostnames_that_differ_only_in_case_are_reported_as_a_name_collision(self) -> None:
         """DNS names are case-insensitive (RFC 4343)."""
         both = [one("10.0.0.1", "a", hostname="chat"), one("10.0.0.2", "b", hostname="CHAT")]
         assert in_each_order(*both, mode="hostname")[1][0].startswith("2 pods or endpoints share one node name")
 
-    def test_address_listed_with_and_without_target_ref_is_one_instance(self) -> None:
+    def test_endpoint_address_listed_with_and_without_target_ref_gives_one_node(self) -> None:
         found, problems = in_each_order(one("10.0.0.1"), one("10.0.0.1", "a"))
         assert (len(found), problems) == (1, [])
 
-    def test_dual_stack_host_without_target_ref_is_one_instance(self) -> None:
+    def test_dual_stack_endpoint_without_target_ref_gives_one_node(self) -> None:
         found, problems = in_each_order(one("10.0.0.1", hostname="a"), one("fd00::1", hostname="a"), mode="hostname")
         assert ([node.address for node in found], problems) == (["10.0.0.1"], [])
 
@@ -137,22 +137,22 @@ def test_pod_with_two_ipv4_addresses_keeps_both_and_is_reported() -> None:
 class TestEndpointWithoutHostname:
     """Most charts have a headless Service and a ClusterIP Service with the same labels."""
 
-    def test_pod_hostname_is_taken_from_another_slice(self) -> None:
+    def test_pod_hostname_missing_from_one_endpoint_slice_is_taken_from_another(self) -> None:
         headless = endpoint_slice("a", [one("10.0.0.1", "chat-0", hostname="chat-0")], namespace=NS, service="chat")
         other = endpoint_slice("b", [one("10.0.0.1", "chat-0")], namespace=NS, service="chat-http")
         found, problems = read("endpoint_slices", headless, other, mode="hostname")
         assert [node.name for node in found] == ["app@chat-0.chat.prod.svc.cluster.local"]
         assert problems == []
 
-    def test_pod_hostname_is_taken_from_another_endpoints_object(self) -> None:
+    def test_pod_hostname_missing_from_one_endpoints_object_is_taken_from_another(self) -> None:
         headless = endpoints("chat", [address("10.0.0.1", "chat-0", namespace=NS, hostname="chat-0")], namespace=NS)
         other = endpoints("chat-http", [address("10.0.0.1", "chat-0", namespace=NS)], namespace=NS)
         assert read("endpoints", headless, other, mode="hostname")[1] == []
 
-    def test_endpoint_without_pod_is_matched_by_address(self) -> None:
+    def test_endpoints_without_a_pod_reference_are_merged_by_address(self) -> None:
         assert in_each_order(one("10.0.0.1", hostname="a"), one("10.0.0.1"), mode="hostname")[1] == []
 
-    def test_pod_without_a_hostname_in_any_object_is_reported(self) -> None:
+    def test_pod_without_a_hostname_is_reported_if_node_names_need_hostnames(self) -> None:
         found, problems = in_each_order(
             one("10.0.0.1", "chat-0", hostname="chat-0"), one("10.0.0.2", "chat-1"), mode="hostname"
         )
@@ -215,7 +215,7 @@ class TestOnePodBehindTwoServices:
         assert ([node.state for node in found], problems) == (["not_ready"], [])
 
     @pytest.mark.parametrize("names", ["ab", "ba"])
-    def test_ready_endpoints_object_wins_in_either_order(self, names: str) -> None:
+    def test_pod_is_ready_if_any_endpoints_object_lists_it_as_ready(self, names: str) -> None:
         """Endpoints objects cannot show that a published address is not ready."""
         pod_address = address("10.0.0.1", "a", namespace=NS)
         found, problems = read(
@@ -238,22 +238,22 @@ class TestOnePodBehindTwoServices:
 class TestFqdnSlices:
     NAMES = [one("db.example.net")]
 
-    def test_fqdn_slice_without_a_service_is_ignored(self) -> None:
+    def test_fqdn_endpoint_slice_without_a_service_is_ignored(self) -> None:
         slices = endpoint_slice("db", self.NAMES, namespace=NS, family="FQDN")
         assert read("endpoint_slices", slices) == ([], [])
         assert read("endpoint_slices", slices, selects=True) == ([], [])
 
-    def test_fqdn_slice_of_an_unselected_service_is_ignored(self) -> None:
+    def test_fqdn_endpoint_slice_of_an_unselected_service_is_ignored(self) -> None:
         ours = endpoint_slice("a", [one("10.0.0.1")], namespace=NS, service="chat")
         other = endpoint_slice("db", self.NAMES, namespace=NS, service="db", family="FQDN")
         assert len(read("endpoint_slices", ours, other)[0]) == 1
         assert read("endpoint_slices", ours, other)[1] == []
 
-    def test_fqdn_slice_of_a_selected_service_is_reported(self) -> None:
+    def test_fqdn_endpoint_slice_of_a_selected_service_is_reported_as_a_problem(self) -> None:
         other = endpoint_slice("db", self.NAMES, namespace=NS, service="db", family="FQDN")
         assert read("endpoint_slices", other, selects=True)[1][0].endswith("IP addresses: prod/db")
 
-    def test_fqdn_slice_of_a_service_with_ip_slices_is_reported(self) -> None:
+    def test_fqdn_endpoint_slice_of_a_service_that_also_has_ip_slices_is_reported_as_a_problem(self) -> None:
         both = [
             endpoint_slice("a", [one("10.0.0.1")], namespace=NS, service="chat"),
             endpoint_slice("b", self.NAMES, namespace=NS, service="chat", family="FQDN"),
@@ -264,7 +264,7 @@ class TestFqdnSlices:
 class TestBasenameFromLabel:
     LABEL = {"label": "example.com/role"}
 
-    def test_basename_comes_from_the_pod_label(self) -> None:
+    def test_node_basename_can_be_read_from_a_pod_label(self) -> None:
         pods = [
             pod(role, f"10.0.0.{n}", namespace=NS, labels={"example.com/role": role})
             for n, role in enumerate(("api", "worker"))
@@ -273,12 +273,12 @@ class TestBasenameFromLabel:
         assert ([node.name for node in found], problems) == (["api@10.0.0.0", "worker@10.0.0.1"], [])
 
     @pytest.mark.parametrize("mode", ["ip", "dns", "hostname"])
-    def test_basename_comes_from_the_slice_label(self, mode: str) -> None:
+    def test_node_basename_can_be_read_from_an_endpoint_slice_label(self, mode: str) -> None:
         slices = [self._slice(role, role, n) for n, role in enumerate(("api", "worker"))]
         found, problems = read("endpoint_slices", *slices, mode=mode, **self.LABEL)
         assert ([node.name.partition("@")[0] for node in found], problems) == (["api", "worker"], [])
 
-    def test_basename_comes_from_the_endpoints_label(self) -> None:
+    def test_node_basename_can_be_read_from_a_label_of_an_endpoints_object(self) -> None:
         api_endpoints = endpoints(
             "api", [address("10.0.0.1", "a", namespace=NS)], namespace=NS, labels={"example.com/role": "api"}
         )
@@ -287,7 +287,7 @@ class TestBasenameFromLabel:
     @pytest.mark.parametrize(
         ("value", "why"), [(None, "is missing"), ("a.b", "is 'a.b', which is not valid before the @ of a node name")]
     )
-    def test_missing_or_invalid_label_is_reported(self, value: str | None, why: str) -> None:
+    def test_missing_or_invalid_node_basename_label_is_reported(self, value: str | None, why: str) -> None:
         labels = {"example.com/role": value} if value else {}
         found, problems = read("pods", pod("a", "10.0.0.1", namespace=NS, labels=labels), **self.LABEL)
         assert (found, problems) == (
@@ -295,12 +295,12 @@ class TestBasenameFromLabel:
             [f"label 'example.com/role' (config.node_basename_label) {why}: prod/a"],
         )
 
-    def test_basename_label_is_needed_on_only_one_of_two_services(self) -> None:
+    def test_pod_in_two_services_needs_the_basename_label_on_only_one_of_them(self) -> None:
         slices = [self._slice("api", "api", 1), self._slice("http", None, 1)]
         found, problems = read("endpoint_slices", *slices, **self.LABEL)
         assert ([node.name for node in found], problems) == (["api@10.0.0.1"], [])
 
-    def test_pod_with_two_basenames_is_reported(self) -> None:
+    def test_pod_with_two_different_basename_labels_is_reported(self) -> None:
         slices = [self._slice("x", "worker", 1), self._slice("y", "api", 1)]
         found, problems = read("endpoint_slices", *slices, **self.LABEL)
         assert [node.name for node in found] == ["api@10.0.0.1"]
@@ -331,7 +331,7 @@ def any_endpoint(draw: st.DrawFn) -> dict[str, Any]:
 @pytest.mark.parametrize("mode", ["ip", "dns", "hostname"])
 @pytest.mark.parametrize("lookup", ["endpoint_slices", "endpoints", "pods"])
 @given(data=st.data())
-def test_merge_result_is_independent_of_order(lookup: str, mode: str, data: st.DataObject) -> None:
+def test_order_of_kubernetes_objects_does_not_affect_discovery(lookup: str, mode: str, data: st.DataObject) -> None:
     """The order of objects, of the endpoints in them, and of pages must not matter."""
     most = 1 if lookup == "pods" else 4
     groups = data.draw(st.lists(st.lists(any_endpoint(), max_size=most), min_size=1, max_size=6))

@@ -99,13 +99,13 @@ class TestPodWithoutAddress:
 
 
 @pytest.mark.parametrize("nothing", [None, []])
-def test_empty_objects_give_no_nodes_and_no_problems(nothing: Any) -> None:
+def test_empty_endpoints_and_endpoint_slices_give_no_nodes_and_no_errors(nothing: Any) -> None:
     assert nodes("endpoints", {**endpoints("a", namespace=NS), "subsets": nothing}) == ([], [])
     assert nodes("endpoints", {**endpoints("a", namespace=NS), "subsets": [{"addresses": nothing}]}) == ([], [])
     assert nodes("endpoint_slices", endpoint_slice("a", nothing, namespace=NS)) == ([], [])
 
 
-def test_an_address_that_is_ready_on_one_port_only_is_ready() -> None:
+def test_endpoint_address_counts_as_ready_if_it_is_ready_on_any_port() -> None:
     one = address("10.0.0.1", "a", namespace=NS)
     subsets = [{"notReadyAddresses": [one], "ports": [{"port": 1}]}, {"addresses": [one], "ports": [{"port": 2}]}]
     found, _reasons = nodes("endpoints", {**endpoints("a", namespace=NS), "subsets": subsets})
@@ -130,7 +130,7 @@ def test_ipv6_only_pod_is_kept_beside_a_dual_stack_pod() -> None:
     assert [node.name for node in found] == ["app@10.0.0.1", "app@fd00::2"]
 
 
-def test_dual_stack_target_that_is_not_a_pod_is_one_node() -> None:
+def test_dual_stack_endpoint_whose_target_is_not_a_pod_gives_one_node() -> None:
     target = {"kind": "Node", "name": "worker-1", "uid": "1"}
     slices = [
         endpoint_slice(ip, [{**endpoint(ip, namespace=NS), "targetRef": target}], namespace=NS, family=family)
@@ -140,7 +140,7 @@ def test_dual_stack_target_that_is_not_a_pod_is_one_node() -> None:
     assert [(node.name, node.attributes["pod_name"]) for node in found] == [("app@10.0.0.1", None)]
 
 
-def test_over_capacity_annotation_makes_the_discovery_partial_only_if_truncated() -> None:
+def test_over_capacity_annotation_makes_the_discovery_partial_only_if_endpoints_were_truncated() -> None:
     for value, count in (("warning", 0), ("truncated", 1)):
         one = endpoints("a", namespace=NS, annotations={"endpoints.kubernetes.io/over-capacity": value})
         assert len(nodes("endpoints", one)[1]) == count

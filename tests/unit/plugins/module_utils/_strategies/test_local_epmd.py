@@ -8,7 +8,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies impor
 from tests.harness.messages import mentions
 
 
-def test_each_name_is_a_node_of_this_host() -> None:
+def test_each_name_in_the_local_epmd_becomes_a_node_on_this_host() -> None:
     nodes, left_out = local_epmd.nodes_from_epmd_entries("here", "127.0.0.1", [("web", 4002), ("app", 4001)])
     assert [(node.name, node.address, node.attributes) for node in nodes] == [
         ("app@here", "127.0.0.1", {"port": 4001}),

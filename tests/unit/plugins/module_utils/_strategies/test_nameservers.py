@@ -50,7 +50,7 @@ def test_nameserver_entry_is_parsed_as_an_address_with_an_optional_port(entry: s
         " ",
     ],
 )
-def test_invalid_entry_is_rejected_with_its_index(entry: str) -> None:
+def test_invalid_nameserver_is_rejected_with_its_list_index(entry: str) -> None:
     with pytest.raises(OptionError) as error:
         specs(["10.0.0.53", entry])
     assert error.value.option == "config.nameservers[1]"
@@ -109,7 +109,7 @@ def test_last_search_line_in_resolv_conf_is_used(
     assert search_domains() == domains
 
 
-def test_other_malformed_lines_do_not_hide_the_nameservers(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_malformed_resolv_conf_lines_do_not_hide_nameservers(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "resolv.conf").write_bytes(b"# \xff\nsearch a..test\nnameserver 10.0.0.1\n")
     monkeypatch.setattr(nameservers, "RESOLV_CONF", tmp_path / "resolv.conf")
     assert specs(None) == ["10.0.0.1:53"]

@@ -84,7 +84,7 @@ def test_address_is_converted_to_canonical_form() -> None:
     assert read(container(1, ips=["FD00:0:0:0:0:0:0:7"])).names == {"app@fd00::7"}
 
 
-def test_without_a_basename_the_address_is_the_name() -> None:
+def test_container_is_named_by_its_address_if_node_basename_is_not_set() -> None:
     assert read(container(1), basename=None).names == {"10.42.0.1"}
 
 
@@ -163,7 +163,7 @@ def test_container_without_usable_address_makes_the_discovery_partial(ips: list[
         {"containers": [container(1, name={"a": 1})]},
     ],
 )
-def test_malformed_response_is_an_error(service: Any) -> None:
+def test_malformed_rancher_response_is_an_error(service: Any) -> None:
     with pytest.raises(DiscoveryError, match="^the response"):
         parse_service("app", service)
 
@@ -179,7 +179,7 @@ _JSON = st.recursive(
 
 
 @given(_JSON)
-def test_arbitrary_json_gives_nodes_or_a_discovery_error(service: Any) -> None:
+def test_arbitrary_rancher_response_gives_nodes_or_a_discovery_error(service: Any) -> None:
     try:
         found = parse_service("app", service)
     except DiscoveryError:

@@ -67,7 +67,7 @@ def test_address_records_in_a_response_are_returned() -> None:
     assert addresses(interpret(given)) == ["10.0.0.1", "10.0.0.2"]
 
 
-def test_an_alias_is_followed_inside_the_response() -> None:
+def test_cname_chain_is_followed_within_one_dns_response() -> None:
     given = response(
         "app.example.test CNAME a.example.test.",
         "a.example.test CNAME b.test.",
@@ -84,11 +84,11 @@ def records(given: dns.message.QueryMessage) -> RecordsAnswer:
     return answer
 
 
-def test_alias_without_records_is_returned_for_a_further_query() -> None:
+def test_cname_target_without_records_is_returned_for_another_query() -> None:
     assert interpret(response("app.example.test CNAME a.other.")) == CnameTarget("a.other.", 30)
 
 
-def test_records_of_another_name_are_ignored() -> None:
+def test_dns_records_for_a_name_that_was_not_queried_are_ignored() -> None:
     assert records(response("other.test A 10.0.0.9", flags=dns.flags.AA)).records == ()
 
 
@@ -126,12 +126,12 @@ def test_empty_response_from_an_authoritative_or_recursive_server_is_a_valid_emp
         ),
     ],
 )
-def test_error_referral_or_alias_loop_is_a_failure(given: dns.message.QueryMessage, reason: str) -> None:
+def test_dns_error_code_referral_or_cname_loop_fails_the_query(given: dns.message.QueryMessage, reason: str) -> None:
     with pytest.raises(NameserverError, match=reason):
         interpret(given)
 
 
-def test_additional_addresses_are_kept_ipv4_first() -> None:
+def test_addresses_in_the_dns_additional_section_are_kept_with_ipv4_first() -> None:
     given = response(
         "app.example.test A 10.0.0.1", additional="b.test AAAA fd00::1\nb.test A 10.0.0.3\nb.test A 10.0.0.2"
     )
@@ -146,7 +146,7 @@ def test_discovery_has_the_lowest_ttl_of_its_answers() -> None:
 
 
 @given(st.data())
-def test_damaged_message_is_parsed_or_rejected(data: st.DataObject) -> None:
+def test_corrupted_dns_response_is_either_parsed_or_raises_nameserver_error(data: st.DataObject) -> None:
     good = response("app.example.test A 10.0.0.1", "app.example.test A 10.0.0.2", flags=dns.flags.AA).to_wire()
     wire = bytearray(good)
     for _change in range(data.draw(st.integers(0, 4))):
@@ -167,12 +167,12 @@ ONE_RECORD = response("app.example.test A 10.0.0.1").to_wire()
     [ONE_RECORD[:-1], ONE_RECORD + b"\0", *(ONE_RECORD[:-5] + size + ONE_RECORD[-4:] for size in (b"\x05", b"\x03"))],
     ids=["too short", "too long", "record too long", "record too short"],
 )
-def test_message_with_a_wrong_length_is_refused(wire: bytes) -> None:
+def test_dns_response_with_a_wrong_length_is_rejected(wire: bytes) -> None:
     with pytest.raises(NameserverError, match="not a DNS message"):
         parse_response(QUERY, wire)
 
 
-def test_truncated_message_may_end_inside_a_record() -> None:
+def test_dns_response_with_the_truncation_flag_may_end_in_the_middle_of_a_record() -> None:
     wire = response("app.example.test A 10.0.0.1", flags=dns.flags.TC).to_wire()
     assert parse_response(QUERY, wire[:-3]).flags & dns.flags.TC
 
@@ -182,7 +182,7 @@ def test_ttl_with_the_highest_bit_set_is_zero() -> None:
     assert resolver.parse_dns_response(parse_response(QUERY, wire)) == RecordsAnswer(("10.0.0.1",), ttl=0)
 
 
-def test_srv_target_may_be_compressed() -> None:
+def test_srv_target_with_dns_name_compression_is_accepted() -> None:
     """RFC 2782 forbids it, but some servers do it (RFC 3597 section 4)."""
     query = dns.message.make_query("app.example.test", "SRV")
     message = dns.message.make_response(query)

@@ -14,7 +14,7 @@ def read(nodes: object) -> Discovery:
     return discover(parse_source({"topology": "chat", "strategy": "static", "config": {"nodes": nodes}}))
 
 
-def test_address_defaults_to_the_host_in_the_name() -> None:
+def test_node_address_defaults_to_the_host_part_of_the_node_name() -> None:
     found = read(["app@10.0.0.1", "app@fd00::1", "app@a.example.test"])
     assert found.status == COMPLETE
     assert [(node.name, node.address) for node in found.nodes] == [
@@ -31,18 +31,18 @@ def test_names_without_an_at_sign_are_accepted() -> None:
     )
 
 
-def test_names_that_differ_in_more_than_host_spelling_are_distinct() -> None:
+def test_static_nodes_are_distinct_unless_their_names_differ_only_in_how_the_host_is_written() -> None:
     """The part before the @, and a name without an @, are case-sensitive."""
     names = ["app@a", "App@a", "web@a", "app@10.0.0.1", "app@10.0.0.10", "Node", "node", "3f", "3F"]
     assert [node.name for node in read(names).nodes] == names
 
 
-def test_dictionary_entry_sets_address_state_and_attributes() -> None:
+def test_static_node_given_as_a_dictionary_sets_address_state_and_attributes() -> None:
     entry = {"name": "app@a", "address": "10.0.0.1", "state": "terminating", "attributes": {"zone": "b"}}
     assert read([entry]).nodes == (Node("app@a", "10.0.0.1", "terminating", {"zone": "b"}),)
 
 
-def test_null_keys_are_treated_as_unset() -> None:
+def test_null_values_in_a_static_node_entry_are_treated_as_unset() -> None:
     entry = {"name": "app@a", "address": None, "state": None, "attributes": None}
     assert read([entry]).nodes == (Node("app@a", "a"),)
 
@@ -91,7 +91,7 @@ def test_empty_static_list_gives_a_complete_discovery() -> None:
         (["FD00::7", "fd00:0::7"], "config.nodes[1]", "'fd00:0::7' is another spelling of 'FD00::7'"),
     ],
 )
-def test_invalid_entry_is_rejected_with_its_position(nodes: object, option: str, text: str) -> None:
+def test_invalid_static_node_is_rejected_with_its_list_index(nodes: object, option: str, text: str) -> None:
     with pytest.raises(OptionError) as error:
         read(nodes)
     assert error.value.option == option

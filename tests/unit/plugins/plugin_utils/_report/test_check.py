@@ -43,7 +43,7 @@ def test_failed_run_exits_with_code_4() -> None:
     assert topology_exit_code(parse_result("chat", None), allow=VERDICTS) == 4
 
 
-def test_failure_from_fail_on_keeps_the_exit_code_of_its_verdict() -> None:
+def test_run_failed_by_the_fail_on_option_exits_with_the_code_of_its_verdict() -> None:
     split = with_verdict(
         "split", failed=True, msg="topology 'chat': fail_on: the verdict is split", failed_on=["split"]
     )
@@ -52,7 +52,7 @@ def test_failure_from_fail_on_keeps_the_exit_code_of_its_verdict() -> None:
     assert "run failed" not in format_check_line(split).lower()
 
 
-def test_check_line_is_printable_and_bounded() -> None:
+def test_health_check_line_is_printable_and_limited_in_length() -> None:
     assert (
         format_check_line(with_verdict("whole")) == "chat: whole: 3 members in one island, each linked with all others."
     )
@@ -70,13 +70,13 @@ def test_check_line_is_printable_and_bounded() -> None:
         ({"status": "partial", "reasons": ["no address"]}, "Cause: the discovery is partial: no address."),
     ],
 )
-def test_check_line_names_the_nodes_that_have_problems(given, expected) -> None:
+def test_health_check_line_names_the_nodes_that_have_problems(given, expected) -> None:
     found = with_verdict("not_whole", **given)
     assert format_check_line(found).endswith(expected)
     assert not list(omitted_findings(found, format_check_line(found)))
 
 
-def test_findings_omitted_from_the_line_become_warnings() -> None:
+def test_details_omitted_from_the_health_check_line_become_warnings() -> None:
     cause = "timed out " * 60
     refusal = {"action": "prune", "reason": "prune_off"}
     found = with_verdict(
@@ -92,7 +92,7 @@ def test_findings_omitted_from_the_line_become_warnings() -> None:
     ]
 
 
-def test_lines_are_in_natural_order() -> None:
+def test_health_check_lines_are_sorted_naturally_by_topology_name() -> None:
     readings = [parse_result(name, result([NAMES])) for name in ("web10", "web9")]
     assert [line.text.split(":")[0] for line in format_check_lines(readings)] == ["web9", "web10"]
 

@@ -26,7 +26,7 @@ def distance(one, other):
 
 
 @given(SIZES, st.integers(0, 40))
-def test_no_two_nodes_overlap_and_all_are_inside_the_picture(sizes, apart) -> None:
+def test_graph_layout_keeps_all_nodes_inside_the_image_without_overlap(sizes, apart) -> None:
     plan = lay_out_graph(sizes, apart)
     assert plan == lay_out_graph(sizes, apart)
     assert [len(island.nodes) for island in plan.islands] == sizes
@@ -41,7 +41,7 @@ def test_no_two_nodes_overlap_and_all_are_inside_the_picture(sizes, apart) -> No
 
 
 @given(SIZES, st.integers(0, 40))
-def test_islands_contain_their_nodes_and_do_not_overlap(sizes, apart) -> None:
+def test_graph_layout_draws_each_connected_group_around_its_nodes_without_overlap(sizes, apart) -> None:
     plan = lay_out_graph(sizes, apart)
     for island in plan.islands:
         assert all(distance(island.centre, spot) + NODE_RADIUS < island.radius for spot in island.nodes)

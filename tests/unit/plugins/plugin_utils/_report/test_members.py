@@ -52,7 +52,7 @@ def test_status_lists_the_members_and_then_the_quorum() -> None:
     ]
 
 
-def test_narrow_terminal_loses_the_least_important_columns() -> None:
+def test_member_table_drops_the_least_important_columns_on_a_narrow_terminal() -> None:
     headings = lines(parse_result("kv", table_result(HEALTHY)), width=52)[1]
     assert headings.split() == ["NAME", "ID", "ROLE", "STATE", "VERSION", "DB", "SIZE", "LAG"]
 
@@ -70,7 +70,7 @@ def test_large_fleet_lists_only_clusters_that_are_not_whole_unless_limited() -> 
     assert sum(line.endswith("members") for line in lines(*fleet, is_limited=True)) == 11
 
 
-def test_check_line_has_the_quorum_and_the_display_name() -> None:
+def test_health_check_line_shows_the_quorum_and_the_name_of_an_unreachable_member() -> None:
     found = parse_result("kv", table_result([*HEALTHY[:2], member(3, "dead", name="10.0.0.3")]))
     assert format_check_line(found) == (
         "kv: not whole: 2 of 3 voters running, leader kv1, quorum 2: no further failure is tolerated. "
@@ -88,7 +88,7 @@ def test_check_line_has_the_quorum_and_the_display_name() -> None:
         ([("add_replica", "pending")], ["kv: began to add replicas on kv4"]),
     ],
 )
-def test_changes_are_named_by_their_operation(steps, expected) -> None:
+def test_report_describes_each_change_by_its_operation_such_as_added_learner(steps, expected) -> None:
     assert detail_lines(converged([*HEALTHY, member(4)], steps)) == expected
 
 
@@ -96,7 +96,7 @@ def test_changes_are_named_by_their_operation(steps, expected) -> None:
     ("reason", "expected"),
     [("awaiting_start", "kv: waiting for kv4 to start: "), ("paused", "kv: further changes to kv4 are held back: ")],
 )
-def test_a_change_is_never_both_done_and_refused(reason, expected) -> None:
+def test_report_says_that_a_partly_applied_change_is_waiting_instead_of_refused(reason, expected) -> None:
     refused = [{"node": "kv4", "action": "connect", "operation": "add_learner", "reason": reason}]
     done, rest = detail_lines(converged(HEALTHY, [("add_learner", "pending")], refused=refused))
     assert done == "kv: added learner kv4"
@@ -104,5 +104,5 @@ def test_a_change_is_never_both_done_and_refused(reason, expected) -> None:
 
 
 @pytest.mark.parametrize("operation", Operation)
-def test_each_operation_has_its_own_verb(operation) -> None:
+def test_report_has_a_specific_verb_for_every_membership_operation(operation) -> None:
     assert not verb_for_action("connect", operation.value).past.startswith("ran ")

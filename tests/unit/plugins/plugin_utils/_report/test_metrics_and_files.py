@@ -96,7 +96,7 @@ def test_failed_discovery_has_no_cluster_metrics() -> None:
     }
 
 
-def test_labels_are_escaped_and_each_metric_is_one_family() -> None:
+def test_metrics_escape_label_values_and_declare_each_metric_type_once() -> None:
     readings = [parse_result(name, result([NAMES])) for name in ('a"b\\c\nd', "plain")]
     text = format_metrics(readings)
     assert 'topology="a\\"b\\\\c\\nd"' in text
@@ -106,7 +106,7 @@ def test_labels_are_escaped_and_each_metric_is_one_family() -> None:
     assert format_metrics([]) == ""
 
 
-def test_file_is_changed_only_if_more_than_timestamps_differ(tmp_path: Path) -> None:
+def test_metrics_file_is_reported_as_changed_only_if_more_than_timestamps_differ(tmp_path: Path) -> None:
     path = tmp_path / "selfheal.prom"
 
     def write(islands, time=TIME, mode=0o644, check_mode=False):

@@ -101,7 +101,7 @@ def hostile(bad):
 
 
 @pytest.mark.parametrize("bad", HOSTILE, ids=ascii)
-def test_untrusted_data_adds_no_tags_or_attributes(bad) -> None:
+def test_untrusted_data_cannot_inject_html_tags_or_attributes(bad) -> None:
     harmless = parsed_page(hostile("harmless"))
     seen = ParsedPage(render_page([hostile(bad)], bad, TIME))
     assert seen.tags <= ALLOWED
@@ -130,7 +130,7 @@ def test_each_svg_is_well_formed_xml(size) -> None:
         ElementTree.fromstring(picture)
 
 
-def test_page_lists_every_topology_worst_first() -> None:
+def test_html_report_lists_every_topology_worst_first() -> None:
     everyone = names(5)
     readings = [
         parse_result("whole", result([everyone])),
@@ -150,7 +150,7 @@ def test_page_lists_every_topology_worst_first() -> None:
         assert words in text
 
 
-def test_page_shows_node_problems_planned_actions_and_refusals() -> None:
+def test_html_report_shows_node_problems_planned_actions_and_refusals() -> None:
     everyone = names(4)
     plan = [
         {"action": "connect", "node": everyone[2], "observer": everyone[0], "reason": "rejoin"},
@@ -195,7 +195,7 @@ def test_summary_groups_unreachable_nodes_by_cause() -> None:
     assert sentence(all_differ) == f"{prefix} {', '.join(names(4))}."
 
 
-def test_large_island_is_collapsed_but_nodes_with_remarks_stay_visible() -> None:
+def test_html_report_collapses_a_long_node_list_but_keeps_nodes_with_problems_visible() -> None:
     def lists(given):
         text = render_page([parse_result("app", given)], "x", TIME)
         folded = "".join(re.findall("<details>.*?</details>", text, re.DOTALL))
@@ -217,12 +217,12 @@ def test_converge_command_is_shown_only_if_changes_are_planned() -> None:
     assert re.findall("<code>(.*)</code>", text) == ["heal &lt;split&gt;"]
 
 
-def test_page_reloads_only_with_the_refresh_option() -> None:
+def test_html_report_reloads_only_with_the_refresh_option() -> None:
     assert 'http-equiv="refresh"' not in render_page([], "x", TIME)
     assert '<meta http-equiv="refresh" content="60">' in render_page([], "x", TIME, refresh=60)
 
 
-def test_full_mesh_is_not_whole_if_the_nodes_keep_a_member_table() -> None:
+def test_html_report_explains_why_fully_connected_rabbitmq_nodes_may_not_be_a_healthy_cluster() -> None:
     reason = "links do not show whether this cluster is whole: RabbitMQ keeps its own member table"
     text = text_of(parse_result("queue", result([names(2)], converged=False, reasons=[reason])))
     for words in ("not whole", "2 members in one island.", "Why the cluster is not whole", reason):
@@ -230,7 +230,7 @@ def test_full_mesh_is_not_whole_if_the_nodes_keep_a_member_table() -> None:
     assert "each linked with all others" not in text
 
 
-def test_unknown_figures_are_not_shown_as_zero() -> None:
+def test_html_report_does_not_show_unknown_counts_as_zero() -> None:
     text = text_of(
         parse_result("app", result([], status="failed", reasons=["403"], converged=False, failed=True, msg="403"))
     )
@@ -238,7 +238,7 @@ def test_unknown_figures_are_not_shown_as_zero() -> None:
     assert not re.search(r"\b0\b", text)
 
 
-def test_cluster_size_selects_graph_matrix_or_no_drawing() -> None:
+def test_html_report_draws_a_graph_a_matrix_or_nothing_depending_on_cluster_size() -> None:
     for size, mark in ((40, 'class="graph"'), (41, 'class="matrix"'), (1000, 'class="matrix"')):
         assert mark in render_page([parse_result("app", result([names(size)]))], "x", TIME)
     text = render_page([parse_result("app", result([names(1001)]))], "x", TIME)
@@ -264,7 +264,7 @@ def test_link_matrix_is_not_drawn_if_it_is_too_irregular() -> None:
     assert len(text) < 400_000
 
 
-def test_page_shows_the_newest_events_first_and_counts_the_omitted_ones() -> None:
+def test_html_report_shows_the_newest_events_first_and_counts_the_omitted_ones() -> None:
     events = [
         {"event": "joined", "node": f"app@10.0.0.{number}", "reason": "x", "time": TIME} for number in range(1, 101)
     ]
@@ -291,7 +291,7 @@ def test_pages_that_differ_only_in_timestamps_compare_equal() -> None:
     )
 
 
-def test_page_loads_no_resources_and_allows_only_its_own_style() -> None:
+def test_html_report_loads_no_external_resources_and_allows_only_its_own_style() -> None:
     text = render_page([parse_result("app", result([names(3)]))], "x", TIME)
     policy = f"default-src &#39;none&#39;; style-src &#39;{STYLE_HASH}&#39;; img-src data:"
     assert policy in text
@@ -299,7 +299,7 @@ def test_page_loads_no_resources_and_allows_only_its_own_style() -> None:
     assert not re.search(r"url\(|@import|<script|http://(?!www.w3.org/2000/svg)|https://", text)
 
 
-def test_element_escapes_text_but_not_nested_elements() -> None:
+def test_html_builder_escapes_text_but_not_nested_elements() -> None:
     assert (
         build_element("g", build_element("text", "<"), "<", class_='"', id=None)
         == '<g class="&#34;"><text>&lt;</text>&lt;</g>'
@@ -367,7 +367,7 @@ def test_island_colours_differ_from_each_other_and_from_link_states(colours) -> 
         (("runs", "silent", "silent"), "bad", "the quorum is lost"),
     ],
 )
-def test_page_shows_members_and_a_gauge_instead_of_a_mesh_for_a_member_table(states, level, outlook) -> None:
+def test_html_report_of_an_etcd_cluster_shows_members_and_quorum_instead_of_a_graph(states, level, outlook) -> None:
     members = [member(number, state) for number, state in enumerate(states, start=1)]
     html = render_page(
         [parse_result("kv", table_result([*members, member(4, "unstarted", role="learner")]))], "kv", TIME
@@ -391,7 +391,7 @@ def test_member_details_are_escaped(bad) -> None:
     assert (seen(bad).tags, seen(bad).attributes) == (seen("harmless").tags, seen("harmless").attributes)
 
 
-def test_writes_to_a_cluster_do_not_change_its_page() -> None:
+def test_html_report_does_not_change_with_raft_index_lag_or_database_size() -> None:
     def text(**details):
         return without_timestamps(render_page([parse_result("kv", table_result([member(1, **details)]))], "kv", TIME))
 

@@ -51,7 +51,7 @@ def test_slots_of_a_dead_primary_and_a_single_unowned_slot_are_marked():
     assert "12287 of 16384 slots served" in text
 
 
-def test_page_draws_one_segment_for_each_slot_range():
+def test_html_report_draws_one_bar_segment_for_each_redis_slot_range():
     page = str(render_page([sharded("dead")], "Clusters", TIME))
     assert "promoted" not in page
     assert re.findall(r'<title>slots ([^<]*)</title>\s*<rect x="([\d.]+)%" width="25.0%"', page) == [

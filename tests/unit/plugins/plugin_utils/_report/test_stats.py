@@ -25,7 +25,7 @@ def test_stats_list_the_changes_and_refusals_of_each_topology() -> None:
     }
 
 
-def test_node_names_in_stats_cannot_be_templates() -> None:
+def test_jinja_syntax_in_node_names_is_neutralised_in_ansible_stats() -> None:
     result = {"pruned": [{"node": "{{ secret }}"}], "connected": [{"node": "{% if x %}"}, {"node": "{{{# x"}]}
     stats = custom_stats([parse_result("chat", result)])["data"]["selfheal_cluster"]["chat"]
     assert (stats["pruned"], stats["connected"]) == (["{ { secret }}"], ["{ % if x %}", "{ { { # x"])

@@ -36,7 +36,7 @@ def test_rows_are_sorted_naturally_and_columns_are_aligned() -> None:
     assert {line.index("whole") for line in shown[1:]} == {shown[0].index("VERDICT")}
 
 
-def test_table_lists_connected_and_pruned_nodes() -> None:
+def test_status_table_lists_connected_and_pruned_nodes() -> None:
     done = result([NAMES], connected=[{"node": NAMES[1]}, {"node": NAMES[0]}], pruned=[{"node": "gone"}])
     row, *below = lines(parse_result("chat", done))[1:]
     assert row.endswith("connected 2, pruned 1")
@@ -46,14 +46,14 @@ def test_table_lists_connected_and_pruned_nodes() -> None:
     assert below[1] == "  chat: would prune gone"
 
 
-def test_multiline_failure_is_shown_on_one_line() -> None:
+def test_status_table_shows_a_multiline_error_on_one_line() -> None:
     failed = {"failed": True, "msg": "these variables are unknown\ntopology_polcy: did you mean topology_policy?"}
     assert lines(parse_result("chat", failed))[2:] == [
         "  chat: these variables are unknown; topology_polcy: did you mean topology_policy?"
     ]
 
 
-def test_table_lists_planned_actions() -> None:
+def test_status_table_lists_planned_actions() -> None:
     plan = [{"action": "connect", "node": NAMES[3], "observer": NAMES[0], "reason": "island"}]
     assert lines(parse_result("chat", result([NAMES[:3], NAMES[3:]], plan=plan)))[1:] == [
         "chat      split      3/4        2            0        0  -",
@@ -61,7 +61,7 @@ def test_table_lists_planned_actions() -> None:
     ]
 
 
-def test_nodes_with_the_same_cause_share_one_line() -> None:
+def test_status_table_groups_nodes_with_the_same_error_on_one_line() -> None:
     everyone = names(40)
     silent = {name: f"no epmd on {name.partition('@')[2]}:4369: Connection refused" for name in everyone[1:]}
     refused = [{"action": "prune", "node": f"old{number}", "reason": "max_prune"} for number in (10, 9)]
@@ -73,7 +73,7 @@ def test_nodes_with_the_same_cause_share_one_line() -> None:
     ]
 
 
-def test_table_shows_absence_time_and_lock_holder() -> None:
+def test_status_table_shows_since_when_a_member_is_missing_and_which_process_holds_the_lock() -> None:
     refused = [{"node": NAMES[2], "action": "prune", "reason": "not_yet"}]
     memory = {"missing": {NAMES[2]: "2026-11-22T14:02:00Z"}}
     changing = "process 4711 on control (started at 2026-11-22 14:03 UTC)"
@@ -91,7 +91,7 @@ def test_status_table_prints_the_cause_of_a_failure_only_once() -> None:
     assert len(details) == 1, details
 
 
-def test_unknown_figures_are_shown_as_dashes() -> None:
+def test_status_table_shows_unknown_counts_as_dashes() -> None:
     failed = result(
         [], verdict="discovery_failed", status="failed", failed=True, msg="topology 'chat': 403", reasons=["403"]
     )
@@ -101,7 +101,7 @@ def test_unknown_figures_are_shown_as_dashes() -> None:
     ]
 
 
-def test_failure_suppressed_by_failed_when_is_still_shown() -> None:
+def test_status_table_shows_an_error_even_if_failed_when_suppressed_it() -> None:
     suppressed = result([NAMES], msg="topology 'chat': interrupted", failed=False, failed_when_result=False)
     assert lines(parse_result("chat", suppressed))[2:] == ["  chat: interrupted"]
     crashed = {"failed": False, "failed_when_result": False, "failed_when_suppressed_exception": "(no traceback)"}
@@ -110,7 +110,7 @@ def test_failure_suppressed_by_failed_when_is_still_shown() -> None:
     assert len(lines(parse_result("chat", worked))) == 2
 
 
-def test_reasons_beyond_the_limit_become_a_warning() -> None:
+def test_status_table_shows_three_reasons_and_moves_the_rest_to_a_warning() -> None:
     partial = result(
         [NAMES], verdict="not_whole", status="partial", reasons=[f"pod {n} has no address" for n in range(9)]
     )

@@ -41,11 +41,11 @@ def status(given, failure=""):
         (None, words.RUN_FAILED),
     ],
 )
-def test_status_follows_the_verdict_or_the_failure(given, expected) -> None:
+def test_displayed_status_is_derived_from_the_verdict_or_the_run_failure(given, expected) -> None:
     assert status(given) == expected
 
 
-def test_failure_after_the_verdict_keeps_the_verdict_and_raises_the_severity() -> None:
+def test_run_that_fails_after_its_health_verdict_keeps_the_verdict_with_a_higher_severity() -> None:
     found = status(result([NAMES]), "a task file failed")
     assert (found.label, found.level, found.rank) == ("whole", words.BAD, words.RUN_FAILED.rank)
     assert "a task file failed" in words.summarize_cluster(parse_result("app", result([NAMES]), "a task file failed"))
@@ -63,7 +63,7 @@ def test_failed_discovery_reports_no_undesired_members_or_missing_links() -> Non
     st.sets(st.sampled_from(list(combinations(NAMES, 2)))),
     st.sets(st.sampled_from(NAMES), max_size=5),
 )
-def test_link_is_missing_if_a_responding_end_does_not_list_it(missing, one_end, silent) -> None:
+def test_link_counts_as_missing_if_a_responding_node_does_not_list_its_peer(missing, one_end, silent) -> None:
     read = parse_result(
         "app", result([NAMES], missing=missing, one_end=one_end, unreachable=dict.fromkeys(silent, "no"))
     )
@@ -76,7 +76,7 @@ def test_link_is_missing_if_a_responding_end_does_not_list_it(missing, one_end, 
     assert all(marks[pair] == "unknown" for pair in combinations(sorted(silent), 2))
 
 
-def test_omitted_views_are_restored_only_for_reachable_members() -> None:
+def test_peer_lists_omitted_from_a_result_are_reconstructed_only_for_reachable_members() -> None:
     everyone = names(60)
     given = result([everyone], unreachable={everyone[0]: "no"}, one_end=[(everyone[1], everyone[2])])
     given["views"] = {everyone[1]: given["views"][everyone[1]]}
