@@ -295,6 +295,8 @@ class TestClusterWithQueues:
     def test_removed_node_rejoins_after_it_starts_with_an_empty_data_directory(
         self, nodes: list[Rabbit], stack: ExitStack, tmp_path: Path
     ) -> None:
+        """The stream coordinator's leader may have stopped adding members, and the node must join all the same."""
+        nodes[0].stall_coordinator_resizing(nodes[1])
         nodes[2] = without_disk(nodes[2], stack)
         result = heal(nodes, tmp_path, **GROW)
         assert result["verdict"] == "whole", warnings(result)

@@ -237,6 +237,19 @@ class Rabbit(Beam):
         transfer = f"catch ra:transfer_leadership({server}, {server})"
         wait_until(lambda: self.eval(transfer) == "already_leader", 60, f"{self.name} to lead the stream coordinator")
 
+    def stall_coordinator_resizing(self, other: Rabbit) -> None:
+        """Make this leader of the stream coordinator lose its leadership during a resize, and then lead again.
+
+        On RabbitMQ 3.10 it then considers that resize unfinished, and starts no other.
+        """
+        server = "{rabbit_stream_coordinator, node()}"
+        self.eval(
+            f"ra:cast_aux_command({server}, maybe_resize_coordinator_cluster), "
+            f"catch ra:transfer_leadership({server}, {{rabbit_stream_coordinator, '{other.name}'}})"
+        )
+        other.lead_coordinator()
+        self.lead_coordinator()
+
     def forget_member(self, node: Rabbit) -> None:
         """Forget a member without removing its replicas, as the clean-up of peer discovery does."""
         function = "rabbit_db_cluster:forget_member" if self._has_db_cluster() else "rabbit_mnesia:forget_cluster_node"
