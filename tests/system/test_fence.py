@@ -128,7 +128,7 @@ def test_node_that_was_fenced_twice_can_be_unfenced() -> None:
         assert heal(staying, policy=FENCE)["converged"]
         fence = _erlang_fence.Fence(COOKIE)
         again = fence.build_leave_call(stray.name, [*(node.name for node in staying), "app@127.0.0.99"])
-        call_on(stray, fence.fence_cookie(stray.name), again)
+        call_on(stray, fence.derive_fenced_cookie(stray.name), again)
         assert heal(nodes, policy=FENCE)["converged"]
         wait_whole(nodes)
         assert stray.names("[erlang:get_cookie(Node) || Node <- ['app@127.0.0.99', node() | nodes(known)]]") == {COOKIE}

@@ -140,7 +140,7 @@ class ShardResult(TypedDict):
     slots: List[List[int]]
 
 
-class TableResult(TypedDict):
+class MemberTableResult(TypedDict):
     """The result key ``table``. ``tolerance`` is the number of further voter failures that the cluster tolerates."""
 
     system: str
@@ -177,7 +177,7 @@ class CommonModuleResultKeys(TypedDict):
     timings: Dict[str, float]
     picture: List[str]
     keeps_table: bool
-    table: Optional[TableResult]
+    table: Optional[MemberTableResult]
     memory: StateSummary
 
 

@@ -251,7 +251,7 @@ class MaintenanceRun:
         table, records = observation.member_table, self._state.maintenance
         readiness = await self._driver.read_readiness(observation)
         pending = self._state.table.pending_change(
-            lambda member: self._driver.rules.is_unanswered_request_settled(member, observation)
+            lambda member: self._driver.rules.is_timed_out_change_over(member, observation)
         )
         rules = StopRules(discovery.names, observation, readiness, policy, records.describe_members(table), pending)
         name = self._member_name(discovery, observation, rules)

@@ -237,7 +237,7 @@ class Reconciler:
         return PlanWithInputs(discovery, earlier, observation, planned)
 
     def _build_unanswered_request_check(self, observation: Observation) -> Callable[[str], bool]:
-        return lambda member: self.driver.rules.is_unanswered_request_settled(member, observation)
+        return lambda member: self.driver.rules.is_timed_out_change_over(member, observation)
 
     async def _wait_for_mesh_to_complete(
         self, discovery: Discovery, earlier: Sequence[Discovery], until: Callable[[Plan], bool] = lambda _plan: True

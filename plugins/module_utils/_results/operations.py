@@ -44,6 +44,6 @@ def event_display_name(event: str, operation: Optional[str]) -> str:
 
 
 def verb_for_action(action: str, operation: Optional[str] = None) -> VerbForms:
-    """Return the verb with which messages describe an action, such as "prune", or its operation, such as "promote"."""
+    """Return the verb for a step in messages: its operation ("promote") if given, otherwise its action ("prune")."""
     word = operation or action
     return _VERBS.get(word) or VerbForms(word.replace("_", " "), f"ran {word} on")

@@ -25,6 +25,7 @@ from .._model.results import (
     InfoResult,
     MemberResult,
     MembershipResult,
+    MemberTableResult,
     NodePairResult,
     OkToStop,
     PastChange,
@@ -33,7 +34,6 @@ from .._model.results import (
     ShardResult,
     StateSummary,
     Step,
-    TableResult,
     VerdictEvent,
 )
 from .._model.shards import ShardMap, slot_ranges
@@ -449,7 +449,7 @@ def _unfinished_action_warning(action: Action, outcome: Union[Failed, Pending, U
     return f"the outcome of {what} is unknown, so nothing more is changed in this run: {outcome.reason}"
 
 
-def _member_table_to_dict(table: Optional[MemberTable]) -> Optional[TableResult]:
+def _member_table_to_dict(table: Optional[MemberTable]) -> Optional[MemberTableResult]:
     if not table:
         return None
     return {

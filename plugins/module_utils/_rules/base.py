@@ -93,7 +93,7 @@ class Rules:
     keeps_table: ClassVar[bool] = False
     """Whether the cluster keeps a member table, where a request that got no response may still take effect later."""
 
-    def is_unanswered_request_settled(self, called_member: str, observation: Observation) -> bool:
+    def is_timed_out_change_over(self, called_member: str, observation: Observation) -> bool:
         """Return True if an unanswered membership change request to ``called_member`` can no longer take effect."""
         return True
 

@@ -36,7 +36,10 @@ class Replay:
         self._end: Optional[Exception] = None
 
     def block_state_access(self, error: Exception) -> None:
-        """Make all further state reads and writes raise ``error``, once the run has stopped for an Ansible task."""
+        """Make all further state reads and writes raise ``error``.
+
+        Call this when the run pauses so that Ansible can execute one of the user's task files.
+        """
         self._end = error
 
     def run_once_and_cache(self, access_once: Callable[[], T]) -> T:

@@ -98,7 +98,7 @@ def next_step(
 
 
 def _without_timings(result: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the result without its timings, which would measure only the replay of the log, not the real tasks."""
+    """Return the result without its timings, which omit the time that Ansible spent on the user's task files."""
     return {key: value for key, value in result.items() if key != "timings"}
 
 

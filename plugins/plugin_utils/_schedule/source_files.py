@@ -53,7 +53,7 @@ def source_files(cluster_files: Mapping[str, str], secret_names: Collection[str]
     found = SourceFiles({}, [])
     taken = {*secret_names, *map(os.path.basename, cluster_files)}
     for path, text in cluster_files.items():
-        for topology, strategy, config in _topologies_with_files(text):
+        for topology, strategy, config in _topologies_that_read_files(text):
             try:
                 for option, file in _needed_files(Path(path).parent, strategy, config):
                     if not isinstance(file, Path):
@@ -77,7 +77,7 @@ def check_no_plain_secret(name: str, text: str) -> None:
         )
 
 
-def _topologies_with_files(text: str) -> Iterator[tuple[str, str, Mapping[str, Any]]]:
+def _topologies_that_read_files(text: str) -> Iterator[tuple[str, str, Mapping[str, Any]]]:
     """Yield the name, strategy and config of each topology that reads files. Topologies are not validated here."""
     content = parse_inventory_text(text)
     topologies = content.get("topologies") if isinstance(content, Mapping) else None

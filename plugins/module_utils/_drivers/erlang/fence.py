@@ -107,7 +107,7 @@ class Fence:
     def __init__(self, cookie: str) -> None:
         self._cookie = cookie.encode("latin-1")
 
-    def fence_cookie(self, name: str) -> str:
+    def derive_fenced_cookie(self, name: str) -> str:
         """Derive a fenced node's cookie from the cluster's cookie and the node's name (hexadecimal HMAC-SHA-256)."""
         return hmac.new(self._cookie, _HMAC_PREFIX + name.encode(), hashlib.sha256).hexdigest()
 
@@ -119,7 +119,7 @@ class Fence:
         cookies.
         """
         names = [Atom(member) for member in members if member != name]
-        return eval_call(_FENCE, {"Members": names, "New": Atom(self.fence_cookie(name))})
+        return eval_call(_FENCE, {"Members": names, "New": Atom(self.derive_fenced_cookie(name))})
 
     @staticmethod
     def describe_leave_failure(answer: Any) -> Optional[str]:
@@ -135,7 +135,7 @@ class Fence:
 
         The call returns ``true`` if the cookies were restored, by this call or an earlier one.
         """
-        return eval_call(_UNFENCE, {"New": Atom(self.fence_cookie(name))})
+        return eval_call(_UNFENCE, {"New": Atom(self.derive_fenced_cookie(name))})
 
 
 class FencedNodeOpener(ConnectionOpener):
@@ -160,7 +160,7 @@ class FencedNodeOpener(ConnectionOpener):
         except CookieRejected as error:
             rejected = error
         try:
-            connection = await self._open_with_cookie(self.fence.fence_cookie(node.name), node, calls)
+            connection = await self._open_with_cookie(self.fence.derive_fenced_cookie(node.name), node, calls)
         except CookieRejected:
             with contextlib.suppress(CookieRejected):
                 return await super().open(node, calls)

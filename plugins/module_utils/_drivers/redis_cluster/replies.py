@@ -224,7 +224,7 @@ def _parse_version(text: str) -> tuple[int, ...]:
 
 @lru_cache(maxsize=1024)
 def _build_nodes_line(fields: tuple[str, ...]) -> ClusterNodesLine:
-    """Convert the fields of a CLUSTER NODES line. The result is cached, because most nodes report the same fields."""
+    """Parse the text fields of one CLUSTER NODES line. Cached, because most nodes report the same fields."""
     number, ip, port, bus_port, hostname, flags, primary, ping, epoch, link, slots = fields
     address = ip, int(port), int(bus_port), hostname
     role = frozenset(flags.split(",")), None if primary == "-" else primary

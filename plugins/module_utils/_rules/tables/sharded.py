@@ -45,7 +45,7 @@ class ShardedRules(VotingRules):
     create: bool = False
     repair_command: str = "the system's repair tool"
 
-    def is_unanswered_request_settled(self, called_member: str, observation: Observation) -> bool:
+    def is_timed_out_change_over(self, called_member: str, observation: Observation) -> bool:
         """Return True if an unanswered command to ``called_member`` can no longer take effect.
 
         Nodes run commands as soon as they read them. Only a frozen node could still have the command waiting.
@@ -170,9 +170,9 @@ class ShardedRules(VotingRules):
         if unlisted:
             return ReasonToRefuse(
                 Reason.DATA,
-                f"the members know nodes that the source does not list, such as {unlisted[0]}, so no cluster is "
-                "formed. Add those nodes to the source. To form a cluster without them, run CLUSTER RESET HARD on "
-                "each listed node, but only if its keys are not needed",
+                f"no cluster is formed, because the nodes have peers that the source does not list, such as "
+                f"{unlisted[0]}. Add those peers to the source. To form a cluster without them, run CLUSTER RESET "
+                "HARD on each node that the source lists, but only if its keys are not needed",
             )
         needed = _FEWEST_PRIMARIES * ((self.replicas or 0) + 1)
         if len(wanted) < needed:

@@ -35,7 +35,7 @@ class VotingRules(Rules):
     min_tolerance: int = 0
     drain: bool = False
 
-    def is_unanswered_request_settled(self, called_member: str, observation: Observation) -> bool:
+    def is_timed_out_change_over(self, called_member: str, observation: Observation) -> bool:
         """Return True if an unanswered membership change request to ``called_member`` can no longer take effect.
 
         The cluster must have committed a later request. ``called_member`` must also be running, dead or removed,

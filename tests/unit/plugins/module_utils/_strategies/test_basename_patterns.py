@@ -64,7 +64,7 @@ def test_host_with_no_node_matching_the_basename_pattern_makes_the_discovery_par
     assert fact in found.reasons[0]
 
 
-def test_basename_pattern_is_also_resolved_for_unlisted_hosts_that_are_still_running() -> None:
+def test_node_name_pattern_also_matches_nodes_on_hosts_that_left_the_source_but_still_run() -> None:
     assert discovered("both", still_running=("old",)).still_running == {"shop-01AAAA@old"}
     assert discovered("both", still_running=("down",)).status == "partial"
 
