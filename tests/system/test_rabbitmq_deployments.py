@@ -127,9 +127,12 @@ class TestClusterWithQueues:
         return nodes
 
     @pytest.fixture(autouse=True)
-    def first_node_leads(self, nodes: list[Rabbit]) -> None:
-        """No test kills the first node. On 3.10, an election that needs every remaining member can get stuck."""
-        nodes[0].lead_coordinator()
+    def second_node_leads(self, nodes: list[Rabbit]) -> None:
+        """Keep the stream coordinator's leader on the node that no test kills or freezes.
+
+        On 3.10, an election that needs every remaining member can get stuck.
+        """
+        nodes[1].lead_coordinator()
 
     @pytest.mark.parametrize(
         ("create", "delete", "named"),
@@ -295,8 +298,6 @@ class TestClusterWithQueues:
     def test_removed_node_rejoins_after_it_starts_with_an_empty_data_directory(
         self, nodes: list[Rabbit], stack: ExitStack, tmp_path: Path
     ) -> None:
-        """The stream coordinator's leader may have stopped adding members, and the node must join all the same."""
-        nodes[0].stall_coordinator_resizing(nodes[1])
         nodes[2] = without_disk(nodes[2], stack)
         result = heal(nodes, tmp_path, **GROW)
         assert result["verdict"] == "whole", warnings(result)

@@ -232,23 +232,18 @@ class Rabbit(Beam):
         return self.names("[Node || {_, Node} <- element(2, ra:members({rabbit_stream_coordinator, node()}))]")
 
     def lead_coordinator(self) -> None:
-        """Make this node the leader of the stream coordinator."""
-        server = "{rabbit_stream_coordinator, node()}"
-        transfer = f"catch ra:transfer_leadership({server}, {server})"
-        wait_until(lambda: self.eval(transfer) == "already_leader", 60, f"{self.name} to lead the stream coordinator")
+        """Make this node the leader of the stream coordinator.
 
-    def stall_coordinator_resizing(self, other: Rabbit) -> None:
-        """Make this leader of the stream coordinator lose its leadership during a resize, and then lead again.
-
-        On RabbitMQ 3.10 it then considers that resize unfinished, and starts no other.
+        The node's server restarts first. On 3.10, a server that has led before keeps state from that term, which can
+        crash it or stop it from adding members when it leads again.
         """
         server = "{rabbit_stream_coordinator, node()}"
-        self.eval(
-            f"ra:cast_aux_command({server}, maybe_resize_coordinator_cluster), "
-            f"catch ra:transfer_leadership({server}, {{rabbit_stream_coordinator, '{other.name}'}})"
-        )
-        other.lead_coordinator()
-        self.lead_coordinator()
+        if self.eval(f"catch element(3, ra:members({server})) =:= {server}") == "true":
+            return
+        restart = f"ra:stop_server(coordination, {server}), ra:restart_server(coordination, {server})"
+        assert self.eval(restart) == "ok"
+        transfer = f"catch ra:transfer_leadership({server}, {server})"
+        wait_until(lambda: self.eval(transfer) == "already_leader", 60, f"{self.name} to lead the stream coordinator")
 
     def forget_member(self, node: Rabbit) -> None:
         """Forget a member without removing its replicas, as the clean-up of peer discovery does."""

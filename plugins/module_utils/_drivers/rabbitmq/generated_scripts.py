@@ -243,19 +243,14 @@ F@delete_replica(Current, Other), false end end, F@find_queue(VHost, Name)) end)
 Survey, IsCoordinated) -> [F@grow(Queue, Node, F@replica_nodes(Queue) -- Members) || Queue <- F@all_queues(),
 F@needs_majority(Queue), IsCoordinated orelse not F@is_stream(Queue), not F@has_replica_on(Node, Queue),
 F@has_quorum(Queue, Survey)] end, F@is_coordinator_member = fun (Node, Coordinators) -> case ra:members(Coordinators) of
-{ok, Servers, _} -> lists:member({rabbit_stream_coordinator, Node}, Servers); _ -> false end end,
-F@request_coordinator_resize = fun (Node, Coordinators) -> F@wait_until(fun() -> F@is_coordinator_member(Node,
-Coordinators) orelse begin [ra:cast_aux_command(Server, maybe_resize_coordinator_cluster) || Server <- Coordinators],
-false end end) end, F@transfer_coordinator_leadership = fun (Coordinators) -> case ra:members(Coordinators) of {ok, [_,
-_ | _] = Servers, Leader} -> Servers -- Coordinators =:= [] andalso ra:transfer_leadership(Leader, hd(Servers --
-[Leader])) =:= ok; _ -> false end end, F@add_to_coordinator = fun (Node, Coordinators) ->
-F@request_coordinator_resize(Node, Coordinators) orelse F@transfer_coordinator_leadership(Coordinators) andalso
-F@request_coordinator_resize(Node, Coordinators) end, F@main = fun (#{node := Node, members := Members, listed :=
-Listed, store := Store, grow := Grow}) -> Coordinators = F@stream_coordinators(Members, Node),
-F@with_change_lock(Members, fun() -> Survey = F@survey_replicas([Node | Members]), IsCoordinated = Coordinators =/= []
-andalso F@wait_until(fun() -> element(1, ra:members(Coordinators)) =:= ok end), F@restore_replicas(Node, Survey), Grow
-andalso F@grow_all(Node, Listed ++ F@members(Store), Survey, IsCoordinated), IsCoordinated andalso
-F@add_to_coordinator(Node, Coordinators), ok end) end, F@main(Script@inputs)
+{ok, Servers, _} -> lists:member({rabbit_stream_coordinator, Node}, Servers); _ -> false end end, F@add_to_coordinator =
+fun (Node, Coordinators) -> F@wait_until(fun() -> F@is_coordinator_member(Node, Coordinators) orelse begin
+[ra:cast_aux_command(Server, maybe_resize_coordinator_cluster) || Server <- Coordinators], false end end) end, F@main =
+fun (#{node := Node, members := Members, listed := Listed, store := Store, grow := Grow}) -> Coordinators =
+F@stream_coordinators(Members, Node), F@with_change_lock(Members, fun() -> Survey = F@survey_replicas([Node | Members]),
+IsCoordinated = Coordinators =/= [] andalso F@wait_until(fun() -> element(1, ra:members(Coordinators)) =:= ok end),
+F@restore_replicas(Node, Survey), Grow andalso F@grow_all(Node, Listed ++ F@members(Store), Survey, IsCoordinated),
+IsCoordinated andalso F@add_to_coordinator(Node, Coordinators), ok end) end, F@main(Script@inputs)
 """)
 
 AT_RISK = _link(r"""

@@ -19,8 +19,7 @@
 %%   3. Replace each pending replica of the node with a new one, and store the replicas that remain pending.
 %%   4. With grow, add a replica of every quorum queue and stream that has a quorum. First remove its replicas on
 %%      forgotten nodes, which would raise the quorum and never vote.
-%%   5. Make the stream coordinator add the node now. By itself it takes up to half a minute. If its leader does not
-%%      add the node, transfer the coordinator's leadership and try again.
+%%   5. Make the stream coordinator add the node now. By itself it takes up to half a minute.
 %%   Steps 4 and 5 leave out the streams and the coordinator if the coordinator has no leader.
 -module(add_replicas).
 -export([main/1]).
@@ -110,22 +109,7 @@ delete_replica(Queue, Node) ->
         false -> rabbit_quorum_queue:delete_member(VHost, Name, Node)
     end.
 
-%% A coordinator server that loses its leadership while it checks the members never checks them again until it restarts
-%% (seen on 3.10). If such a server leads again, another must take over.
 add_to_coordinator(Node, Coordinators) ->
-    request_coordinator_resize(Node, Coordinators)
-        orelse transfer_coordinator_leadership(Coordinators) andalso request_coordinator_resize(Node, Coordinators).
-
-%% Return true if a transfer was requested. No election is started while a server of the coordinator is down.
-transfer_coordinator_leadership(Coordinators) ->
-    case ra:members(Coordinators) of
-        {ok, [_, _ | _] = Servers, Leader} ->
-            Servers -- Coordinators =:= [] andalso ra:transfer_leadership(Leader, hd(Servers -- [Leader])) =:= ok;
-        _ ->
-            false
-    end.
-
-request_coordinator_resize(Node, Coordinators) ->
     wait_until(fun() ->
         is_coordinator_member(Node, Coordinators) orelse begin
             [ra:cast_aux_command(Server, maybe_resize_coordinator_cluster) || Server <- Coordinators],
