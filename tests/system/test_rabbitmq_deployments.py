@@ -306,10 +306,19 @@ class TestClusterWithQueues:
     def test_replaced_pod_that_loads_definitions_rejoins_under_its_old_name(
         self, nodes: list[Rabbit], stack: ExitStack, tmp_path: Path
     ) -> None:
-        """The pod's quorum queue has the same Raft name as the cluster's, which still counts a replica there."""
+        """The pod's quorum queue has the same Raft name as the cluster's, which still counts a replica there.
+
+        With Khepri, a heartbeat from a later term also makes the pod forward its own writes to the cluster.
+        """
         with client(nodes[0].address) as shop:
             shop.publish("mail", b"1")
+        uses_khepri = not nodes[0].keeps_mnesia()
+        if uses_khepri:
+            nodes[1].lead_metadata()
+            nodes[0].lead_metadata()
         nodes[3] = pod = without_disk(nodes[3], stack, DEFINITIONS)
+        if uses_khepri:
+            nodes[0].send_metadata_heartbeat()
         result = heal(nodes, tmp_path)
         assert result["verdict"] == "whole", warnings(result)
         assert pod.members() == pod.replicas("orders") == names(nodes)

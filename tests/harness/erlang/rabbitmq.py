@@ -199,6 +199,15 @@ class Rabbit(Beam):
             self.eval(f"{applied} =:= maps:get(last_index, ra:key_metrics(element(3, ra:members({store}))))") == "true"
         )
 
+    def lead_metadata(self) -> None:
+        """Make this node the leader of the Khepri store."""
+        transfer = "catch ra:transfer_leadership({rabbitmq_metadata, node()}, {rabbitmq_metadata, node()})"
+        wait_until(lambda: self.eval(transfer) == "already_leader", 60, f"{self.name} to lead Khepri")
+
+    def send_metadata_heartbeat(self) -> None:
+        """Make the Khepri leader send a heartbeat, but no log entry, to all members."""
+        assert self.eval("ra:consistent_query({rabbitmq_metadata, node()}, {erlang, is_tuple, []})").startswith("{ok,")
+
     def replicas(self, queue: str) -> frozenset[str]:
         """Return the nodes that a quorum queue or a stream lists as replicas."""
         found = f'{{ok, Q}} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"/">>, queue, <<"{queue}">>))'

@@ -35,6 +35,11 @@ F@topology_definitions() end,
 F@delete_stream_replica = fun (Stream, Node) -> rabbit_stream_coordinator:delete_replica(maps:get(name,
 amqqueue:get_type_state(Stream)), Node) end,
 
+F@detach_metadata_store = fun (Node) -> UsesKhepri = erlang:function_exported(rabbit_khepri, is_enabled, 0) andalso
+rpc:call(Node, rabbit_khepri, is_enabled, [], 5000) =/= false, Server = {rabbitmq_metadata, Node}, not UsesKhepri orelse
+F@wait_until(fun() -> case catch {ra:members({local, Server}, 1000), ra:members(Server, 1000)} of {_, {ok, [Server],
+Server}} -> true; {{ok, [Server], _}, _} -> catch ra:trigger_election(Server), false; _ -> false end end) end,
+
 F@disconnect_clients = fun (Node, #{drain_result := DrainResult}, Timeout) -> [rpc:call(Node, ranch, suspend_listener,
 [Listener], Timeout) || Listener <- F@listeners(Node, Timeout)], case F@kill_connections(Node, Timeout, 200) of ok ->
 DrainResult =:= ok orelse F@drain(Node, Timeout), ok; Error -> Error end end,
@@ -391,11 +396,11 @@ rabbit_mnesia:forget_cluster_node(Node, false) catch throw:Error -> Error end en
 """)
 
 JOIN = _link(r"""
-F@with_change_lock F@drain F@list_or_empty F@begin_maintenance F@listeners F@kill_connections F@disconnect_clients
-F@poll F@wait_until F@has_db_cluster F@qualified F@all_queues F@mirror_nodes F@replica_nodes F@is_quorum_queue
-F@is_stream F@is_idle_quorum_queue F@is_idle F@queue_label F@local_data F@fingerprints F@canonical F@definition
-F@virtual_host_definitions F@field F@user_definitions F@parameter_definitions F@queue_properties F@topology_definitions
-F@definitions F@end_maintenance
+F@with_change_lock F@poll F@wait_until F@detach_metadata_store F@drain F@list_or_empty F@begin_maintenance F@listeners
+F@kill_connections F@disconnect_clients F@has_db_cluster F@qualified F@all_queues F@mirror_nodes F@replica_nodes
+F@is_quorum_queue F@is_stream F@is_idle_quorum_queue F@is_idle F@queue_label F@local_data F@fingerprints F@canonical
+F@definition F@virtual_host_definitions F@field F@user_definitions F@parameter_definitions F@queue_properties
+F@topology_definitions F@definitions F@end_maintenance
 
 F@own_members = fun () -> case F@has_db_cluster() of true -> rabbit_nodes:list_members(); false -> rabbit_nodes:all()
 end end, F@delete_raft_servers = fun () -> [rpc:call(node(), rabbit_amqqueue, delete, [Queue, false, false,
@@ -418,8 +423,8 @@ Timeout), try Disconnected = F@disconnect_clients(node(), Maintenance, Timeout),
 [_], [], []} -> F@delete_raft_servers(), F@forget_and_join(MajorVersion, IsListed, Seed, Timeout); {ok, _, _, _} ->
 not_alone; {Error, _, _, _} -> Error end after try F@end_maintenance(node(), Maintenance, Timeout) catch _:_ -> ok end
 end end, F@main = fun (#{seed := Seed, members := Members, is_listed := IsListed, compared := Compared, timeout :=
-Timeout}) -> F@with_change_lock(Members, fun() -> F@join_if_empty(Seed, IsListed, Compared, Timeout) end) end,
-F@main(Script@inputs)
+Timeout}) -> F@with_change_lock(Members, fun() -> case F@detach_metadata_store(node()) of true -> F@join_if_empty(Seed,
+IsListed, Compared, Timeout); false -> not_alone end end) end, F@main(Script@inputs)
 """)
 
 LONE_NODE_CONTENTS = _link(r"""
@@ -497,8 +502,8 @@ F@stream_coordinators F@with_change_lock F@all_queues F@is_quorum_queue F@quorum
 F@has_replica_on F@connected_members F@is_stream F@needs_majority F@local_replicas F@local_problem F@replica_problems
 F@survey_replicas F@replica_problem F@voters F@has_quorum_without F@poll F@wait_until F@has_db_cluster
 F@remove_from_raft_group F@others_hold_all_messages F@save_pending_replicas F@pending_replicas F@add_pending_replicas
-F@find_queue F@find_quorum_queue F@drain F@list_or_empty F@begin_maintenance F@listeners F@kill_connections
-F@disconnect_clients F@is_idle_quorum_queue F@end_maintenance
+F@find_queue F@find_quorum_queue F@detach_metadata_store F@drain F@list_or_empty F@begin_maintenance F@listeners
+F@kill_connections F@disconnect_clients F@is_idle_quorum_queue F@end_maintenance
 
 F@has_leader = fun (Queue, EmptiedNode) -> {RaName, _} = amqqueue:get_pid(Queue), element(1, ra:members([{RaName, Node}
 || Node <- F@replica_nodes(Queue), Node =/= EmptiedNode], 1000)) =:= ok end, F@members_listed_by = fun (Node) -> case
@@ -523,10 +528,10 @@ true; _ -> false end end), case F@members_listed_by(Node) of [Node] when not Hav
 Store =:= mnesia orelse F@remove_from_raft_group(Node, [{rabbitmq_metadata, node()}]) of true -> Restorable = [Queue ||
 Queue <- Queues, F@others_hold_all_messages(Node, Queue, Survey)], F@add_pending_replicas([[atom_to_binary(Node, utf8),
 VHost, Name] || {VHost, Name} <- F@queue_names(Restorable)]), Delete = fun() -> F@delete_replicas(Node,
-F@queue_names(WithQuorum), Coordinators) end, F@if_idle(F@namesakes(Node, WithQuorum, Timeout), Node, Timeout, Delete);
-false -> still_a_member end; _ -> not_alone end end, F@main = fun (#{node := Node, members := Members} = Inputs) ->
-Coordinators = F@stream_coordinators(Members, Node), F@with_change_lock(Members, fun() -> F@remove_if_alone(Inputs,
-Coordinators) end) end, F@main(Script@inputs)
+F@queue_names(WithQuorum), Coordinators) end, case F@detach_metadata_store(Node) of true -> F@if_idle(F@namesakes(Node,
+WithQuorum, Timeout), Node, Timeout, Delete); false -> not_alone end; false -> still_a_member end; _ -> not_alone end
+end, F@main = fun (#{node := Node, members := Members} = Inputs) -> Coordinators = F@stream_coordinators(Members, Node),
+F@with_change_lock(Members, fun() -> F@remove_if_alone(Inputs, Coordinators) end) end, F@main(Script@inputs)
 """)
 
 REPLICA_STATUS = _link(r"""

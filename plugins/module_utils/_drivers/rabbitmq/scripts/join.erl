@@ -17,7 +17,7 @@
 %%   not_alone          this node has peers, data or other definitions by now
 %%   anything else      an error of RabbitMQ
 %% Steps
-%%   1. Take the lock.
+%%   1. Take the lock, and make sure that this node's own Khepri writes cannot reach the cluster.
 %%   2. Disconnect all clients. Otherwise a message that is confirmed after step 3 would be deleted.
 %%   3. Check again that this node has no peers and no data, and no new or changed definition.
 %%   4. Delete this node's empty classic queues and streams, and its Ra servers.
@@ -26,13 +26,18 @@
 %%   7. Serve clients again, whatever the result.
 -module(join).
 -export([main/1]).
--import(cluster, [has_db_cluster/0, with_change_lock/2, wait_until/1]).
+-import(cluster, [has_db_cluster/0, with_change_lock/2, wait_until/1, detach_metadata_store/1]).
 -import(clients, [begin_maintenance/2, disconnect_clients/3, end_maintenance/3]).
 -import(contents, [local_data/0, definitions/0, fingerprints/1]).
 -import(queues, [all_queues/0, is_stream/1]).
 
 main(#{seed := Seed, members := Members, is_listed := IsListed, compared := Compared, timeout := Timeout}) ->
-    with_change_lock(Members, fun() -> join_if_empty(Seed, IsListed, Compared, Timeout) end).
+    with_change_lock(Members, fun() ->
+        case detach_metadata_store(node()) of
+            true -> join_if_empty(Seed, IsListed, Compared, Timeout);
+            false -> not_alone
+        end
+    end).
 
 join_if_empty(Seed, IsListed, Compared, Timeout) ->
     {ok, [MajorVersion | _]} = application:get_key(rabbit, vsn),

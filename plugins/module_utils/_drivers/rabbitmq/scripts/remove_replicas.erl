@@ -28,12 +28,14 @@
 %%   4. With Khepri, remove the node from the metadata store's Raft group. This must be the first change, because any
 %%      other would make Khepri write the cluster's data to the node while RabbitMQ runs there.
 %%   5. Store the node's replicas as pending, for add_replicas.erl.
-%%   6. Remove the node from the queues and from the stream coordinator, and wait until no queue lists it.
+%%   6. Make sure that the node's own Khepri writes cannot reach the cluster.
+%%   7. Remove the node from the queues and from the stream coordinator, and wait until no queue lists it.
 %%      RabbitMQ also deletes the node's own quorum queue of the same name, which the node has if it loads definitions
 %%      at boot. In that case, first disconnect its clients and check that these queues are still empty.
 -module(remove_replicas).
 -export([main/1]).
--import(cluster, [has_db_cluster/0, with_change_lock/2, wait_until/1, stream_coordinators/2, remove_from_raft_group/2]).
+-import(cluster, [has_db_cluster/0, with_change_lock/2, wait_until/1, stream_coordinators/2, remove_from_raft_group/2,
+                  detach_metadata_store/1]).
 -import(clients, [begin_maintenance/2, disconnect_clients/3, end_maintenance/3]).
 -import(contents, [is_idle_quorum_queue/1]).
 -import(queues, [replica_nodes/1, has_replica_on/2, quorum_queues/0, find_quorum_queue/2]).
@@ -61,7 +63,10 @@ remove_if_alone(#{node := Node, members := Members, store := Store, timeout := T
                     add_pending_replicas([[atom_to_binary(Node, utf8), VHost, Name]
                                           || {VHost, Name} <- queue_names(Restorable)]),
                     Delete = fun() -> delete_replicas(Node, queue_names(WithQuorum), Coordinators) end,
-                    if_idle(namesakes(Node, WithQuorum, Timeout), Node, Timeout, Delete);
+                    case detach_metadata_store(Node) of
+                        true -> if_idle(namesakes(Node, WithQuorum, Timeout), Node, Timeout, Delete);
+                        false -> not_alone
+                    end;
                 false ->
                     still_a_member
             end;

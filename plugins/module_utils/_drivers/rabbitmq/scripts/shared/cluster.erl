@@ -5,7 +5,7 @@
 %% Membership, locking and waiting.
 -module(cluster).
 -export([has_db_cluster/0, members/1, connected_members/1, with_change_lock/2, wait_until/1, poll/2,
-         stream_coordinators/2, remove_from_raft_group/2]).
+         stream_coordinators/2, remove_from_raft_group/2, detach_metadata_store/1]).
 
 %% Return true if this release has rabbit_db_cluster, which serves both Mnesia and Khepri.
 has_db_cluster() ->
@@ -61,5 +61,20 @@ remove_from_raft_group(Node, [{RaName, _} | _] = Servers) ->
                     orelse element(1, ra:remove_member(Leader, {RaName, Node})) =:= ok;
             _ ->
                 false
+        end
+    end).
+
+%% Make Node the leader of its own Khepri store. Return true once it is, or if Node uses Mnesia.
+%% A node that lost its disk follows the cluster's leader after one heartbeat, although it lists only itself. Its writes
+%% then go to the cluster: deleting its own queue would delete the cluster's queue of that name (4.2.5).
+detach_metadata_store(Node) ->
+    UsesKhepri = erlang:function_exported(rabbit_khepri, is_enabled, 0)
+        andalso rpc:call(Node, rabbit_khepri, is_enabled, [], 5000) =/= false,
+    Server = {rabbitmq_metadata, Node},
+    not UsesKhepri orelse wait_until(fun() ->
+        case catch {ra:members({local, Server}, 1000), ra:members(Server, 1000)} of
+            {_, {ok, [Server], Server}} -> true;
+            {{ok, [Server], _}, _} -> catch ra:trigger_election(Server), false;
+            _ -> false
         end
     end).
