@@ -413,18 +413,19 @@ rpc:call(Seed, rabbit_mnesia, forget_cluster_node, [node(), false], Timeout) end
 {not_a_cluster_node, _}} -> ok; _ -> Result end end, F@join_cluster = fun (Seed) -> case F@has_db_cluster() of true ->
 rabbit_db_cluster:join(Seed, disc); false -> rabbit_mnesia:join_cluster(Seed, disc) end end, F@while_stopped = fun
 (Work) -> rabbit:stop(), try Work() after rabbit:start() end end, F@if_ok = fun (ok, Next) -> Next(); (Error, _) ->
-Error end, F@forget_and_join = fun (MajorVersion, IsListed, Seed, Timeout) -> Forget = fun() -> F@forget_this_node(Seed,
-Timeout) end, Join = fun() -> F@join_cluster(Seed) end, case {MajorVersion, IsListed} of {$3, false} ->
-F@while_stopped(Join); {$3, true} -> F@while_stopped(fun() -> F@if_ok(Forget(), Join) end); {_, true} ->
-F@if_ok(F@while_stopped(Forget), Join); {_, false} -> Join() end end, F@join_if_empty = fun (Seed, IsListed, Compared,
-Timeout) -> {ok, [MajorVersion | _]} = application:get_key(rabbit, vsn), Maintenance = F@begin_maintenance(node(),
-Timeout), try Disconnected = F@disconnect_clients(node(), Maintenance, Timeout), F@wait_until(fun() -> F@own_members()
-=/= [] end), case {Disconnected, F@own_members(), F@local_data(), F@fingerprints(F@definitions()) -- Compared} of {ok,
-[_], [], []} -> F@delete_raft_servers(), F@forget_and_join(MajorVersion, IsListed, Seed, Timeout); {ok, _, _, _} ->
-not_alone; {Error, _, _, _} -> Error end after try F@end_maintenance(node(), Maintenance, Timeout) catch _:_ -> ok end
-end end, F@main = fun (#{seed := Seed, members := Members, is_listed := IsListed, compared := Compared, timeout :=
-Timeout}) -> F@with_change_lock(Members, fun() -> case F@detach_metadata_store(node()) of true -> F@join_if_empty(Seed,
-IsListed, Compared, Timeout); false -> not_alone end end) end, F@main(Script@inputs)
+Error end, F@forget_and_join = fun (MajorVersion, IsListed, Seed, Timeout, CheckAgainAndJoin) -> Forget = fun() ->
+F@forget_this_node(Seed, Timeout) end, Join = fun() -> F@join_cluster(Seed) end, case {MajorVersion, IsListed} of {$3,
+false} -> F@while_stopped(Join); {$3, true} -> F@while_stopped(fun() -> F@if_ok(Forget(), Join) end); {_, true} ->
+F@if_ok(F@while_stopped(Forget), CheckAgainAndJoin); {_, false} -> Join() end end, F@join_if_empty = fun
+F@join_if_empty(Seed, IsListed, Compared, Timeout) -> {ok, [MajorVersion | _]} = application:get_key(rabbit, vsn),
+Maintenance = F@begin_maintenance(node(), Timeout), try Disconnected = F@disconnect_clients(node(), Maintenance,
+Timeout), F@wait_until(fun() -> F@own_members() =/= [] end), case {Disconnected, F@own_members(), F@local_data(),
+F@fingerprints(F@definitions()) -- Compared} of {ok, [_], [], []} -> F@delete_raft_servers(),
+F@forget_and_join(MajorVersion, IsListed, Seed, Timeout, fun() -> F@join_if_empty(Seed, false, Compared, Timeout) end);
+{ok, _, _, _} -> not_alone; {Error, _, _, _} -> Error end after try F@end_maintenance(node(), Maintenance, Timeout)
+catch _:_ -> ok end end end, F@main = fun (#{seed := Seed, members := Members, is_listed := IsListed, compared :=
+Compared, timeout := Timeout}) -> F@with_change_lock(Members, fun() -> case F@detach_metadata_store(node()) of true ->
+F@join_if_empty(Seed, IsListed, Compared, Timeout); false -> not_alone end end) end, F@main(Script@inputs)
 """)
 
 LONE_NODE_CONTENTS = _link(r"""

@@ -21,7 +21,8 @@
 %%   2. Disconnect all clients. Otherwise a message that is confirmed after step 3 would be deleted.
 %%   3. Check again that this node has no peers and no data, and no new or changed definition.
 %%   4. Delete this node's empty classic queues and streams, and its Ra servers.
-%%   5. If this node is still listed, stop RabbitMQ here and have the seed forget this node.
+%%   5. If this node is still listed, stop RabbitMQ here and have the seed forget this node. RabbitMQ 4 is
+%%      started again and accepts clients, so steps 2 to 4 are repeated.
 %%   6. Join. RabbitMQ 3 must be stopped for that and is started again; RabbitMQ 4 restarts by itself.
 %%   7. Serve clients again, whatever the result.
 -module(join).
@@ -49,7 +50,9 @@ join_if_empty(Seed, IsListed, Compared, Timeout) ->
         case {Disconnected, own_members(), local_data(), fingerprints(definitions()) -- Compared} of
             {ok, [_], [], []} ->
                 delete_raft_servers(),
-                forget_and_join(MajorVersion, IsListed, Seed, Timeout);
+                forget_and_join(MajorVersion, IsListed, Seed, Timeout, fun() ->
+                    join_if_empty(Seed, false, Compared, Timeout)
+                end);
             {ok, _, _, _} ->
                 not_alone;
             {Error, _, _, _} ->
@@ -71,13 +74,13 @@ delete_raft_servers() ->
     [ra:force_delete_server(coordination, {RaName, node()})
      || {rabbit_stream_coordinator = RaName, _} <- ra_directory:list_registered(coordination)].
 
-forget_and_join(MajorVersion, IsListed, Seed, Timeout) ->
+forget_and_join(MajorVersion, IsListed, Seed, Timeout, CheckAgainAndJoin) ->
     Forget = fun() -> forget_this_node(Seed, Timeout) end,
     Join = fun() -> join_cluster(Seed) end,
     case {MajorVersion, IsListed} of
         {$3, false} -> while_stopped(Join);
         {$3, true} -> while_stopped(fun() -> if_ok(Forget(), Join) end);
-        {_, true} -> if_ok(while_stopped(Forget), Join);
+        {_, true} -> if_ok(while_stopped(Forget), CheckAgainAndJoin);
         {_, false} -> Join()
     end.
 
