@@ -56,6 +56,13 @@ def by_list(nodes: list[Beam], **options: Any) -> dict[str, Any]:
     }
 
 
+def stored_verdicts(ansible: Ansible) -> dict[str, str]:
+    """Return the verdict of each topology's last finished run, from the default state directory."""
+    files = Path(ansible.environment["ANSIBLE_HOME"], "selfheal.cluster").glob("*/state.json")
+    states = (json.loads(file.read_text() or "{}") for file in files)
+    return {state["topology"]: state["verdict"][0] for state in states if state.get("verdict")}
+
+
 class Events:
     """Checks the events in an events file, each of which is expected exactly once."""
 
@@ -118,13 +125,14 @@ def test_loop_reports_when_a_frozen_member_stops_and_resumes_responding(
     ansible: Ansible, tmp_path: Path, events: Events
 ) -> None:
     with beams(3) as nodes:
-        join(nodes)
+        join(nodes[:2])
         other = nodes[2]
         options = by_list(nodes, interval=0.5, duration=LONG, events_file=str(tmp_path / "events"))
         with run(ansible, {**options, "driver_config": {**options["driver_config"], "timeout": 1}}) as running:
             assert running.shows("chat "), running.output
             assert running.shows(" started: until "), running.output
-            wait_until(lambda: other.names("nodes(hidden)") != frozenset(), 60, "the loop to connect to all nodes")
+            # A node is reported as lost only if it responded in an earlier run. Events appear when a run ends.
+            wait_until(lambda: ("joined", other.name) in events.all, 60, "a run that observed all nodes")
             other.freeze()
             assert running.shows(f"lost {other.name}: the node stopped responding: "), running.output
             assert running.shows("verdict_changed: not_whole (was whole)"), running.output
@@ -240,6 +248,7 @@ def test_interrupted_playbook_still_prints_its_summary_and_writes_the_status_pag
             for name in topologies:
                 assert running.shows(f"\n{name} ", 60), running.output
             wait_until(lambda: is_whole(nodes), 60, "the loops to heal")
+            wait_until(lambda: stored_verdicts(ansible) == dict.fromkeys(topologies, "whole"), 60, "both runs to end")
             running.descendants()
             running.process.send_signal(number)
             assert running.shows("PLAY RECAP"), running.output
