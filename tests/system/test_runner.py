@@ -178,7 +178,11 @@ def test_results_of_finished_topologies_survive_a_killed_runner_process(ansible:
             wait_until(
                 lambda: not one[0].names("nodes(hidden)") and not other[0].names("nodes(hidden)"), 60, "their end"
             )
-            os.kill(running.worker, signal.SIGKILL)
+            wait_until(lambda: bool(silent.queries), 60, "the hanging query")
+            # A run closes its connections before it sends its result, and its thread ends after that.
+            runner = running.worker
+            wait_until(lambda: len(os.listdir(f"/proc/{runner}/task")) <= THREADS_OF_ONE_RUN, 30, "their results")
+            os.kill(runner, signal.SIGKILL)
             assert running.shows("PLAY RECAP"), running.output
             output = running.ends()
         lines = dict(re.findall(r"^([a-z]+)  +(\w+(?: \w+)*)  ", output, re.MULTILINE))
