@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import re
 import signal
 import time
 from pathlib import Path
@@ -13,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from tests.harness.ansible.background import EXIT_TIMEOUT, run
+from tests.harness.ansible.background import EXIT_TIMEOUT, is_alive, run
 from tests.harness.ansible.command import Ansible
 from tests.harness.dns.faults import faulty_nameserver, silence
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join
@@ -41,6 +42,20 @@ def topology(nodes: list[Beam], **policy: Any) -> dict[str, Any]:
         "driver_config": {"cookie": COOKIE, "port": nodes[0].port},
         "policy": {"scope": ["app@*"], "confirmation_interval": LONG, **policy},
     }
+
+
+def deliver_sigterm(pid: int) -> None:
+    """Send SIGTERM, and wait until the process has received it or has exited."""
+    os.kill(pid, signal.SIGTERM)
+
+    def is_delivered() -> bool:
+        try:
+            pending = re.search(r"^ShdPnd:\s*(\w+)", Path(f"/proc/{pid}/status").read_text(), re.MULTILINE)
+        except (FileNotFoundError, ProcessLookupError):
+            return True
+        return not (pending and int(pending[1], 16) & 1 << (signal.SIGTERM - 1) and is_alive(pid))
+
+    wait_until(is_delivered, 60, "the signal to be delivered")
 
 
 @both_ways
@@ -131,7 +146,7 @@ def test_interrupt_finishes_the_current_prune_and_starts_no_connect(
         with run(ansible, options, packed) as running:
             wait_until(lambda: not stray.peers(), 60, "the stray to leave")
             for _signal in range(signals):
-                os.kill(running.worker, signal.SIGTERM)
+                deliver_sigterm(running.worker)
                 time.sleep(2.5)  # the runner counts signals within two seconds as one
             if signals == 1:
                 running.process.wait(60)
@@ -158,7 +173,7 @@ def test_interrupt_verifies_the_running_command_and_starts_no_other(
     options = files.topology(connect=shell(connect, *both_ends), driver_config={"parallel": 1})
     with run(ansible, options, packed) as running:
         wait_until(started.exists, 60, "the first command to start")
-        os.kill(running.worker, signal.SIGTERM)
+        deliver_sigterm(running.worker)
         time.sleep(1)  # let the run handle the signal; it must still wait for the command
         assert running.process.poll() is None
         go.touch()
