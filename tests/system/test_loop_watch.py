@@ -108,6 +108,8 @@ def test_failed_list_request_after_a_watch_event_prunes_nothing(scenario: Scenar
     scenario.api.set_slice("chat-1", scenario.slice_of(scenario.nodes[:2]))
     wait_until(lambda: any(event[0] == "round_failed" for event in scenario.events), 60, "the failure event")
     assert is_whole(scenario.nodes[:3])
+    # Restore the list first: a retry that read the shorter list would be right to prune.
+    scenario.api.set_slice("chat-1", scenario.slice_of(scenario.nodes))
     scenario.api.heal()
     scenario.list_and_wait(scenario.nodes)
     assert lost_links(scenario.nodes) == {}

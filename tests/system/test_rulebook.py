@@ -118,14 +118,14 @@ def test_rulebook_keeps_a_cluster_connected_through_changes_and_outages(ansible:
         most = 2 + math.ceil(seconds / PAUSE) + math.ceil(seconds / REPEAT)
         assert len(_chat(running)) - before <= most, running.output
 
-        api.fail(500)
         failures = running.count("'event': 'discovery_failed'")
+        api.fail(500)
         api.remove_pod(_pod(nodes[-1]))
         running.wait_for("'event': 'discovery_failed'", failures + 1)
         assert is_whole(nodes), "a failed discovery removed a member"
         api.heal()
         _wait_whole(running, nodes[:-1], "the node that is gone to be pruned once the source answers")
-        assert nodes[-1].peers() == set()
+        wait_until(lambda: not nodes[-1].peers(), _TIMEOUT, "the pruned node to lose its peers")
 
         nodes[0].forget()
         nodes[0].eval(f"erlang:disconnect_node('{nodes[1].name}')")
