@@ -118,13 +118,13 @@ def test_pause_option_sets_the_minimum_time_between_outage_and_recovery_events()
     pause = 1.5
 
     async def test(events: Events) -> None:
-        assert (await events.next())["event"] == "started"
         began = time.monotonic()
+        assert (await events.next())["event"] == "started"
         server.stop()
         assert (await events.next())["event"] == "discovery_failed"
         server.start()
         assert (await events.next())["event"] == "discovery_recovered"
-        assert time.monotonic() - began > 2 * pause - 0.5
+        assert time.monotonic() - began >= 2 * pause
 
     with nameserver({QUERY: ["127.0.8.1"]}) as server:
         run_source(test, topologies={"web": web_topology(server)}, interval=0.1, pause=pause)

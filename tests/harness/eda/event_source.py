@@ -74,7 +74,7 @@ def refusal(**args: Any) -> str:
 
 
 def web_topology(server: Nameserver) -> dict[str, Any]:
-    config = {"query": QUERY, "node_basename": "web", "types": ["A"], "timeout": 2, **server.config}
+    config = {"query": QUERY, "node_basename": "web", "types": ["A"], "timeout": 30, **server.config}
     return {"strategy": "dns", "config": config}
 
 
