@@ -122,7 +122,8 @@ def test_slow_members_do_not_delay_the_others(files: FileCluster) -> None:
 
 def test_parallel_limits_the_number_of_concurrent_commands(files: FileCluster) -> None:
     log = files.directory / "log"
-    script = f'echo + >>{log}; sleep 0.1; echo - >>{log}; ls {files.directory}/"$1"'
+    until_two_started = f"until [ $(wc -l <{log}) -ge 2 ]; do sleep 0.01; done"
+    script = f'echo + >>{log}; {until_two_started}; sleep 0.1; echo - >>{log}; ls {files.directory}/"$1"'
     inspect_cluster(
         parse_topology(files.topology(list_nodes=shell(script, "{observer}"), driver_config={"parallel": 2}))
     )
