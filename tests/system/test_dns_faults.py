@@ -13,6 +13,7 @@ import dns.rrset
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import nameservers
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 from tests.harness.clock import within
@@ -35,6 +36,12 @@ SKIPPED_RESPONSES = (faults.garbage, faults.wrong_id, faults.wrong_question, fau
 def read(config: Mapping[str, object], strategy: str = "dns", attempt: int = 0) -> Discovery:
     config = {"query": APP, "node_basename": "app", "timeout": LONG_TIMEOUT, **config}
     return discover(parse_source({"topology": "chat", "strategy": strategy, "config": config}), attempt)
+
+
+@pytest.fixture
+def late_resends(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Keep a slow response from causing another query, for tests that count queries."""
+    monkeypatch.setattr(nameservers, "_RESEND_AFTER", LONG_TIMEOUT)
 
 
 def timeout_of(fault: Fault) -> float:
@@ -130,6 +137,7 @@ def test_failure_message_lists_the_error_of_every_nameserver() -> None:
     assert f"; nameserver {two.spec}: UDP: no answer" in reason
 
 
+@pytest.mark.usefixtures("late_resends")
 def test_first_nameserver_is_tried_after_the_last_one_fails() -> None:
     with faulty_nameserver(faults.records(ONE_RECORD_EACH)) as one, faulty_nameserver(faults.rcode("SERVFAIL")) as two:
         found = read({"nameservers": [one.spec, two.spec], "types": ["A"]}, attempt=1)
@@ -174,6 +182,7 @@ def test_valid_answer_after_an_invalid_packet_is_accepted() -> None:
         assert read({**ns.config, "types": ["A"]}).names == {"app@127.0.8.1"}
 
 
+@pytest.mark.usefixtures("late_resends")
 def test_endless_alias_chain_fails_after_16_queries() -> None:
     def next_alias(query: dns.message.Message, transport: str) -> dns.message.Message:
         response = dns.message.make_response(query)
@@ -270,6 +279,7 @@ def test_caching_resolver_returns_the_same_subset_of_records_until_the_ttl_expir
     ],
     ids=["FORMERR", "NOTIMP", "SERVFAIL", "BADVERS", "REFUSED", "header", "garbage", "half", "another"],
 )
+@pytest.mark.usefixtures("late_resends")
 def test_query_is_repeated_without_edns_if_edns_is_rejected(refusal: Fault, tcp: bool) -> None:
     """The fallback costs one extra query within the same discovery."""
     with faulty_nameserver(faults.for_edns(refusal, faults.records(ONE_RECORD_EACH))) as ns:
@@ -286,6 +296,7 @@ def test_query_is_repeated_without_edns_if_edns_is_dropped() -> None:
     assert len(ns.queries) == 3
 
 
+@pytest.mark.usefixtures("late_resends")
 def test_without_edns_a_truncated_answer_still_goes_to_tcp() -> None:
     """The TCP query omits EDNS from the start."""
     fault = faults.by_transport(udp=faults.truncated, tcp=faults.records({"A": ["127.0.8.1", "127.0.8.2"]}))
@@ -313,6 +324,7 @@ def test_discovery_fails_if_the_retry_without_edns_also_fails(second: Fault, rea
     assert reason in found.reasons[0]
 
 
+@pytest.mark.usefixtures("late_resends")
 def test_nxdomain_is_not_retried_without_edns() -> None:
     with faulty_nameserver(faults.rcode("NXDOMAIN")) as ns:
         read({**ns.config, "types": ["A"]})
