@@ -201,8 +201,7 @@ class Rabbit(Beam):
 
     def lead_metadata(self) -> None:
         """Make this node the leader of the Khepri store."""
-        transfer = "catch ra:transfer_leadership({rabbitmq_metadata, node()}, {rabbitmq_metadata, node()})"
-        wait_until(lambda: self.eval(transfer) == "already_leader", 60, f"{self.name} to lead Khepri")
+        self._take_leadership("{rabbitmq_metadata, node()}", "Khepri")
 
     def send_metadata_heartbeat(self) -> None:
         """Make the Khepri leader send a heartbeat, but no log entry, to all members."""
@@ -251,8 +250,7 @@ class Rabbit(Beam):
             return
         restart = f"ra:stop_server(coordination, {server}), ra:restart_server(coordination, {server})"
         assert self.eval(restart) == "ok"
-        transfer = f"catch ra:transfer_leadership({server}, {server})"
-        wait_until(lambda: self.eval(transfer) == "already_leader", 60, f"{self.name} to lead the stream coordinator")
+        self._take_leadership(server, "the stream coordinator")
 
     def forget_member(self, node: Rabbit) -> None:
         """Forget a member without removing its replicas, as the clean-up of peer discovery does."""
@@ -289,6 +287,11 @@ class Rabbit(Beam):
         path.write_text(script)
         found = self.eval(f'{{text, lists:join(";", missing_functions:in_file("{path}"))}}')
         return set(filter(None, found.split(";")))
+
+    def _take_leadership(self, server: str, group: str) -> None:
+        """Repeat the leadership transfer to a Ra server on this node until that server leads its Raft group."""
+        transfer = f"catch ra:transfer_leadership({server}, {server})"
+        wait_until(lambda: self.eval(transfer) == "already_leader", 60, f"{self.name} to lead {group}")
 
     def _has_db_cluster(self) -> bool:
         """Return True if this release has the module that serves both Mnesia and Khepri."""
