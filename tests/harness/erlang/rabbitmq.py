@@ -132,10 +132,9 @@ class Rabbit(Beam):
         self.eval("rabbit:start()", 60)
 
     def crash_virtual_host(self, name: str) -> None:
-        """Crash a virtual host, as a damaged message store does."""
-        self.eval(f'begin {{ok, Top}} = rabbit_vhost_sup_sup:get_vhost_sup(<<"{name}">>), exit(Top, kill) end')
-        is_up = f'rabbit_vhost_sup_sup:is_vhost_alive(<<"{name}">>)'
-        wait_until(lambda: self.eval(is_up) == "false", 10, f"{name} to be down")
+        """Leave a virtual host down, as a damaged message store does. RabbitMQ would restart one that is killed."""
+        wrapper = f'ets:lookup_element(rabbit_vhost_sup_sup, <<"{name}">>, 4)'  # the field wrapper_pid
+        assert self.eval(f"supervisor:terminate_child(rabbit_vhost_sup_sup, {wrapper})") == "ok"
 
     def may_stop(self) -> bool:
         """Return True if RabbitMQ's own quorum check lets the node stop. It counts a new stream replica late."""
