@@ -331,6 +331,8 @@ def test_members_that_lose_their_disks_one_by_one_rejoin_without_losing_a_messag
             wait_until(lambda node=emptied: node.stream_end() == 0, 60, "RabbitMQ to fill the replica of the stream")
         nodes[0].kill()
         wait_until(lambda: emptied.has_leader("orders"), 60, "a leader")
+        # On 3.10, basic.get goes only to the recorded leader.
+        wait_until(lambda: emptied.recorded_leader("orders") != nodes[0].name, 60, "the new leader to be recorded")
         with client(emptied.address) as shop:
             assert shop.take("orders") == b"1"
 

@@ -226,6 +226,11 @@ class Rabbit(Beam):
         members = "ra:members([{Name, N} || N <- rabbit_quorum_queue:get_replicas(Q)])"
         return self.eval(f"begin {found}, {{Name, _}} = amqqueue:get_pid(Q), element(1, {members}) end", 30) == "ok"
 
+    def recorded_leader(self, queue: str) -> str:
+        """Return the node that the metadata names as a quorum queue's leader. It lags behind an election."""
+        found = f'{{ok, Q}} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"/">>, queue, <<"{queue}">>))'
+        return self.eval(f"begin {found}, {{_, Node}} = amqqueue:get_pid(Q), {{text, atom_to_list(Node)}} end")
+
     def partitions(self) -> frozenset[str]:
         """Return the members from which this node reports a partition."""
         return self.names("rabbit_node_monitor:partitions()") if self.keeps_mnesia() else frozenset()
