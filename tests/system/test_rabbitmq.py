@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import itertools
 import re
 import threading
 import time
@@ -280,17 +279,22 @@ def test_queue_declared_during_a_join_is_not_lost(rabbits: Rabbits, tmp_path: Pa
     with rabbits(2) as nodes:
         newcomer = nodes[1]
         confirmed: list[str] = []
+        run_ended = threading.Event()
 
         def declare() -> None:
             newcomer.wait_for_lock("selfheal_cluster_change")
             with contextlib.suppress(Exception), client(newcomer.address) as shop:
-                for number in itertools.count():
-                    shop.declare(f"late{number}")
-                    confirmed.append(f"late{number}")
+                while not run_ended.is_set():
+                    queue = f"late{len(confirmed)}"
+                    shop.declare(queue)
+                    confirmed.append(queue)
 
         clients = threading.Thread(target=declare)
         clients.start()
-        heal(nodes, tmp_path)
+        try:
+            heal(nodes, tmp_path)
+        finally:
+            run_ended.set()
         clients.join()
         assert set(confirmed) <= newcomer.queues() | nodes[0].queues()
 
