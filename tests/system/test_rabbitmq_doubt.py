@@ -120,6 +120,8 @@ def test_removal_of_a_running_member_completes_although_the_run_is_killed(rabbit
         run.kill()
         run.communicate()
         wait_until(lambda: leaving.name not in staying[0].members(), 60, "it to be forgotten")
+        # The node leaves the member list before its reset has ended.
+        wait_until(lambda: not staying[0].is_locked("selfheal_cluster_change"), 60, "the removal to end")
         result = wait_for_result(start_run(params(staying, policy=LIVE), tmp_path))
         assert (result["verdict"], result["changed"]) == ("whole", False), result["warnings"]
         leaving.start_app()

@@ -182,6 +182,10 @@ class Rabbit(Beam):
         is_held = f"ets:member(global_locks, {name})"
         self.eval(f"(fun Wait() -> case {is_held} of true -> ok; false -> timer:sleep(1), Wait() end end)()", 120)
 
+    def is_locked(self, name: str) -> bool:
+        """Return True if a process holds this lock of ``global`` on this node."""
+        return self.eval(f"ets:member(global_locks, {name})") == "true"
+
     def members(self) -> frozenset[str]:
         """Return the members that this node lists."""
         return self.names("rabbit_nodes:list_members()" if self._has_db_cluster() else "mnesia:system_info(db_nodes)")
