@@ -115,4 +115,5 @@ def test_rolling_restart_loses_no_confirmed_message(brokers: Brokers) -> None:
         confirmed |= {f"{index}-{number}".encode() for number in writer.acknowledged}
     with client(nodes[0].address) as shop:
         assert confirmed <= set(iter(lambda: shop.take("orders"), None))
-    assert nodes[0].stream_end() >= len(confirmed) - 1
+    # A confirmation needs only a majority of the replicas.
+    wait_until(lambda: nodes[0].stream_end() >= len(confirmed) - 1, 60, "the stream to hold all confirmed messages")
