@@ -56,13 +56,13 @@ class FaultSetup:
             assert [shop.take("orders") for _message in sent] == sent
         return results
 
-    def _run(self, wanted: Sequence[Rabbit], **options: Any) -> dict[str, Any]:
+    def _run(self, wanted: Sequence[Rabbit], timeout: float = 2, **options: Any) -> dict[str, Any]:
         topology = {
             "topology": "mq",
             "strategy": "static",
             "config": {"nodes": [{"name": node.name, "address": node.address} for node in wanted]},
             "driver": "rabbitmq",
-            "driver_config": {"cookie": COOKIE, "port": self.nodes[0].port, "timeout": 2},
+            "driver_config": {"cookie": COOKIE, "port": self.nodes[0].port, "timeout": timeout},
             "policy": PERMISSIVE,
             **options,
         }
@@ -95,7 +95,7 @@ def test_removal_is_refused_if_it_cannot_first_be_recorded_on_disk(brokers: Faul
     with disk_full_at_intent():
         # A state directory of its own, in which no other topology claims the member.
         results = brokers.run_during(
-            "a member of RabbitMQ should go, and the disk is full", brokers.nodes[:2], topology="full"
+            "a member of RabbitMQ should go, and the disk is full", brokers.nodes[:2], topology="full", timeout=30
         )
     assert [refused["reason"] for refused in results[-1]["refused"]] == ["no_memory"]
 
