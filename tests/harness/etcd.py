@@ -175,6 +175,8 @@ class Member:
             return "already exists" in refusal
 
         wait_until(accepts_members, 20, "etcd to accept a change")
+        # The leader silently drops a change until Raft has recorded the probe as applied. A later request proves that.
+        self.wait_until_healthy()
 
     def move(self) -> None:
         """Give it another address. The member list keeps the old peer URL."""
