@@ -156,7 +156,7 @@ class Member:
 
     def leads(self) -> bool:
         status = self.call("maintenance/status")
-        return bool(status["leader"] == status["header"]["member_id"])
+        return bool(status.get("leader") == status["header"]["member_id"])
 
     def wait_until_healthy(self) -> None:
         try:
