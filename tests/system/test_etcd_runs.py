@@ -28,7 +28,7 @@ def test_next_run_continues_after_a_run_is_killed_after_any_change(tmp_path: Pat
         newcomer = members.newcomer()
         wanted = [*staying, newcomer]
         kill_after("etcd.driver.remove_member", params(wanted), tmp_path)
-        assert len(hex_ids(staying[0])) == 2
+        wait_until(lambda: len(hex_ids(staying[0])) == 2, 20, "the first member to apply the removal")
         kill_after("etcd.driver.add_learner", params(wanted), tmp_path)
         assert wait_for_result(start_run(params(wanted), tmp_path))["verdict"] == "changing"
         newcomer.start(joins=staying)
