@@ -170,7 +170,8 @@ def test_without_a_quorum_nothing_is_removed() -> None:
         assert refusals(result) == {frozen[1].name: "no_quorum"}
         for member in frozen:
             member.thaw()
-        wait_until(survivor.is_healthy, 30, "a leader")
+        for member in members:
+            member.wait_until_healthy()
         assert heal(members)["verdict"] == "whole"
 
 
@@ -225,9 +226,9 @@ def test_timed_out_removal_blocks_other_changes_until_its_outcome_is_known(
 
 def test_learner_from_a_timed_out_add_request_is_cleaned_up_by_a_later_run(monkeypatch: pytest.MonkeyPatch) -> None:
     with etcds(3) as members:
-        followers = [member for member in members if not member.leads()]
         newcomer = members.newcomer()
         members[0].wait_for_changes()
+        leader, *followers = sorted(members, key=lambda member: not member.leads())
 
         async def add(*arguments: Any) -> Any:
             for follower in followers:
@@ -236,11 +237,13 @@ def test_learner_from_a_timed_out_add_request_is_cleaned_up_by_a_later_run(monke
 
         monkeypatch.setattr(driver, "add_learner", add)
         heal([*members, newcomer], driver_config={"timeout": 1})
-        for follower in followers:
-            follower.thaw()
         monkeypatch.undo()
-        wait_until(lambda: len(hex_ids(members[0])) == 4, 20, "the newcomer to be on the list")
-        members[0].wait_for_leader()
+        # Together, the followers could elect a leader whose log lacks the request.
+        followers[0].thaw()
+        wait_until(lambda: len(hex_ids(leader)) == 4, 30, "the newcomer to be on the list")
+        followers[1].thaw()
+        for member in members:
+            member.wait_until_healthy()
         heal(members)
         assert heal(members)["verdict"] == "whole"
         assert len(hex_ids(members[0])) == 3
