@@ -191,6 +191,6 @@ def test_cluster_is_reported_unhealthy_while_a_voter_is_cut_off_from_its_peers()
     with routed(3) as network, etcds(3, addresses=network.addresses, configure=network.configure) as members:
         follower = next(member for member in members if not member.leads())
         with network.isolated(follower):
-            result = heal(members, policy=LIVE, driver_config={**UPDATES, "timeout": 1})
+            result = heal(members, policy=LIVE, driver_config=UPDATES)
             assert (result["verdict"], refusals(result)) == ("not_whole", {follower.name: "peer_url"})
             assert len(hex_ids(follower)) == 3
