@@ -20,6 +20,7 @@ from tests.faults.scene import RUNS_PER_FAULT, Row, last_message
 from tests.harness.erlang.clusters import run_once
 from tests.harness.etcd import Member, Members, etcds, hex_ids
 from tests.harness.full_disk import disk_full_at_intent
+from tests.harness.waiting import wait_until
 
 LIVE = {"absent_for": 0, "confirmation_interval": 0.1, "prune_live": True, "drain": True}
 
@@ -117,6 +118,7 @@ def fault_setup(rows: list[Row], memory: Any, count: int = 3) -> Iterator[FaultS
     with etcds(count) as members:
         members[0].wait_for_changes()
         with Writer(members) as writer:
+            wait_until(lambda: bool(writer.written), 30, "the first write")
             yield FaultSetup(members, writer, rows, str(memory))
 
 
