@@ -229,6 +229,12 @@ class Cluster(list[RedisNode]):
         for number, node in enumerate(self[primaries:]):
             node.call("CLUSTER", "REPLICATE", self[number % primaries].id)
         wait_healthy(self)
+        # A replica can be in sync before its primary has reaped the child that sent the data. Until then SAVE fails.
+        wait_until(
+            lambda: all("rdb_bgsave_in_progress:0" in node.call("INFO", "persistence") for node in self),
+            PATIENCE,
+            "the primaries to reap the child processes of the sync",
+        )
 
     def fill(self, count: int, size: int = 0) -> None:
         """Write keys with their own names as values, padded to ``size``, and wait until the replicas have them."""
