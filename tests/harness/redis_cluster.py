@@ -133,7 +133,16 @@ class RedisNode:
         return self
 
     def call(self, *command: Any) -> Any:
-        return self.pipeline([command])[0]
+        """Run a command, and repeat it while the node replies LOADING, as a Redis 8 replica does in a full sync."""
+        replies: list[Any] = []
+
+        def is_answered() -> bool:
+            with suppress(redis.BusyLoadingError):
+                replies.extend(self.pipeline([command]))
+            return bool(replies)
+
+        wait_until(is_answered, PATIENCE, f"{self.name} to load its data")
+        return replies[0]
 
     def pipeline(self, commands: Sequence[Sequence[Any]]) -> list[Any]:
         connection = connect(self.address, self.port, **self.access)
