@@ -105,6 +105,8 @@ def test_cluster_is_reconnected_after_all_pods_get_new_addresses() -> None:
             node.kill()
         # One pod gets the old address of another, which the members take for a lost disk.
         addresses = [cluster[1].address, *(next(cluster.addresses) for _node in cluster[1:])]
+        # The replica of cluster[1] copies the wrong pod, and Valkey could promote it before it syncs again.
+        cluster[4].options["cluster-replica-no-failover"] = "yes"
         for node, address in zip(cluster, addresses):
             node.address = address
             node.start()
