@@ -38,6 +38,7 @@ from tests.harness.redis_cluster import (
     redis_cluster,
     wait_healthy,
 )
+from tests.harness.waiting import wait_until
 
 ANY_NUMBER = {**LIVE, "max_prune": "100%"}
 MOVES_KEYS = "MIGRATESLOTS" if has_atomic_migration() else "MIGRATE"
@@ -88,6 +89,12 @@ def heal_until_whole(cluster: Cluster, nodes: Sequence[RedisNode], **config: Any
     return results
 
 
+def is_migrating(node: RedisNode) -> bool:
+    """Return True if a Valkey node has an atomic slot migration that has not ended."""
+    jobs = [dict(zip(job[::2], job[1::2])) for job in node.call("CLUSTER", "GETSLOTMIGRATIONS")]
+    return any(job["state"] not in ("success", "failed", "cancelled") for job in jobs)
+
+
 def test_failed_empty_or_incomplete_discovery_removes_no_redis_member(rows: list[Row]) -> None:
     with redis_cluster() as cluster:
         config = {"query": "cache.test", "nameservers": ["127.0.0.1"], "port": 1, "timeout": 1}
@@ -132,6 +139,8 @@ def test_interrupted_drain_leaves_no_redis_slot_half_migrated() -> None:
             result = cluster.heal(cluster[1:], LIVE)
         assert (result["failed"], result["changed"], result["pruned"]) == (True, True, [])
         assert "slots" in result["steps"][-1]["progress"]
+        if has_atomic_migration():  # the servers continue a migration that outlasts the run
+            wait_until(lambda: not is_migrating(cluster[0]), PATIENCE, "the migration to end")
         wait_healthy(cluster)
         assert cluster.missing() == []
 
