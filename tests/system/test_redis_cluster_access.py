@@ -121,12 +121,20 @@ def is_listening(address: str, port: int) -> bool:
 def test_cluster_of_ipv6_nodes_that_announce_one_host_name_is_created_and_shrunk() -> None:
     def configure(node: RedisNode) -> None:
         node.address, node.port = "::1", free_port("::1")
-        node.options |= {"cluster-port": free_port("::1"), "cluster-announce-hostname": "localhost"}
+        bus_port = node.port
+        while bus_port == node.port:
+            bus_port = free_port("::1")
+        node.options |= {"cluster-port": bus_port, "cluster-announce-hostname": "localhost"}
 
     with empty_nodes(4, configure) as cluster:
         created = cluster.heal(cluster, create=True)
         assert created["verdict"] == "whole", messages(created)
         cluster.fill(500)
+        wait_until(
+            lambda: all(",localhost" in node.lines()[cluster[0].id][1] for node in cluster[1:]),
+            PATIENCE,
+            "gossip to spread the host name",
+        )
         shrunk = cluster.heal(cluster[1:], LIVE)
         assert [one["node"] for one in shrunk["pruned"]] == [f"localhost:{cluster[0].port}"], messages(shrunk)
         wait_healthy(cluster[1:])
