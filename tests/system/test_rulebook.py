@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import math
+import threading
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
@@ -172,6 +173,7 @@ class Controller(HttpService):
         super().__init__()
         self.launched: list[dict[str, Any]] = []
         self.status: dict[str, str] = {}
+        self._launch_lock = threading.Lock()
 
     def count(self, topology: str) -> int:
         return sum(given["limit"] == topology for given in list(self.launched))
@@ -179,8 +181,11 @@ class Controller(HttpService):
     def respond(self, handler: Handler) -> None:
         length = int(handler.headers.get("Content-Length", 0))
         if handler.command == "POST" and handler.path == "/api/v2/job_templates/7/launch/":
-            self.launched.append(json.loads(handler.rfile.read(length)))
-            self._answer(handler, 201, self._job(len(self.launched)))
+            launch = json.loads(handler.rfile.read(length))
+            with self._launch_lock:
+                self.launched.append(launch)
+                number = len(self.launched)
+            self._answer(handler, 201, self._job(number))
         elif handler.path.startswith("/api/v2/unified_job_templates/"):
             self._answer(handler, 200, {"results": [self._template()], "next": None})
         elif handler.path.startswith("/api/v2/jobs/"):
