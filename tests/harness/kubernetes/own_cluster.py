@@ -27,6 +27,12 @@ from tests.harness.loopback import loopback_addresses
 from tests.harness.waiting import wait_until
 
 _PORT = 6443
+_CONTROLLERS = "*,-pod-garbage-collector-controller,-endpoints-controller"
+"""All controllers except the two that would change the tests' objects.
+
+Every 20 s, the pod garbage collector marks terminating pods that have no node as Failed. When the endpoints controller
+starts, it deletes all Endpoints that have no Service.
+"""
 
 
 @contextmanager
@@ -70,6 +76,7 @@ def own_cluster() -> Iterator[Path]:
         stack.enter_context(_running(home, [
             "kube-controller-manager", f"--kubeconfig={kubeconfig}", "--leader-elect=false", "--secure-port=0",
             f"--service-account-private-key-file={accounts}", f"--root-ca-file={authority.certificate}",
+            f"--controllers={_CONTROLLERS}",
         ]))
         # fmt: on
         yield kubeconfig
