@@ -137,7 +137,6 @@ class TestResuming:
         with opened(api) as record:
             api.add_pod("elsewhere", "10.1.0.4", namespace="elsewhere")
             api.bookmark()
-            time.sleep(0.5)
             api.end_watches()
             await_reconnect(api, 2)
             assert (record.changes, record.lines) == (1, [])
@@ -148,10 +147,10 @@ class TestResuming:
         with opened(api, timeout=3) as record:
             api.hang(watch=True, times=1)
             api.end_watches()
-            wait_until(lambda: len(requests(api)[1]) == 2, WAIT_TIMEOUT, "the next watch")
+            wait_until(lambda: len(requests(api)[1]) >= 2, WAIT_TIMEOUT, "the next watch")
             api.add_pod("b", "10.1.0.2")
-            assert record.changes == 1
-            record.await_line("did not respond within 3 s")
+            line = record.await_line("did not respond within 3 s")
+            assert record.changes_before[line] == 1
             record.await_change()
             record.await_line("works again")
 

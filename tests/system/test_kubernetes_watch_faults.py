@@ -63,7 +63,11 @@ class TestWatchErrors:
             ),
         ],
     )
-    def test_error_and_recovery_are_each_reported_once(self, api: KubeDouble, fault: Any, text: str) -> None:
+    def test_error_and_recovery_are_each_reported_once(
+        self, api: KubeDouble, monkeypatch: pytest.MonkeyPatch, fault: Any, text: str
+    ) -> None:
+        # Some faults open a stream and end it at once. A stall in between must not make that stream count as healthy.
+        monkeypatch.setattr(watch, "MIN_HEALTHY_SECONDS", 3)
         fault(api)
         with watching(params_of(api)) as record:
             wait_until(lambda: len(record.lines) == 1 and len(api.requests) > 3, WAIT_TIMEOUT, "more than one attempt")
@@ -120,11 +124,11 @@ class TestWatchErrors:
 
     def test_watch_honours_the_retry_after_header(self, api: KubeDouble) -> None:
         api.fail(429, headers={"Retry-After": "3"}, times=1)
+        before = time.monotonic()
         with watching(params_of(api)) as record:
             record.await_line("asks to wait 3 s; trying again")
-            before = time.monotonic()
             record.await_change()
-            assert time.monotonic() - before > 2
+            assert time.monotonic() - before >= 3
 
     def test_server_error_is_reported_once_for_all_namespaces(self, api: KubeDouble) -> None:
         api.fail(503)
@@ -151,8 +155,8 @@ class TestWatchErrors:
         with opened(api, timeout=3) as record:
             api.freeze_watches()
             api.add_pod("b", "10.1.0.2")
-            record.await_line("presumed dead; trying again")
-            assert record.changes == 1
+            line = record.await_line("presumed dead; trying again")
+            assert record.changes_before[line] == 1
             api.heal()
             record.await_change()
 
@@ -230,7 +234,8 @@ class TestCredentials:
         kubeconfig = api.kubeconfig(tmp_path / "config", user=plugin)
         with watching({"strategy": "kubernetes", "config": {"lookup": "pods", "kubeconfig": kubeconfig}}) as record:
             record.await_line("standard error; trying again")
-            api.kubeconfig(tmp_path / "config")
+            # Replace the file atomically: an attempt that read it while it was empty would end the watch.
+            Path(api.kubeconfig(tmp_path / "new")).replace(kubeconfig)
             record.await_change()
 
     def _error(self, config: dict[str, Any]) -> str:

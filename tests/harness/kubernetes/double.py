@@ -101,7 +101,7 @@ class KubeDouble(KubeApi):
         return len(self._server.watches.open)
 
     def end_watches(self) -> None:
-        """End all watches cleanly, as at their timeout or at server shutdown."""
+        """End all watches cleanly after their pending events, as at their timeout or at server shutdown."""
 
         def end(watches: Watches) -> None:
             for watch in watches.open:

@@ -178,6 +178,8 @@ class _Watch:
                     return
             with contextlib.suppress(asyncio.TimeoutError):
                 await asyncio.wait_for(self.woken.wait(), _POLL)
+        if self.is_ending and not self._watches.frozen:
+            await self._send_pending(response, position)
 
     def _client_disconnected(self) -> bool:
         return self.transport is None or self.transport.is_closing()

@@ -41,11 +41,15 @@ WAIT_TIMEOUT = 30
 
 
 class WatchRecord:
-    """The record of a watch: ``changes`` counts the reported changes, and ``lines`` holds its messages."""
+    """The record of a watch: ``changes`` counts the reported changes, and ``lines`` holds its messages.
+
+    ``changes_before`` maps each message to the number of changes before its first occurrence.
+    """
 
     def __init__(self) -> None:
         self.changes = 0
         self.lines: list[str] = []
+        self.changes_before: dict[str, int] = {}
         self.error: BaseException | None = None
         self.task: asyncio.Task[Any]
         self._seen = 0
@@ -54,6 +58,10 @@ class WatchRecord:
     def changed(self) -> None:
         self.changes += 1
         self._changed.set()
+
+    def add_line(self, line: str) -> None:
+        self.changes_before.setdefault(line, self.changes)
+        self.lines.append(line)
 
     def await_change(self) -> None:
         """Wait for a change that has not been awaited yet."""
@@ -100,7 +108,7 @@ def watching(params: Mapping[str, Any]) -> Iterator[WatchRecord]:
         assert task
         record.task = task
         started.set()
-        await watch(source, record.changed, record.lines.append)
+        await watch(source, record.changed, record.add_line)
 
     def run() -> None:
         try:
