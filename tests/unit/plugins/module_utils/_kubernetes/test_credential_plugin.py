@@ -7,8 +7,7 @@ from __future__ import annotations
 
 import base64
 import json
-import os
-import time
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -25,6 +24,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubec
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 
 from tests.harness.messages import mentions
+from tests.harness.waiting import wait_until
 
 SECRET = "never-to-be-seen-1"
 VERSION = "client.authentication.k8s.io/v1"
@@ -208,14 +208,17 @@ def test_interactive_credential_plugin_is_not_run(directory: Path) -> None:
 
 
 def test_plugin_and_its_children_are_killed_on_timeout(directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(credential_plugin, "PLUGIN_TIMEOUT", 0.5)
+    monkeypatch.setattr(credential_plugin, "PLUGIN_TIMEOUT", 5)  # the script must start its child in this time
     error_text = failure_message(directory, "echo waiting >&2; sleep 600 & echo $! > child; exec sleep 600")
-    assert error_text == "'plugin' timed out after 0.5 s: waiting"
+    assert error_text == "'plugin' timed out after 5 s: waiting"
     child = Path(f"/proc/{(directory / 'child').read_text().strip()}/stat")
-    deadline = time.monotonic() + 30
-    while child.exists() and child.read_text().rsplit(")", 1)[1].split()[0] != "Z":
-        assert time.monotonic() < deadline
-        os.sched_yield()
+
+    def has_ended() -> bool:
+        with suppress(FileNotFoundError, ProcessLookupError):
+            return child.read_text().rsplit(")", 1)[1].split()[0] == "Z"
+        return True
+
+    wait_until(has_ended, 30, "the plugin's child to end")
 
 
 @pytest.mark.parametrize(
