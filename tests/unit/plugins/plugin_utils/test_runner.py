@@ -44,10 +44,10 @@ def test_two_simultaneous_signals_count_as_one() -> None:
     begun, seen = threading.Event(), []
 
     async def work() -> None:
-        for _signal in range(2):
+        for seconds in (20, 1):  # the first signal must cancel a sleep, and the second must not
             try:
                 begun.set()
-                await asyncio.sleep(1)
+                await asyncio.sleep(seconds)
             except asyncio.CancelledError:
                 seen.append("cancelled")
 
