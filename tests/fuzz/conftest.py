@@ -6,17 +6,15 @@
 from __future__ import annotations
 
 import os
-from datetime import timedelta
 
 from hypothesis import HealthCheck, settings
 
 _DEFAULT_EXAMPLES = 300
-_DECODER_DEADLINE = timedelta(seconds=2)
 
 settings.register_profile(
     "fuzz",
     max_examples=int(os.environ.get("FUZZ_EXAMPLES", _DEFAULT_EXAMPLES)),
-    deadline=_DECODER_DEADLINE,
+    deadline=None,  # the test limits CPU time, which a busy machine does not inflate
     suppress_health_check=[HealthCheck.too_slow, HealthCheck.data_too_large],
     print_blob=True,
 )

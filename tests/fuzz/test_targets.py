@@ -13,8 +13,10 @@ from hypothesis import strategies as st
 
 from tests.fuzz.mutation import mutated
 from tests.fuzz.targets import TARGETS
+from tests.harness.effort import assert_cheap
 
 CORPUS = Path(__file__).parent / "corpus"
+_DECODER_CPU_SECONDS = 2
 
 
 def corpus_of(name: str) -> list[bytes]:
@@ -39,6 +41,6 @@ def test_decoder_accepts_or_cleanly_rejects_mutated_input(name: str) -> None:
     @settings(settings.get_profile("fuzz"))
     @given(mutated(corpus_of(name)) | st.binary(max_size=400))
     def take(data: bytes) -> None:
-        target(data)
+        assert_cheap(lambda: target(data), _DECODER_CPU_SECONDS)
 
     take()
