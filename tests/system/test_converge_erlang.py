@@ -17,7 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect_cluster
 
 from tests.harness.clock import within
-from tests.harness.erlang.beam import Beam, beams, is_whole, join
+from tests.harness.erlang.beam import Beam, beams, is_whole, join, wait_whole
 from tests.harness.erlang.clusters import MODES, clear_link_events, heal, keep_reconnecting, lost_links, topology
 from tests.harness.loopback import loopback_addresses
 from tests.harness.waiting import wait_until
@@ -29,10 +29,16 @@ def five_nodes(request: pytest.FixtureRequest) -> Iterator[list[Beam]]:
         yield nodes
 
 
+def assert_whole(nodes: Sequence[Beam]) -> None:
+    """Assert a full mesh, and wait for ``global``. A run waits for it only with ``prevent_overlapping_partitions``."""
+    assert is_whole(nodes, steady=nodes[0].pop)
+    wait_whole(nodes)
+
+
 def test_isolated_nodes_form_a_mesh_and_pruning_one_keeps_the_others_connected(five_nodes: list[Beam]) -> None:
     result = heal(five_nodes)
     assert (result["changed"], result["converged"]) == (True, True)
-    assert is_whole(five_nodes)
+    assert_whole(five_nodes)
     assert result["islands"] == [sorted(node.name for node in five_nodes)]
     assert heal(five_nodes)["changed"] is False
 
@@ -61,13 +67,14 @@ def test_check_mode_predicts_the_new_links(five_nodes: list[Beam]) -> None:
 def test_one_node_is_pruned_and_another_is_connected_in_the_same_round(five_nodes: list[Beam]) -> None:
     *old, newcomer = five_nodes
     assert heal(old)["converged"]
+    assert_whole(old)
     clear_link_events(old)
     stray, *staying = old
     wanted = [*staying, newcomer]
     result = heal(wanted, policy={"max_prune": "1"})
     assert result["converged"]
     assert result["rounds"] == 1
-    assert is_whole(wanted)
+    assert_whole(wanted)
     assert lost_links(staying, but=[stray]) == {}
     assert {event["event"]: event["node"] for event in result["events"]} == {
         "left": stray.name,

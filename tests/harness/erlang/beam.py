@@ -94,6 +94,7 @@ class Beam:
         self.name = name
         self.address = address
         self.port = port
+        self.pop = pop
         self.synchronises = connect_all
         command = [*prefix, "erl", "-noshell", "+S", "1:1", "+sbwt", "none", "+A", "1"]
         command += ["-sname" if short else "-name", name]
