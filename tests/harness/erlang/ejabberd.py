@@ -19,6 +19,7 @@ import shutil
 import subprocess
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from itertools import combinations
 from pathlib import Path
 
 from tests.harness.erlang.beam import Beam, is_whole, start_nodes
@@ -117,8 +118,10 @@ def ejabberds(count: int) -> Iterator[list[Ejabberd]]:
 
 
 def partition(nodes: Sequence[Ejabberd]) -> None:
-    """Partition Mnesia by briefly disconnecting two nodes. The Erlang links are restored, but each node runs alone."""
-    nodes[0].beam.eval(f"erlang:disconnect_node('{nodes[1].name}')")
+    """Partition Mnesia by briefly disconnecting all nodes. The Erlang links are restored, but each node runs alone."""
+    # After one cut, ``global`` usually drops the other links too, but only if both ends report the loss.
+    for one, other in combinations(nodes, 2):
+        one.beam.eval(f"erlang:disconnect_node('{other.name}')")
     wait_until(lambda: all(node.running() == {node.name} for node in nodes), 20, "each to list itself alone")
     beams = [node.beam for node in nodes]
 
