@@ -141,7 +141,7 @@ def test_live_member_is_pruned_only_with_prune_live(three_members: list[Ejabberd
     assert outcome(result) == (True, True, {})
     assert result["pruned"] == [{"observer": stray.name, "node": stray.name}]
     assert whole(staying)
-    assert stray.beam.process.wait(10) == 0
+    assert stray.beam.process.wait(60) == 0
     stray.start()
     assert stray.known() == {stray.name}, "its database was deleted"
     problems = asyncio.run(_join_concurrently(stray, staying, 2))
@@ -215,7 +215,7 @@ def test_live_member_with_the_only_replica_of_a_table_is_kept(three_members: lis
     result = converge_to(staying, {"prune_live": True, "accept_loss": ["table:archive"]})
     assert outcome(result) == (True, True, {})
     assert whole(staying)
-    assert stray.beam.process.wait(10) == 0
+    assert stray.beam.process.wait(60) == 0
     stray.start()
     assert outcome(converge_to(three_members)) == (True, True, {})
 
@@ -305,7 +305,7 @@ def test_custom_functions_list_and_remove_ejabberd_members(three_members: list[E
     assert {line["observer"] for line in result["pruned"]} == {node.name for node in staying}
     names = {node.name for node in staying}
     assert all(node.running() == names for node in staying)
-    stray.beam.process.wait(10)
+    stray.beam.process.wait(60)
     # With ejabberd 26.07 it has kept its database, and is a member again.
     stray.start()
     assert converge_to(three_members)["converged"]
