@@ -271,10 +271,14 @@ class TestCalling:
         assert call(node, "erlang", "throw", 1) == 1
 
     def test_late_reply_to_a_timed_out_call_does_not_affect_later_calls(self, node: Beam) -> None:
+        reply_when_opened = "receive open -> receive {'$gen_call', From, _} -> gen_server:reply(From, late) end end"
+        node.eval(f"register(gate, spawn(fun() -> {reply_when_opened} end))")
+
         async def work(connection: NodeConnection) -> tuple[Any, Any]:
-            with pytest.raises(CallTimeout, match="timer:sleep/1 within 0.05 s"):
-                await rpc(connection, "timer", "sleep", [500], 0.05)
+            with pytest.raises(CallTimeout, match="gen_server:call/3 within 0.05 s"):
+                await rpc(connection, "gen_server", "call", [Atom("gate"), Atom("wait"), Atom("infinity")], 0.05)
             first = await rpc(connection, "erlang", "node", [], 20)
+            await rpc(connection, "erlang", "send_after", [100, Atom("gate"), Atom("open")], 20)
             await rpc(connection, "timer", "sleep", [1000], 20)  # the late answer comes while this one waits
             return first, await rpc(connection, "erlang", "node", [], 20)
 
