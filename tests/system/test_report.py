@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -107,6 +108,7 @@ def test_status_page_and_metrics_show_split_healthy_and_failed_topologies(
         inventory = _inventory(tmp_path, chat=_topology(nodes), web=_topology(web), pay=BROKEN)
 
         run = files.run(STATUS, inventory)
+        written = time.gmtime()
         assert run.code != 0, "a topology that fails fails the playbook, as without a report"
         assert "pay: discovery failed, so nothing was changed: " in run.stdout
         assert _write_result(run)["changed"] is True
@@ -132,6 +134,7 @@ def test_status_page_and_metrics_show_split_healthy_and_failed_topologies(
         assert 'desired_nodes{topology="pay"}' not in samples
 
         before = files.page.read_text()
+        wait_until(lambda: time.gmtime() != written, 30, "the next second, since timestamps have no fractions")
         assert _write_result(files.run(STATUS, inventory))["changed"] is False
         assert files.page.read_text() != before, "the timestamps are updated"
         assert COOKIE not in files.page.read_text() + files.metrics.read_text()
@@ -152,9 +155,10 @@ def test_status_page_and_metrics_show_the_changes_of_a_converge_run(
         assert run.code != 0
         assert is_whole(nodes)
         shown = chromium(files.page)
-        assert _statuses(shown) == {"pay": "discovery failed", "chat": "whole"}
-        wait_until(lambda: _loads(shown, files.page) > 1, 90, "for the browser to load it again")
         # The page has no text while it reloads.
+        statuses = {"pay": "discovery failed", "chat": "whole"}
+        wait_until(lambda: _statuses(shown) == statuses, 30, f"the statuses {statuses}")
+        wait_until(lambda: _loads(shown, files.page) > 1, 90, "for the browser to load it again")
         wait_until(lambda: "Changes made" in "".join(shown.texts("section:nth-of-type(2)")), 30, "the list of changes")
         joined = f"joined {nodes[1].name}"
         wait_until(lambda: joined in "".join(shown.texts("section:nth-of-type(2)")), 30, joined)
