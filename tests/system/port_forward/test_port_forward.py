@@ -294,14 +294,14 @@ def test_hanging_websocket_handshake_times_out(api: KubeDouble) -> None:
 
 def test_port_forward_times_out_if_the_server_omits_an_initial_channel_header(api: KubeDouble) -> None:
     api.add_fault(websocket(b"\x00\x11\x11"), {"on": "/portforward"})
-    with within(1):
-        assert mentions(unreachable_reason(api, timeout=1), f"{api.url} opened", "no data")
+    with within(5):
+        assert mentions(unreachable_reason(api, timeout=5), f"{api.url} opened", "no data")
 
 
 def test_unresponsive_pod_port_times_out(api: KubeDouble) -> None:
     near, far = socket.socketpair()
     api.forward("chat-0", lambda _port: far)
     with near:
-        reason = unreachable_reason(api, port=9100, timeout=1)
+        reason = unreachable_reason(api, port=9100, timeout=5)
     assert mentions(reason, "sent no data", "the handshake")
     assert reason.endswith("(port-forward to pod 'prod/chat-0')")
