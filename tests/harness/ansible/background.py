@@ -20,7 +20,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import IO, Any, cast
 
@@ -96,7 +96,8 @@ class Run:
     def kill(self) -> None:
         for pid in self._seen:
             if is_alive(pid):
-                os.kill(pid, signal.SIGKILL)
+                with suppress(ProcessLookupError):  # it may be exiting because its parent was killed
+                    os.kill(pid, signal.SIGKILL)
         if self.process.poll() is None:
             self.process.kill()
             self.process.communicate()
@@ -133,7 +134,8 @@ def descendants_of(process: int) -> list[int]:
 
 def events_in(file: Path) -> list[dict[str, Any]]:
     """Return the node events that a loop has written to its ``events_file`` so far."""
-    lines = file.read_text().splitlines() if file.exists() else []
+    # Text after the last newline is an event that is still being written.
+    lines = file.read_bytes().split(b"\n")[:-1] if file.exists() else []
     return [event for event in map(json.loads, lines) if event["event"] not in STATUS_EVENTS]
 
 
