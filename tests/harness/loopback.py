@@ -5,14 +5,49 @@
 
 from __future__ import annotations
 
+import fcntl
+import os
 import random
 import socket
+import tempfile
+import threading
+from ipaddress import IPv4Address
+
+_NETWORKS = range(170, 255)
+"""The second bytes of the networks that processes reserve. Tests with fixed addresses use lower ones."""
+
+_unused_blocks: list[IPv4Address] = []
+_lock = threading.Lock()
+os.register_at_fork(after_in_child=_unused_blocks.clear)
 
 
 def loopback_addresses(count: int) -> list[str]:
-    """Return consecutive addresses from a random part of 127.0.0.0/8, so that concurrent tests rarely collide."""
-    start = random.randint(16, 240) << 16 | random.randint(0, 200) << 8 | 1
-    return [f"127.{n >> 16}.{n >> 8 & 255}.{n & 255}" for n in (start + index for index in range(count))]
+    """Return consecutive loopback addresses that no other test uses, so that servers can keep their default ports."""
+    needed = count // 256 + 1
+    with _lock:
+        if len(_unused_blocks) < needed:
+            network = _reserve_network()
+            _unused_blocks[:] = [IPv4Address(f"127.{network}.{block}.1") for block in range(256)]
+        first = _unused_blocks[0]
+        del _unused_blocks[:needed]
+    return [str(first + index) for index in range(count)]
+
+
+def _reserve_network() -> int:
+    """Reserve a network 127.N.0.0/16 until this process ends, and return N."""
+    for network in random.sample(_NETWORKS, len(_NETWORKS)):
+        path = f"{tempfile.gettempdir()}/selfheal-tests-127.{network}.lock"
+        try:
+            descriptor = os.open(path, os.O_RDONLY | os.O_CREAT | os.O_NOFOLLOW, 0o644)
+        except PermissionError:  # the file of another user
+            continue
+        try:
+            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            os.close(descriptor)
+        else:
+            return network
+    raise RuntimeError(f"all loopback networks are reserved: see {tempfile.gettempdir()}/selfheal-tests-*.lock")
 
 
 def free_port(address: str) -> int:
