@@ -265,13 +265,14 @@ def test_alarms_are_reported_and_corruption_blocks_removals() -> None:
 
 
 def test_member_with_an_ipv6_address_is_added() -> None:
-    with etcds(1, addresses=["::1", "2001:db8::7"]) as members:
+    # Linux refuses to connect to a link-local address without an interface, so no packet leaves the host.
+    with etcds(1, addresses=["::1", "fe80::7"]) as members:
         newcomer = members.newcomer()
         assert heal(members)["verdict"] == "whole"
         members[0].wait_for_changes()
         result = heal([*members, newcomer])
         assert refusals(result) == {newcomer.name: "awaiting_start"}
-        assert "--initial-advertise-peer-urls http://[2001:db8::7]:2380" in warnings(result)
+        assert "--initial-advertise-peer-urls http://[fe80::7]:2380" in warnings(result)
 
 
 def test_members_are_managed_over_https_with_a_client_certificate(tmp_path: Path) -> None:
