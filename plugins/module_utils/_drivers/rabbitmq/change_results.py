@@ -29,6 +29,7 @@ _KNOWN = {
     "aborted": f"another run is changing this cluster, so nothing was changed. {_RETRY}",
     "runs": "the node is running again, so nothing was changed",
     "not_alone": "the node has joined a cluster or received data since it was checked, so it was not reset",
+    "store_not_ready": f"the node did not become the leader of its own Khepri store, so it was not reset. {_RETRY}",
     "no_leader": f"a quorum queue that had a replica on the node has no leader, so nothing was changed. {_RETRY}",
     "still_a_member": f"Khepri could not remove the node's old member entry, which needs a quorum. {_RETRY}",
     "not_stopped": "RabbitMQ did not stop on the node. See the node's log for the reason",

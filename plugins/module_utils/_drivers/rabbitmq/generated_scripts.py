@@ -425,7 +425,7 @@ F@forget_and_join(MajorVersion, IsListed, Seed, Timeout, fun() -> F@join_if_empt
 {ok, _, _, _} -> not_alone; {Error, _, _, _} -> Error end after try F@end_maintenance(node(), Maintenance, Timeout)
 catch _:_ -> ok end end end, F@main = fun (#{seed := Seed, members := Members, is_listed := IsListed, compared :=
 Compared, timeout := Timeout}) -> F@with_change_lock(Members, fun() -> case F@detach_metadata_store(node()) of true ->
-F@join_if_empty(Seed, IsListed, Compared, Timeout); false -> not_alone end end) end, F@main(Script@inputs)
+F@join_if_empty(Seed, IsListed, Compared, Timeout); false -> store_not_ready end end) end, F@main(Script@inputs)
 """)
 
 LONE_NODE_CONTENTS = _link(r"""
@@ -530,9 +530,9 @@ Store =:= mnesia orelse F@remove_from_raft_group(Node, [{rabbitmq_metadata, node
 Queue <- Queues, F@others_hold_all_messages(Node, Queue, Survey)], F@add_pending_replicas([[atom_to_binary(Node, utf8),
 VHost, Name] || {VHost, Name} <- F@queue_names(Restorable)]), Delete = fun() -> F@delete_replicas(Node,
 F@queue_names(WithQuorum), Coordinators) end, case F@detach_metadata_store(Node) of true -> F@if_idle(F@namesakes(Node,
-WithQuorum, Timeout), Node, Timeout, Delete); false -> not_alone end; false -> still_a_member end; _ -> not_alone end
-end, F@main = fun (#{node := Node, members := Members} = Inputs) -> Coordinators = F@stream_coordinators(Members, Node),
-F@with_change_lock(Members, fun() -> F@remove_if_alone(Inputs, Coordinators) end) end, F@main(Script@inputs)
+WithQuorum, Timeout), Node, Timeout, Delete); false -> store_not_ready end; false -> still_a_member end; _ -> not_alone
+end end, F@main = fun (#{node := Node, members := Members} = Inputs) -> Coordinators = F@stream_coordinators(Members,
+Node), F@with_change_lock(Members, fun() -> F@remove_if_alone(Inputs, Coordinators) end) end, F@main(Script@inputs)
 """)
 
 REPLICA_STATUS = _link(r"""

@@ -15,6 +15,7 @@
 %%   aborted            another change holds the lock
 %%   {clients, Count}   some clients could not be disconnected
 %%   not_alone          this node has peers, data or other definitions by now
+%%   store_not_ready    this node did not become the leader of its own Khepri store
 %%   anything else      an error of RabbitMQ
 %% Steps
 %%   1. Take the lock, and make sure that this node's own Khepri writes cannot reach the cluster.
@@ -36,7 +37,7 @@ main(#{seed := Seed, members := Members, is_listed := IsListed, compared := Comp
     with_change_lock(Members, fun() ->
         case detach_metadata_store(node()) of
             true -> join_if_empty(Seed, IsListed, Compared, Timeout);
-            false -> not_alone
+            false -> store_not_ready
         end
     end).
 
@@ -74,6 +75,7 @@ delete_raft_servers() ->
     [ra:force_delete_server(coordination, {RaName, node()})
      || {rabbit_stream_coordinator = RaName, _} <- ra_directory:list_registered(coordination)].
 
+%% CheckAgainAndJoin is an argument, because the functions of an embedded script cannot call each other in a cycle.
 forget_and_join(MajorVersion, IsListed, Seed, Timeout, CheckAgainAndJoin) ->
     Forget = fun() -> forget_this_node(Seed, Timeout) end,
     Join = fun() -> join_cluster(Seed) end,

@@ -19,6 +19,7 @@
 %%   {clients, Count}       some clients of the node could not be disconnected
 %%   no_leader              a quorum queue with a replica on the node has no leader
 %%   still_a_member         Khepri did not remove the node
+%%   store_not_ready        the node did not become the leader of its own Khepri store
 %%   {copies_left, Count}   quorum queues still list a replica on the node
 %% Steps
 %%   1. Find the stream coordinator's servers, and take the lock.
@@ -65,7 +66,7 @@ remove_if_alone(#{node := Node, members := Members, store := Store, timeout := T
                     Delete = fun() -> delete_replicas(Node, queue_names(WithQuorum), Coordinators) end,
                     case detach_metadata_store(Node) of
                         true -> if_idle(namesakes(Node, WithQuorum, Timeout), Node, Timeout, Delete);
-                        false -> not_alone
+                        false -> store_not_ready
                     end;
                 false ->
                     still_a_member
