@@ -174,8 +174,9 @@ def test_standalone_nodes_with_messages_or_a_crashed_virtual_host_are_not_joined
                 shop.declare("orders")
                 shop.publish("orders", b"1")
         damaged.crash_virtual_host("/")
-        result = heal(nodes, tmp_path)
-        assert (result["changed"], set(refusals(result).values())) == (False, {"split"}), result["warnings"]
+        for pair in (readable, [readable[0], damaged]):
+            result = heal(pair, tmp_path)
+            assert (result["changed"], set(refusals(result).values())) == (False, {"split"}), result["warnings"]
         for node in nodes:
             assert node.members() == {node.name}
 

@@ -260,6 +260,14 @@ class Rabbit(Beam):
         assert self.eval(restart) == "ok"
         self._take_leadership(server, "the stream coordinator")
 
+    def rabbitmqctl(self, *arguments: str) -> None:
+        """Run the real command against this node."""
+        command = [commands_directory() / "rabbitmqctl", "--longnames", "--node", self.name, "--erlang-cookie", COOKIE]
+        without_epmd = f"-start_epmd false -erl_epmd_port {self.port} -dist_listen false"
+        environment = {**os.environ, "HOME": str(self.home), "RABBITMQ_CTL_ERL_ARGS": without_epmd}
+        done = subprocess.run([*command, *arguments], env=environment, capture_output=True, text=True, check=False)
+        assert done.returncode == 0, done.stdout + done.stderr
+
     def forget_member(self, node: Rabbit) -> None:
         """Forget a member without removing its replicas, as the clean-up of peer discovery does."""
         function = "rabbit_db_cluster:forget_member" if self._has_db_cluster() else "rabbit_mnesia:forget_cluster_node"
@@ -407,6 +415,12 @@ def plugins_directory() -> str:
         if not re.match(r"rabbitmq_(?!prelaunch-|shovel-)", application.name):
             (directory / application.name).symlink_to(application)
     return str(directory)
+
+
+def commands_directory() -> Path:
+    """Return the directory of RabbitMQ's commands. Those on the PATH switch to the user of the service."""
+    prefix = Path(shutil.which("rabbitmqctl") or "/usr/sbin/rabbitmqctl").parents[1]
+    return prefix / "lib" / "rabbitmq" / ("sbin" if (prefix / "conda-meta").is_dir() else "bin")
 
 
 def _installed_plugins() -> Path:

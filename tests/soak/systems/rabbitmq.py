@@ -12,17 +12,15 @@ import json
 import os
 import queue
 import re
-import shutil
 import subprocess
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from pathlib import Path
 from typing import Any
 
 from pika import Connection, ConnectionParameters
 from pika.spec import Basic
 
-from tests.harness.erlang.rabbitmq import plugins_directory
+from tests.harness.erlang.rabbitmq import commands_directory, plugins_directory
 from tests.harness.waiting import wait_until
 from tests.soak.server import Server
 from tests.soak.systems.base import MEMBERS, Options, Result, System, VotingGroups, messages_of
@@ -57,9 +55,7 @@ class RabbitMQ(System):
 
     def __init__(self) -> None:
         self._consumed: set[str] = set()
-        prefix = Path(shutil.which("rabbitmqctl") or "/usr/sbin/rabbitmqctl").parents[1]
-        # The commands on the PATH are wrappers that switch to the user and the directory of the service.
-        self._commands = prefix / "lib" / "rabbitmq" / ("sbin" if (prefix / "conda-meta").is_dir() else "bin")
+        self._commands = commands_directory()
 
     def options(self) -> Options:
         return {"config": {"node_basename": "rabbit"}, "driver_config": {"cookie": _COOKIE, "timeout": 3, "grow": True}}
