@@ -53,6 +53,7 @@ def echoing() -> Iterator[tuple[str, int]]:
     """Run an echo server that stands in for the pod's process, and yield its address and port."""
     address = loopback_addresses(1)[0]
     with socketserver.ThreadingTCPServer((address, 0), _Echo) as server:
+        server.socket.listen(128)  # a test opens 64 connections at once
         server.daemon_threads = True
         thread = threading.Thread(target=server.serve_forever)
         thread.start()

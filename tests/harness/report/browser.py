@@ -44,15 +44,17 @@ class Page:
         self.problems: list[str] = []
         self._connection = connection
         self._number = 0
-        self._loaded = False
+        self._loaded: set[str] = set()
         for domain in ("Page", "Network", "Log", "Runtime"):
             self._call(f"{domain}.enable")
         metrics = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600}
         self._call("Emulation.setDeviceMetricsOverride", **metrics)
         scheme = {"name": "prefers-color-scheme", "value": "dark" if dark else "light"}
         self._call("Emulation.setEmulatedMedia", features=[scheme])
-        self._call("Page.navigate", url=url)
-        while not self._loaded:
+        self._call("Page.setLifecycleEventsEnabled", enabled=True)
+        # The load event of the new tab's about:blank can arrive after the navigation has begun.
+        loader = self._call("Page.navigate", url=url)["loaderId"]
+        while loader not in self._loaded:
             self._receive()
 
     def evaluate(self, expression: str) -> Any:
@@ -87,8 +89,8 @@ class Page:
     def _receive(self) -> dict[str, Any]:
         message = dict(json.loads(self._connection.recv(_TIMEOUT)))
         method, parameters = message.get("method"), message.get("params", {})
-        if method == "Page.loadEventFired":
-            self._loaded = True
+        if method == "Page.lifecycleEvent" and parameters["name"] == "load":
+            self._loaded.add(parameters["loaderId"])
         elif method == "Network.requestWillBeSent":
             self.requests.append(parameters["request"]["url"])
         elif method == "Log.entryAdded":
