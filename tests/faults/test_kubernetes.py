@@ -273,5 +273,5 @@ def test_terminating_pod_keeps_its_links(five: KubeScene) -> None:
 
 def test_unreachable_ipv6_pod_is_reported(five: KubeScene) -> None:
     with five.fault("an extra pod with an unreachable IPv6 address"):
-        five.api.add_pod("six", "fd00:10::6", labels=LABELS)
-    assert all(f"{BASENAME}@fd00:10::6" in result["unreachable_nodes"] for result in five.scene.results)
+        five.api.add_pod("six", "fe80::6", labels=LABELS)
+    assert all(f"{BASENAME}@fe80::6" in result["unreachable_nodes"] for result in five.scene.results)

@@ -136,6 +136,8 @@ def test_unresponsive_hosts_are_queried_concurrently(tmp_path: Path) -> None:
     assert found.reasons[0].startswith(f"host {addresses[0]}: epmd on {addresses[0]}:{port} accepted the connection")
 
 
+@pytest.mark.long
+@pytest.mark.isolated
 def test_discovery_fails_if_hosts_are_unknown_or_run_no_epmd(tmp_path: Path) -> None:
     with nameserver(address="127.0.0.1") as other:
         found = read(write(tmp_path, "127.0.0.1", "no-such-host.invalid"), epmd_port=other.port, timeout=2)

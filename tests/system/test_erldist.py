@@ -313,6 +313,8 @@ class TestConnectionErrors:
         with pytest.raises(NodeUnreachable, match=rf"a@127.0.0.1 \(127.0.0.1:{port}\) did not accept the connection"):
             asyncio.run(NodeConnection.open("a@127.0.0.1", cookie=COOKIE, port=port, timeout=20))
 
+    @pytest.mark.long
+    @pytest.mark.isolated
     @pytest.mark.parametrize(("port", "kind"), [(None, EpmdUnreachable), (1, NodeUnreachable)])
     @pytest.mark.parametrize("host", ["x" * 64 + ".invalid", "a\0b", "1:2:3"])
     def test_connecting_to_a_node_with_an_invalid_host_name_fails(

@@ -170,6 +170,8 @@ def test_unreachable_server_fails_the_discovery(api: KubeDouble) -> None:
     assert "Connection refused; check config.host" in failure(api, host=f"https://127.0.0.1:{port}")
 
 
+@pytest.mark.long
+@pytest.mark.isolated
 def test_unresolvable_server_fails_the_discovery(api: KubeDouble) -> None:
     assert "check config.host" in failure(api, host="https://api.invalid:6443")
 

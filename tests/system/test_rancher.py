@@ -145,6 +145,8 @@ def test_rancher_discovery_fails_outside_a_rancher_container() -> None:
     assert "answered 404; the request must come from a container" in found.reasons[0]
 
 
+@pytest.mark.long
+@pytest.mark.isolated
 @pytest.mark.parametrize("host", ["127.0.0.1:{port}", "no-such-host.invalid", f"{'a' * 64}.test"])
 def test_unreachable_metadata_service_fails_the_discovery(host: str) -> None:
     host = host.format(port=free_port("127.0.0.1"))

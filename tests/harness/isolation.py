@@ -1,0 +1,34 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs the tests marked ``isolated`` in a network namespace with only loopback, so that they reach no resolver."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+
+import pytest
+
+_INSIDE = "TEST_IS_ISOLATED"
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
+    """Run a marked test in a pytest process of its own, inside a new namespace."""
+    if not pyfuncitem.get_closest_marker("isolated") or _INSIDE in os.environ:
+        return None
+    unshare = ["unshare", "--net", *(["--map-root-user"] if os.geteuid() else [])]
+    with_loopback = ["sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
+    test = [sys.executable, "-m", "pytest", "--quiet", "-p", "no:cacheprovider", pyfuncitem.nodeid]
+    done = subprocess.run(
+        [*unshare, *with_loopback, *test],
+        cwd=pyfuncitem.config.rootpath,
+        env={**os.environ, _INSIDE: "1"},
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
+    return True
