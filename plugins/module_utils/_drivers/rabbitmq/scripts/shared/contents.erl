@@ -35,12 +35,20 @@ is_idle(Queue) ->
 is_idle_quorum_queue({RaName, Node} = Server) ->
     case ra:members({local, Server}, 1000) of
         {ok, [Server], _} ->
-            lists:all(fun(Count) -> ra:consistent_query(Server, {rabbit_fifo, Count, []}, 1000) =:= {ok, 0, Server} end,
-                      [query_messages_total, query_consumer_count]);
+            IsZero = fun(Count) -> ra:consistent_query(Server, {rabbit_fifo, Count, []}, 1000) =:= {ok, 0, Server} end,
+            has_never_had_leader(Server) orelse lists:all(IsZero, [query_messages_total, query_consumer_count]);
         {ok, _, _} ->
             true;
         _ ->
             rpc:call(Node, ra_directory, uid_of, [quorum_queues, RaName], 1000) =:= undefined
+    end.
+
+%% When RabbitMQ 4 restarts during a join, it creates a deleted server again but starts no election. Such a server has
+%% accepted nothing, and answers no consistent query.
+has_never_had_leader(Server) ->
+    erlang:function_exported(ra, member_overview, 2) andalso case ra:member_overview(Server, 1000) of
+        {ok, #{current_term := 0}, _} -> true;
+        _ -> false
     end.
 
 %% Return {Kind, Name, Hash} for each definition.
