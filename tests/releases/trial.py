@@ -119,10 +119,16 @@ def judge(tried: Outcomes, baseline: Callable[[Iterable[str]], Outcomes] | None)
         return Verdict(PASSED, passed=passed) if passed else Verdict(NOT_TRIED, "no test ran")
     if baseline is None:
         return Verdict(UNDECIDED, f"no other version to compare with: {_format_names(tried.failed)}", passed)
-    passing = tried.failed & baseline(tried.failed).passed
+    passing = tried.failed & baseline(map(_with_its_class, tried.failed)).passed
     if passing:
         return Verdict(BROKEN, f"passes with the baseline version: {_format_names(passing)}", passed)
     return Verdict(TEST_BROKEN, f"also fails with the baseline version: {_format_names(tried.failed)}", passed)
+
+
+def _with_its_class(test: str) -> str:
+    """Return the node ID of a test's class if it has one, because the tests of a class may build on each other."""
+    parts = test.partition("[")[0].split("::")
+    return "::".join(parts[:2]) if len(parts) > 2 else test
 
 
 def _format_names(tests: Iterable[str]) -> str:

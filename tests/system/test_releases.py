@@ -103,6 +103,17 @@ def test_baseline_rerun_distinguishes_a_broken_release_from_a_broken_test(
     assert judge(tried, fake_runner(*baseline)) == expected
 
 
+def test_baseline_reruns_the_whole_class_of_a_failed_test() -> None:
+    rerun: set[str] = set()
+
+    def baseline(tests: Iterable[str]) -> Outcomes:
+        rerun.update(tests)
+        return ran()
+
+    judge(ran("", "a.py::TestSteps::test_last[x] a.py::test_alone[::1]"), baseline)
+    assert rerun == {"a.py::TestSteps", "a.py::test_alone[::1]"}
+
+
 def test_failure_on_a_release_is_inconclusive_without_a_baseline_version() -> None:
     assert judge(ran("a", "d/t.py::b"), None) == Verdict(UNDECIDED, "no other version to compare with: t.py::b", 1)
 
