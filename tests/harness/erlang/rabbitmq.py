@@ -72,6 +72,7 @@ class Rabbit(Beam):
             "RABBITMQ_CONFIG_FILE": configuration,
             "RABBITMQ_CONF_ENV_FILE": directory / "none.conf",
             "RABBITMQ_GENERATED_CONFIG_DIR": directory / "generated",
+            "RABBITMQ_MNESIA_BASE": directory,  # for the feature flags file, which is outside the database directory
             "RABBITMQ_MNESIA_DIR": directory / "database",
             "RABBITMQ_LOG_BASE": directory,
             "RABBITMQ_PID_FILE": directory / "pid",
