@@ -142,7 +142,11 @@ def describe_replica_faults(problems: Iterable[ReplicaProblem], version: str) ->
                 "node in the discovery source. Otherwise remove the node"
             )
         elif problem == "learner":
-            yield f"the new replica of {abbreviate_names(queues)} on {node} has no vote until it has caught up"
+            # Ra can miss the promotion of a replica that caught up from a snapshot, until the next log entry.
+            yield (
+                f"the new replica of {abbreviate_names(queues)} on {node} has no vote until it has caught up. If this "
+                "persists for an idle queue, publish a message to the queue"
+            )
         elif problem == "unknown":
             yield f"{node} did not report in time whether its replica of {abbreviate_names(queues)} runs"
         elif problem == "stopped":
