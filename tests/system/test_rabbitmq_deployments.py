@@ -320,7 +320,9 @@ class TestClusterWithQueues:
         if uses_khepri:
             nodes[0].send_metadata_heartbeat()
         result = heal(nodes, tmp_path)
-        assert result["verdict"] == "whole", warnings(result)
+        assert [link["node"] for link in result["connected"]] == [pod.name], warnings(result)
+        # The stream coordinator pauses for up to 10 s if it tries to start a replica while the pod restarts.
+        wait_until_whole(nodes, tmp_path)
         assert pod.members() == pod.replicas("orders") == names(nodes)
         with client(pod.address) as shop:
             assert shop.take("orders") == b"1"
