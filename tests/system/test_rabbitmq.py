@@ -23,7 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Operation
 
 from tests.harness.amqp import Publisher, client, connecting
-from tests.harness.erlang.rabbitmq import Rabbits, cluster, without_disk
+from tests.harness.erlang.rabbitmq import Rabbit, Rabbits, cluster, without_disk
 from tests.harness.erlang.rabbitmq_runs import AT_ONCE, LIVE, heal, params, refusals
 from tests.harness.waiting import wait_until
 
@@ -340,6 +340,39 @@ def test_members_that_lose_their_disks_one_by_one_rejoin_without_losing_a_messag
         wait_until(lambda: emptied.recorded_leader("orders") != nodes[0].name, 60, "the new leader to be recorded")
         with client(emptied.address) as shop:
             assert shop.take("orders") == b"1"
+
+
+@pytest.mark.long
+def test_node_that_found_a_stream_directory_at_its_first_boot_is_joined(rabbits: Rabbits, tmp_path: Path) -> None:
+    """The cluster can create that directory on a wiped member. RabbitMQ 3.10 then enables no feature flag."""
+    with rabbits(2) as (member, replaced), ExitStack() as stack:
+        with client(member.address) as shop:
+            shop.declare("orders", "quorum")
+            shop.publish("orders", b"1")
+        replaced.kill()
+        newcomer = Rabbit(replaced.address, replaced.home, int(replaced.port or 0))
+        stack.callback(newcomer.kill)
+        (newcomer.home / newcomer.address / "database" / "stream").mkdir(parents=True, exist_ok=True)
+        newcomer.wait_ready()
+        result = heal([member, newcomer], tmp_path)
+        assert [link["node"] for link in result["connected"]] == [newcomer.name], result["warnings"]
+        assert newcomer.eval("rabbit_feature_flags:is_enabled(quorum_queue)") == "true"
+
+
+@pytest.mark.extended  # RabbitMQ itself sometimes fails to boot in this test
+def test_wiped_member_that_the_cluster_reaches_during_its_boot_gets_all_messages(
+    rabbits: Rabbits, tmp_path: Path
+) -> None:
+    with rabbits(3) as nodes, ExitStack() as stack:
+        cluster(nodes)
+        with client(nodes[0].address) as shop:
+            for queue, kind in (("orders", "quorum"), ("log", "stream")):
+                shop.declare(queue, kind)
+                shop.publish(queue, b"1")
+        emptied = without_disk(nodes[2], stack, is_reachable=True)
+        wait_until(lambda: heal([*nodes[:2], emptied], tmp_path)["verdict"] == "whole", 120, "a healthy cluster")
+        wait_until(lambda: emptied.stream_end() == 0, 60, "RabbitMQ to fill the replica of the stream")
+        wait_until(lambda: emptied.has_message("orders"), 60, "the replica to have the message")
 
 
 @pytest.mark.long

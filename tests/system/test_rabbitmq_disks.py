@@ -83,6 +83,19 @@ def test_wiped_node_regains_its_replicas_even_if_metadata_changes_before_the_joi
         assert not heal(members, tmp_path)["changed"]
 
 
+def test_empty_replica_of_an_idle_queue_is_replaced(rabbits: Rabbits, tmp_path: Path) -> None:
+    """A wiped node that rejoins during its boot creates such a replica. This test creates it in the same way."""
+    with rabbits(3) as nodes:
+        cluster_with_orders(nodes, tmp_path)
+        emptied, server = nodes[2], "{'%2F_orders', node()}"
+        wait_until(lambda: emptied.has_message("orders"), 60, "the replica to have the message")
+        assert emptied.eval(f"ra:force_delete_server(quorum_queues, {server})", 60) == "ok"
+        emptied.eval('rabbit_quorum_queue:recover(<<"/">>, rabbit_amqqueue:list()), ok', 60)
+        result = heal(nodes, tmp_path)
+        assert result["verdict"] == "whole", result["warnings"]
+        wait_until(lambda: emptied.has_message("orders"), 60, "the new replica to have the message")
+
+
 def test_next_run_continues_after_a_kill_during_replica_removal(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes, ExitStack() as stack:
         cluster_with_orders(nodes, tmp_path)

@@ -49,7 +49,9 @@ class Rabbit(Beam):
     :param definitions: a document of definitions that the node loads at boot.
     """
 
-    def __init__(self, address: str, home: Path, port: int, definitions: Mapping[str, Any] | None = None) -> None:
+    def __init__(
+        self, address: str, home: Path, port: int, definitions: Mapping[str, Any] | None = None, cookie: str = COOKIE
+    ) -> None:
         name = f"{BASENAME}@{address}"
         directory = home / address
         shutil.rmtree(directory, ignore_errors=True)
@@ -80,7 +82,7 @@ class Rabbit(Beam):
         }
         arguments = [word for key, value in environment.items() for word in ("-env", key, str(value))]
         arguments += ["-boot", "start_sasl", "-syslog", "logger", "[]", "-syslog", "syslog_error_logger", "false"]
-        arguments += ["-s", "rabbit", "boot"]
+        arguments += ["-setcookie", cookie, "-s", "rabbit", "boot"]
         super().__init__(name, address, home, port=port, pop=False, arguments=arguments)
 
     def wait_ready(self, timeout: float = _BOOT_TIMEOUT) -> None:
@@ -220,6 +222,11 @@ class Rabbit(Beam):
         """Return True if this node's replica of a quorum queue runs."""
         found = f'{{ok, Q}} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"/">>, queue, <<"{queue}">>))'
         return self.eval(f"begin {found}, is_pid(whereis(element(1, amqqueue:get_pid(Q)))) end") == "true"
+
+    def has_message(self, queue: str) -> bool:
+        """Return True if this node's own replica of a quorum queue holds a message."""
+        query = f"ra:local_query({{'%2F_{queue}', node()}}, fun rabbit_fifo:query_messages_total/1)"
+        return self.eval(f"case {query} of {{ok, {{_, Count}}, _}} -> Count > 0; _ -> false end") == "true"
 
     def delete_replica(self, queue: str, node: Rabbit) -> None:
         done = self.eval(f'rabbit_quorum_queue:delete_member(<<"/">>, <<"{queue}">>, \'{node.name}\')', 30)
@@ -370,18 +377,24 @@ def cluster(nodes: Sequence[Rabbit]) -> None:
     join(nodes)
 
 
-def without_disk(node: Rabbit, stack: ExitStack, definitions: Mapping[str, Any] | None = None) -> Rabbit:
+def without_disk(
+    node: Rabbit, stack: ExitStack, definitions: Mapping[str, Any] | None = None, is_reachable: bool = False
+) -> Rabbit:
     """Kill a node, and start it again under its name with an empty disk. It runs until the stack ends.
 
-    The node must lead no queue. Khepri would record the new leader and send that entry to the emptied node, and an
-    entry that arrives during its boot can crash the boot (RabbitMQ 4.2.5).
+    The node must lead no queue. Khepri would record the new leader and send that entry to the emptied node.
+
+    :param is_reachable: whether the members can connect during the boot. The outcome then depends on timing: Khepri
+        usually takes the node back, and 3.10 may disable its feature flags. By default the node is like a pod whose DNS
+        name appears only once it is ready.
     """
     if node.runs() and not node.keeps_mnesia():
         wait_until(node.has_applied_all_metadata, 60, "Khepri to have nothing left to send")
     node.kill()
-    emptied = Rabbit(node.address, node.home, int(node.port or 0), definitions)
+    emptied = Rabbit(node.address, node.home, int(node.port or 0), definitions, COOKIE if is_reachable else "booting")
     stack.callback(emptied.kill)
     emptied.wait_ready()
+    emptied.eval(f"erlang:set_cookie(node(), '{COOKIE}')")
     return emptied
 
 

@@ -46,6 +46,11 @@ DrainResult =:= ok orelse F@drain(Node, Timeout), ok; Error -> Error end end,
 
 F@drain = fun (Node, Timeout) -> rpc:call(Node, rabbit_maintenance, drain, [], Timeout) end,
 
+F@empty_voters = fun (Node, States) -> Servers = [{RaName, Node} || {RaName, follower} <- maps:to_list(States)], case
+erlang:function_exported(ra, key_metrics, 1) andalso rpc:call(Node, lists, map, [fun ra:key_metrics/1, Servers], 2000)
+of Metrics when is_list(Metrics) -> [RaName || {{RaName, _} = Server, #{last_index := 0}} <- lists:zip(Servers,
+Metrics), F@has_empty_log(Server)]; _ -> [] end end,
+
 F@end_maintenance = fun (Node, #{stopped_plugins := Plugins}, Timeout) -> rpc:call(Node, rabbit_maintenance, revive, [],
 Timeout), [rpc:call(Node, ranch, resume_listener, [Listener], Timeout) || Listener <- F@listeners(Node, Timeout)],
 Plugins =:= [] orelse rpc:call(Node, rabbit, start_apps, [Plugins], Timeout) end,
@@ -60,6 +65,9 @@ F@find_quorum_queue = fun (VHost, Name) -> [Queue || Queue <- F@find_queue(VHost
 F@fingerprints = fun (Definitions) -> [erlang:phash2(Definition, 1 bsl 32) || Definition <- Definitions] end,
 
 F@has_db_cluster = fun () -> erlang:function_exported(rabbit_db_cluster, join, 2) end,
+
+F@has_empty_log = fun (Server) -> erlang:function_exported(ra, member_overview, 2) andalso case
+ra:member_overview(Server, 1000) of {ok, #{log := #{last_index := 0}}, _} -> true; _ -> false end end,
 
 F@has_never_had_leader = fun (Server) -> erlang:function_exported(ra, member_overview, 2) andalso case
 ra:member_overview(Server, 1000) of {ok, #{current_term := 0}, _} -> true; _ -> false end end,
@@ -109,11 +117,12 @@ amqqueue:get_type_state(Queue))), case is_map_key(StreamId, Streams) of true -> 
 promotable; State =:= non_voter -> learner; State when State =:= stopped; State =:= recover; State =:= recovered ->
 stopped; _ -> none end; {false, _} -> missing end end,
 
-F@local_replicas = fun (Nodes) -> Combine = fun ({ok, Registered}, {ok, {_, States}}, {ok, Streams}) ->
-{maps:from_list(Registered), States, maps:from_list([{unicode:characters_to_binary(Id), Pid} || {Id, Pid, _, _} <-
-Streams, is_pid(Pid)])}; (_, _, _) -> unknown end, lists:zipwith3(Combine, erpc:multicall(Nodes, ra_directory,
-list_registered, [quorum_queues], 2000), erpc:multicall(Nodes, rabbit_quorum_queue, all_replica_states, [], 2000),
-erpc:multicall(Nodes, supervisor, which_children, [osiris_server_sup], 2000)) end,
+F@local_replicas = fun (Nodes) -> Combine = fun ({ok, Registered}, {ok, {Node, States}}, {ok, Streams}) ->
+{maps:without(F@empty_voters(Node, States), maps:from_list(Registered)), States,
+maps:from_list([{unicode:characters_to_binary(Id), Pid} || {Id, Pid, _, _} <- Streams, is_pid(Pid)])}; (_, _, _) ->
+unknown end, lists:zipwith3(Combine, erpc:multicall(Nodes, ra_directory, list_registered, [quorum_queues], 2000),
+erpc:multicall(Nodes, rabbit_quorum_queue, all_replica_states, [], 2000), erpc:multicall(Nodes, supervisor,
+which_children, [osiris_server_sup], 2000)) end,
 
 F@members = fun (Store) -> case Store of mnesia -> mnesia:system_info(db_nodes); khepri -> rabbit_nodes:list_members()
 end end,
@@ -203,8 +212,8 @@ rabbit_auth_backend_internal:list_topic_permissions()] end,
 
 F@virtual_host_definitions = fun () -> [F@definition(<<"virtual host">>, VHost, []) || VHost <-
 rabbit_vhost:list_names()] ++ [F@definition(<<(F@canonical(Key))/binary, " of virtual host">>, vhost:get_name(VHost),
-Value) || VHost <- rabbit_vhost:all(), {Key, Value} <- maps:to_list(vhost:get_metadata(VHost)), not
-lists:member(F@canonical(Value), [<<>>, [], <<"undefined">>, <<"false">>])] end,
+Value) || VHost <- rabbit_vhost:all(), #{} = Metadata <- [vhost:get_metadata(VHost)], {Key, Value} <-
+maps:to_list(Metadata), not lists:member(F@canonical(Value), [<<>>, [], <<"undefined">>, <<"false">>])] end,
 
 F@voters = fun (Queue, #{nodes := Nodes} = Survey) -> [Node || Node <- F@replica_nodes(Queue), lists:member(Node,
 Nodes), not F@is_quorum_queue(Queue) orelse F@replica_problem(Node, Queue, Survey) =:= none] end,
@@ -225,10 +234,10 @@ def _link(text: str) -> str:
 
 ADD_REPLICAS = _link(r"""
 F@stream_coordinators F@with_change_lock F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority
-F@local_replicas F@mirror_nodes F@replica_nodes F@local_problem F@replica_problems F@survey_replicas F@poll F@wait_until
-F@save_pending_replicas F@pending_replicas F@add_pending_replicas F@quorum_queues F@replica_problem F@voters
-F@has_quorum F@find_queue F@find_quorum_queue F@others_hold_all_messages F@has_replica_on F@delete_stream_replica
-F@members
+F@has_empty_log F@empty_voters F@local_replicas F@mirror_nodes F@replica_nodes F@local_problem F@replica_problems
+F@survey_replicas F@poll F@wait_until F@save_pending_replicas F@pending_replicas F@add_pending_replicas F@quorum_queues
+F@replica_problem F@voters F@has_quorum F@find_queue F@find_quorum_queue F@others_hold_all_messages F@has_replica_on
+F@delete_stream_replica F@members
 
 F@replace_replica = fun (Node, VHost, Name) -> rabbit_quorum_queue:delete_member(VHost, Name, Node), IsStillListed =
 lists:any(fun(Queue) -> F@has_replica_on(Node, Queue) end, F@find_quorum_queue(VHost, Name)), not IsStillListed andalso
@@ -263,8 +272,8 @@ IsCoordinated andalso F@add_to_coordinator(Node, Coordinators), ok end) end, F@m
 
 AT_RISK = _link(r"""
 F@is_stream F@queue_label F@all_queues F@mirror_nodes F@replica_nodes F@is_quorum_queue F@replica_problem F@voters
-F@needs_majority F@others_hold_all_messages F@has_quorum F@survives F@queues_at_risk F@connected_members
-F@local_replicas F@local_problem F@replica_problems F@survey_replicas
+F@needs_majority F@others_hold_all_messages F@has_quorum F@survives F@queues_at_risk F@connected_members F@has_empty_log
+F@empty_voters F@local_replicas F@local_problem F@replica_problems F@survey_replicas
 
 F@main = fun (#{node := Node, members := Members, is_emptied := IsEmptied}) -> F@queues_at_risk(Node, IsEmptied,
 F@survey_replicas(Members)) end, F@main(Script@inputs)
@@ -339,11 +348,11 @@ F@main = fun (_) -> F@wait_until(fun() -> (catch rabbit_maintenance:drain()) =:=
 """)
 
 FORGET = _link(r"""
-F@with_change_lock F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority F@local_replicas
-F@mirror_nodes F@replica_nodes F@local_problem F@replica_problems F@survey_replicas F@queue_label F@replica_problem
-F@voters F@others_hold_all_messages F@has_quorum F@survives F@queues_at_risk F@poll F@wait_until F@has_replica_on
-F@delete_stream_replica F@has_db_cluster F@remove_from_raft_group F@stream_coordinators F@drain F@list_or_empty
-F@begin_maintenance F@listeners F@kill_connections F@disconnect_clients F@end_maintenance
+F@with_change_lock F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority F@has_empty_log
+F@empty_voters F@local_replicas F@mirror_nodes F@replica_nodes F@local_problem F@replica_problems F@survey_replicas
+F@queue_label F@replica_problem F@voters F@others_hold_all_messages F@has_quorum F@survives F@queues_at_risk F@poll
+F@wait_until F@has_replica_on F@delete_stream_replica F@has_db_cluster F@remove_from_raft_group F@stream_coordinators
+F@drain F@list_or_empty F@begin_maintenance F@listeners F@kill_connections F@disconnect_clients F@end_maintenance
 
 F@is_accepted = fun ({Kind, VHost, Name}, AcceptedLoss) -> lists:member(<<Kind/binary, ":", VHost/binary, "/",
 Name/binary>>, AcceptedLoss) end, F@replication_state = fun (Stream) -> try
@@ -504,11 +513,12 @@ andalso F@poll(F@leader_responds, Deadline)} end, F@main(Script@inputs)
 
 REMOVE_REPLICAS = _link(r"""
 F@stream_coordinators F@with_change_lock F@all_queues F@is_quorum_queue F@quorum_queues F@mirror_nodes F@replica_nodes
-F@has_replica_on F@connected_members F@is_stream F@needs_majority F@local_replicas F@local_problem F@replica_problems
-F@survey_replicas F@replica_problem F@voters F@has_quorum_without F@poll F@wait_until F@has_db_cluster
-F@remove_from_raft_group F@others_hold_all_messages F@save_pending_replicas F@pending_replicas F@add_pending_replicas
-F@find_queue F@find_quorum_queue F@detach_metadata_store F@drain F@list_or_empty F@begin_maintenance F@listeners
-F@kill_connections F@disconnect_clients F@has_never_had_leader F@is_idle_quorum_queue F@end_maintenance
+F@has_replica_on F@connected_members F@is_stream F@needs_majority F@has_empty_log F@empty_voters F@local_replicas
+F@local_problem F@replica_problems F@survey_replicas F@replica_problem F@voters F@has_quorum_without F@poll F@wait_until
+F@has_db_cluster F@remove_from_raft_group F@others_hold_all_messages F@save_pending_replicas F@pending_replicas
+F@add_pending_replicas F@find_queue F@find_quorum_queue F@detach_metadata_store F@drain F@list_or_empty
+F@begin_maintenance F@listeners F@kill_connections F@disconnect_clients F@has_never_had_leader F@is_idle_quorum_queue
+F@end_maintenance
 
 F@has_leader = fun (Queue, EmptiedNode) -> {RaName, _} = amqqueue:get_pid(Queue), element(1, ra:members([{RaName, Node}
 || Node <- F@replica_nodes(Queue), Node =/= EmptiedNode], 1000)) =:= ok end, F@members_listed_by = fun (Node) -> case
@@ -540,9 +550,10 @@ Node), F@with_change_lock(Members, fun() -> F@remove_if_alone(Inputs, Coordinato
 """)
 
 REPLICA_STATUS = _link(r"""
-F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority F@local_replicas F@mirror_nodes
-F@replica_nodes F@local_problem F@replica_problems F@survey_replicas F@members F@replica_problem F@voters F@has_quorum
-F@queue_label F@has_replica_on F@others_hold_all_messages F@find_queue F@find_quorum_queue F@pending_replicas
+F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority F@has_empty_log F@empty_voters
+F@local_replicas F@mirror_nodes F@replica_nodes F@local_problem F@replica_problems F@survey_replicas F@members
+F@replica_problem F@voters F@has_quorum F@queue_label F@has_replica_on F@others_hold_all_messages F@find_queue
+F@find_quorum_queue F@pending_replicas
 
 F@problem_of = fun (Node, Queue, Members, Survey) -> case lists:member(Node, Members) of true -> F@replica_problem(Node,
 Queue, Survey); false -> not_member end end, F@coordinator_problems = fun (Members, Running) -> Label =

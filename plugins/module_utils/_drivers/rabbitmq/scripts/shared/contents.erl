@@ -60,10 +60,13 @@ fingerprints(Definitions) ->
     [erlang:phash2(Definition, 1 bsl 32) || Definition <- Definitions].
 
 %% Each item of a virtual host's metadata is a definition of its own, so that a node without the item loses nothing.
+%% On 3.10 there is no metadata without its feature flag. A wiped node boots without any flags if the cluster has already
+%% started a stream replica on it.
 virtual_host_definitions() ->
     [definition(<<"virtual host">>, VHost, []) || VHost <- rabbit_vhost:list_names()]
         ++ [definition(<<(canonical(Key))/binary, " of virtual host">>, vhost:get_name(VHost), Value)
-            || VHost <- rabbit_vhost:all(), {Key, Value} <- maps:to_list(vhost:get_metadata(VHost)),
+            || VHost <- rabbit_vhost:all(), #{} = Metadata <- [vhost:get_metadata(VHost)],
+               {Key, Value} <- maps:to_list(Metadata),
                not lists:member(canonical(Value), [<<>>, [], <<"undefined">>, <<"false">>])].
 
 %% Passwords cannot be compared, because each node salts them differently.

@@ -5,8 +5,8 @@
 %% Determines which replicas of quorum queues and streams can vote now.
 %%
 %% A survey is #{nodes := RunningMembers, problems := #{{Node, QueueResource} => Problem}}. A problem is one of:
-%%   missing   a quorum queue lists the replica, and the node does not have it. With Khepri a node that lost its disk
-%%             can rejoin by itself, and then looks like any other member.
+%%   missing   a quorum queue lists the replica, and the node does not have it or has an empty one. With Khepri a
+%%             node that lost its disk can rejoin by itself, and then looks like any other member.
 %%   stopped   the replica does not run, or is still reading its log
 %%   learner   the replica of a quorum queue has no vote until it has caught up
 %%   unknown   the node did not report its replicas in time
@@ -40,11 +40,11 @@ replica_problems(Nodes) ->
                                Problem <- [local_problem(Queue, maps:get(Node, Local))], Problem =/= none])
     end.
 
-%% Return for each node its registered Ra servers, the states of those that run, and its running stream replicas.
+%% Return for each node its Ra servers that have a log, the states of those that run, and its running stream replicas.
 local_replicas(Nodes) ->
     Combine = fun
-        ({ok, Registered}, {ok, {_, States}}, {ok, Streams}) ->
-            {maps:from_list(Registered), States,
+        ({ok, Registered}, {ok, {Node, States}}, {ok, Streams}) ->
+            {maps:without(empty_voters(Node, States), maps:from_list(Registered)), States,
              maps:from_list([{unicode:characters_to_binary(Id), Pid} || {Id, Pid, _, _} <- Streams, is_pid(Pid)])};
         (_, _, _) ->
             unknown
@@ -53,6 +53,25 @@ local_replicas(Nodes) ->
                    erpc:multicall(Nodes, ra_directory, list_registered, [quorum_queues], 2000),
                    erpc:multicall(Nodes, rabbit_quorum_queue, all_replica_states, [], 2000),
                    erpc:multicall(Nodes, supervisor, which_children, [osiris_server_sup], 2000)).
+
+%% Return the names of the node's followers whose log is empty. A node that rejoins during its boot creates them. They
+%% vote, and the leader of an idle queue never fills them, because it takes them for up to date (4.2.5).
+empty_voters(Node, States) ->
+    Servers = [{RaName, Node} || {RaName, follower} <- maps:to_list(States)],
+    %% The metrics are cheap to read for all queues. Only the server itself knows its log for certain.
+    case erlang:function_exported(ra, key_metrics, 1)
+             andalso rpc:call(Node, lists, map, [fun ra:key_metrics/1, Servers], 2000) of
+        Metrics when is_list(Metrics) ->
+            [RaName || {{RaName, _} = Server, #{last_index := 0}} <- lists:zip(Servers, Metrics), has_empty_log(Server)];
+        _ ->
+            []
+    end.
+
+has_empty_log(Server) ->
+    erlang:function_exported(ra, member_overview, 2) andalso case ra:member_overview(Server, 1000) of
+        {ok, #{log := #{last_index := 0}}, _} -> true;
+        _ -> false
+    end.
 
 local_problem(_, unknown) ->
     unknown;
