@@ -388,12 +388,15 @@ def without_disk(
         usually takes the node back, and 3.10 may disable its feature flags. By default the node is like a pod whose DNS
         name appears only once it is ready.
     """
-    if node.runs() and not node.keeps_mnesia():
+    used_khepri = node.runs() and not node.keeps_mnesia()
+    if used_khepri:
         wait_until(node.has_applied_all_metadata, 60, "Khepri to have nothing left to send")
     node.kill()
     emptied = Rabbit(node.address, node.home, int(node.port or 0), definitions, COOKIE if is_reachable else "booting")
     stack.callback(emptied.kill)
     emptied.wait_ready()
+    if used_khepri and not is_reachable and emptied.keeps_mnesia():  # before 4.2, a new node starts with Mnesia
+        assert emptied.eval("rabbit_feature_flags:enable(khepri_db)", 60) == "ok"
     emptied.eval(f"erlang:set_cookie(node(), '{COOKIE}')")
     return emptied
 
