@@ -117,13 +117,11 @@ def test_two_wiped_nodes_rejoin_once_the_loss_of_their_queue_is_accepted(rabbits
         assert refusals(heal(members, tmp_path)) == dict.fromkeys(lost, "last_copy")
         policy = {**AT_ONCE, "accept_loss": ["queue:*"]}
         result = heal(members, tmp_path, policy=policy)
-        if [step["state"] for step in result["steps"]].count("done") < 2:
-            # Khepri took back the second node during the first join. It does so before 4.2. Follow the guide.
-            assert "A queue has no quorum" in " ".join(result["warnings"])
-            shrink = 'rabbit_quorum_queue:force_shrink_member_to_current_member(<<"/">>, <<"orders">>)'
-            assert nodes[0].eval(shrink, 60) == "ok"
+        if result["verdict"] != "whole":  # the first join can make Khepri take back the second node
             result = heal(members, tmp_path, policy=policy)
         assert result["verdict"] == "whole", result["warnings"]
         assert all(node.members() == {one.name for one in nodes} for node in members)
         wait_until(lambda: nodes[0].has_leader("orders"), 60, "the queue to work again")
-        assert nodes[0].has_message("orders")
+        holders = [node for node in members if node.name in nodes[0].replicas("orders")]
+        assert len(holders) == 3
+        wait_until(lambda: all(node.has_message("orders") for node in holders), 60, "all replicas to have the message")

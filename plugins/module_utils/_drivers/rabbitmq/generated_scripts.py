@@ -235,10 +235,12 @@ def _link(text: str) -> str:
 ADD_REPLICAS = _link(r"""
 F@stream_coordinators F@with_change_lock F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority
 F@has_empty_log F@empty_voters F@local_replicas F@mirror_nodes F@replica_nodes F@local_problem F@replica_problems
-F@survey_replicas F@poll F@wait_until F@save_pending_replicas F@pending_replicas F@add_pending_replicas F@quorum_queues
-F@replica_problem F@voters F@has_quorum F@find_queue F@find_quorum_queue F@others_hold_all_messages F@has_replica_on
+F@survey_replicas F@poll F@wait_until F@quorum_queues F@replica_problem F@voters F@has_quorum F@save_pending_replicas
+F@pending_replicas F@add_pending_replicas F@find_queue F@find_quorum_queue F@others_hold_all_messages F@has_replica_on
 F@delete_stream_replica F@members
 
+F@fill_empty_replicas = fun (Node, Survey) -> [spawn(fun() -> catch rabbit_quorum_queue:policy_changed(Queue) end) ||
+Queue <- F@quorum_queues(), F@replica_problem(Node, Queue, Survey) =:= missing, not F@has_quorum(Queue, Survey)] end,
 F@replace_replica = fun (Node, VHost, Name) -> rabbit_quorum_queue:delete_member(VHost, Name, Node), IsStillListed =
 lists:any(fun(Queue) -> F@has_replica_on(Node, Queue) end, F@find_quorum_queue(VHost, Name)), not IsStillListed andalso
 rabbit_quorum_queue:add_member(VHost, Name, Node, 5000) =:= ok end, F@restore_replica = fun (Node, VHost, Name, Survey)
@@ -266,8 +268,9 @@ fun (Node, Coordinators) -> F@wait_until(fun() -> F@is_coordinator_member(Node, 
 fun (#{node := Node, members := Members, listed := Listed, store := Store, grow := Grow}) -> Coordinators =
 F@stream_coordinators(Members, Node), F@with_change_lock(Members, fun() -> Survey = F@survey_replicas([Node | Members]),
 IsCoordinated = Coordinators =/= [] andalso F@wait_until(fun() -> element(1, ra:members(Coordinators)) =:= ok end),
-F@restore_replicas(Node, Survey), Grow andalso F@grow_all(Node, Listed ++ F@members(Store), Survey, IsCoordinated),
-IsCoordinated andalso F@add_to_coordinator(Node, Coordinators), ok end) end, F@main(Script@inputs)
+F@fill_empty_replicas(Node, Survey), F@restore_replicas(Node, Survey), Grow andalso F@grow_all(Node, Listed ++
+F@members(Store), Survey, IsCoordinated), IsCoordinated andalso F@add_to_coordinator(Node, Coordinators), ok end) end,
+F@main(Script@inputs)
 """)
 
 AT_RISK = _link(r"""

@@ -15,7 +15,8 @@
 %%   aborted   another change holds the lock
 %% Steps
 %%   1. Find the stream coordinator's servers, and take the lock.
-%%   2. Store as pending the replicas that are missing on the node, if their queues have a quorum.
+%%   2. Store as pending the replicas that are missing on the node, if their queues have a quorum. Have the
+%%      leaders of the other queues fill the node's empty replicas.
 %%   3. Replace each pending replica of the node with a new one, and store the replicas that remain pending.
 %%   4. With grow, add a replica of every quorum queue and stream that has a quorum. First remove its replicas on
 %%      forgotten nodes, which would raise the quorum and never vote.
@@ -34,12 +35,19 @@ main(#{node := Node, members := Members, listed := Listed, store := Store, grow 
     with_change_lock(Members, fun() ->
         Survey = survey_replicas([Node | Members]),
         IsCoordinated = Coordinators =/= [] andalso wait_until(fun() -> element(1, ra:members(Coordinators)) =:= ok end),
+        fill_empty_replicas(Node, Survey),
         restore_replicas(Node, Survey),
         %% Khepri returns an empty list if its query fails. Every replica would then seem to be on a forgotten node.
         Grow andalso grow_all(Node, Listed ++ members(Store), Survey, IsCoordinated),
         IsCoordinated andalso add_to_coordinator(Node, Coordinators),
         ok
     end).
+
+%% A queue without a quorum cannot replace a replica, but its leader fills an empty one when it appends to its log.
+%% Applying the unchanged policy appends an entry. That call blocks if the queue has no leader, so it is not awaited.
+fill_empty_replicas(Node, Survey) ->
+    [spawn(fun() -> catch rabbit_quorum_queue:policy_changed(Queue) end)
+     || Queue <- quorum_queues(), replica_problem(Node, Queue, Survey) =:= missing, not has_quorum(Queue, Survey)].
 
 restore_replicas(Node, Survey) ->
     NodeName = atom_to_binary(Node, utf8),
