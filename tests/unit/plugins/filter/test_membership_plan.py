@@ -11,6 +11,8 @@ import pytest
 from ansible.errors import AnsibleFilterError
 from ansible_collections.selfheal.cluster.plugins.filter.membership_plan import membership_plan
 
+from ..module_utils._model.test_reasons import PLAIN, types_in
+
 REVERSIBLE = {"transitive": True, "reversible": True}
 
 
@@ -135,3 +137,12 @@ def test_invalid_input_is_an_error_that_names_the_problem(arguments: dict[str, A
     with pytest.raises(AnsibleFilterError) as error:
         membership_plan(**{"desired": listing("a@1"), **arguments})
     assert expected in str(error.value)
+
+
+def test_filter_returns_plain_strings_instead_of_enums() -> None:
+    names = ["app@a", "app@b", "app@old", "other@c"]
+    views = {name: [peer for peer in names if peer != name] for name in names}
+    listing = {"status": "complete", "nodes": [{"name": name} for name in ("app@a", "app@b", "app@new")]}
+    result = membership_plan(listing, {**views, "app@new": []}, policy={"scope": ["app@*"]})
+    assert all(result[key] for key in ("connect", "keep", "refused"))
+    assert types_in(result) <= PLAIN

@@ -8,7 +8,6 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.filter.membership_plan import membership_plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason, Verdict
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import PreviousRunEndState, RunRecord
@@ -33,15 +32,6 @@ def test_reason_and_verdict_enums_print_as_their_values() -> None:
         printed = [str(member), f"{member}", f"{member:<1}"]
         assert printed == [member.name.lower()] * 3 == [member.value] * 3
         assert types_in(printed) == {str}
-
-
-def test_membership_plan_filter_returns_plain_strings_instead_of_enums() -> None:
-    names = ["app@a", "app@b", "app@old", "other@c"]
-    views = {name: [peer for peer in names if peer != name] for name in names}
-    listing = {"status": "complete", "nodes": [{"name": name} for name in ("app@a", "app@b", "app@new")]}
-    result = membership_plan(listing, {**views, "app@new": []}, policy={"scope": ["app@*"]})
-    assert all(result[key] for key in ("connect", "keep", "refused"))
-    assert types_in(result) <= PLAIN
 
 
 @pytest.mark.parametrize("max_prune", ["0", "1"])
