@@ -60,8 +60,8 @@ fingerprints(Definitions) ->
     [erlang:phash2(Definition, 1 bsl 32) || Definition <- Definitions].
 
 %% Each item of a virtual host's metadata is a definition of its own, so that a node without the item loses nothing.
-%% On 3.10 there is no metadata without its feature flag. A wiped node boots without any flags if the cluster has already
-%% started a stream replica on it.
+%% On 3.10, a virtual host has no metadata while the feature flag virtual_host_metadata is off. A wiped node leaves all
+%% flags off if the cluster starts a stream replica on the node during its boot.
 virtual_host_definitions() ->
     [definition(<<"virtual host">>, VHost, []) || VHost <- rabbit_vhost:list_names()]
         ++ [definition(<<(canonical(Key))/binary, " of virtual host">>, vhost:get_name(VHost), Value)
