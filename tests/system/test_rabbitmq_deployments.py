@@ -190,6 +190,24 @@ class TestClusterWithQueues:
         assert (result["changed"], refusals(result)) == (False, {newcomer.name: "data"}), warnings(result)
         assert f"{queue} in /" in warnings(result)
 
+    @pytest.mark.parametrize("has_message", [False, True], ids=["empty", "with a message"])
+    def test_stopped_stream_prevents_a_join_only_if_it_holds_a_message(
+        self, nodes: list[Rabbit], tmp_path: Path, has_message: bool
+    ) -> None:
+        newcomer, coordinator = nodes[3], "coordination, {rabbit_stream_coordinator, node()}"
+        with client(newcomer.address) as shop:
+            shop.declare("log", "stream")
+            if has_message:
+                shop.publish("log", b"only here")
+        assert newcomer.eval(f"ra:stop_server({coordinator})") == "ok"
+        streams = "{Id, _, _, _} <- supervisor:which_children(osiris_server_sup)"
+        assert "ok" in newcomer.eval(f"[osiris_server_sup:stop_child(node(), Id) || {streams}]")
+        result = heal(nodes, tmp_path, check=True)
+        assert newcomer.eval(f"ra:restart_server({coordinator})") == "ok"
+        newcomer.eval('[rabbit_amqqueue:delete(Queue, false, false, <<"test">>) || Queue <- rabbit_amqqueue:list()]')
+        assert refusals(result) == ({newcomer.name: "data"} if has_message else {}), warnings(result)
+        assert bool(result["connected"]) is not has_message
+
     def test_node_on_a_custom_port_joins_if_its_queues_are_empty_and_exist_in_the_cluster(
         self, nodes: list[Rabbit], tmp_path: Path
     ) -> None:
@@ -308,7 +326,8 @@ class TestClusterWithQueues:
     ) -> None:
         """The pod's quorum queue has the same Raft name as the cluster's, which still counts a replica there.
 
-        With Khepri, a heartbeat from a later term also makes the pod forward its own writes to the cluster.
+        With Khepri, a heartbeat from a later term also makes the pod forward its own writes to the cluster. The pod's
+        stream coordinator shares its name with the cluster's too, and sometimes stalls.
         """
         with client(nodes[0].address) as shop:
             shop.publish("mail", b"1")
@@ -319,6 +338,7 @@ class TestClusterWithQueues:
         nodes[3] = pod = without_disk(nodes[3], stack, DEFINITIONS)
         if uses_khepri:
             nodes[0].send_metadata_heartbeat()
+        assert pod.eval("sys:suspend(rabbit_stream_coordinator)") == "ok"
         result = heal(nodes, tmp_path)
         assert [link["node"] for link in result["connected"]] == [pod.name], warnings(result)
         # The stream coordinator pauses for up to 10 s if it tries to start a replica while the pod restarts.

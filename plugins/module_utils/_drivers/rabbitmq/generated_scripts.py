@@ -80,10 +80,16 @@ length(F@replica_nodes(Queue)) end,
 
 F@has_replica_on = fun (Node, Queue) -> lists:member(Node, F@replica_nodes(Queue)) end,
 
-F@is_idle = fun (Queue) -> Pid = amqqueue:get_pid(Queue), try F@replica_nodes(Queue) =:= [node()] andalso case
-{F@is_quorum_queue(Queue), F@is_stream(Queue)} of {true, _} -> F@is_idle_quorum_queue(Pid); {_, true} -> element(1,
-maps:get(node(), osiris_writer:query_replication_state(Pid))) =:= -1; _ -> lists:sort(rabbit_amqqueue:info(Queue,
-[consumers, messages])) =:= [{consumers, 0}, {messages, 0}] end catch _:_ -> false end end,
+F@is_empty_stream = fun (Stream) -> try osiris_writer:query_replication_state(amqqueue:get_pid(Stream)) of Replicas ->
+element(1, maps:get(node(), Replicas)) =:= -1 catch exit:{noproc, _} -> Directory =
+unicode:characters_to_list(osiris_log:directory(amqqueue:get_type_state(Stream))), Segments = [filename:join(Directory,
+Name) || Name <- filelib:wildcard("*.segment", Directory)], [filelib:file_size(Segment) || Segment <- Segments] =:= [8]
+end end,
+
+F@is_idle = fun (Queue) -> try F@replica_nodes(Queue) =:= [node()] andalso case {F@is_quorum_queue(Queue),
+F@is_stream(Queue)} of {true, _} -> F@is_idle_quorum_queue(amqqueue:get_pid(Queue)); {_, true} ->
+F@is_empty_stream(Queue); _ -> lists:sort(rabbit_amqqueue:info(Queue, [consumers, messages])) =:= [{consumers, 0},
+{messages, 0}] end catch _:_ -> false end end,
 
 F@is_idle_quorum_queue = fun ({RaName, Node} = Server) -> case ra:members({local, Server}, 1000) of {ok, [Server], _} ->
 IsZero = fun(Count) -> ra:consistent_query(Server, {rabbit_fifo, Count, []}, 1000) =:= {ok, 0, Server} end,
@@ -413,9 +419,9 @@ rabbit_mnesia:forget_cluster_node(Node, false) catch throw:Error -> Error end en
 JOIN = _link(r"""
 F@with_change_lock F@poll F@wait_until F@detach_metadata_store F@drain F@list_or_empty F@begin_maintenance F@listeners
 F@kill_connections F@disconnect_clients F@has_db_cluster F@qualified F@all_queues F@mirror_nodes F@replica_nodes
-F@is_quorum_queue F@is_stream F@has_never_had_leader F@is_idle_quorum_queue F@is_idle F@queue_label F@local_data
-F@fingerprints F@canonical F@definition F@virtual_host_definitions F@field F@user_definitions F@parameter_definitions
-F@queue_properties F@topology_definitions F@definitions F@end_maintenance
+F@is_quorum_queue F@is_stream F@has_never_had_leader F@is_idle_quorum_queue F@is_empty_stream F@is_idle F@queue_label
+F@local_data F@fingerprints F@canonical F@definition F@virtual_host_definitions F@field F@user_definitions
+F@parameter_definitions F@queue_properties F@topology_definitions F@definitions F@end_maintenance
 
 F@own_members = fun () -> case F@has_db_cluster() of true -> rabbit_nodes:list_members(); false -> rabbit_nodes:all()
 end end, F@delete_raft_servers = fun () -> [rpc:call(node(), rabbit_amqqueue, delete, [Queue, false, false,
@@ -446,8 +452,8 @@ F@join_if_empty(Seed, IsListed, Compared, Timeout); false -> store_not_ready end
 LONE_NODE_CONTENTS = _link(r"""
 F@members F@canonical F@definition F@virtual_host_definitions F@field F@qualified F@user_definitions
 F@parameter_definitions F@queue_properties F@all_queues F@is_stream F@queue_label F@topology_definitions F@definitions
-F@mirror_nodes F@replica_nodes F@is_quorum_queue F@has_never_had_leader F@is_idle_quorum_queue F@is_idle F@local_data
-F@fingerprints
+F@mirror_nodes F@replica_nodes F@is_quorum_queue F@has_never_had_leader F@is_idle_quorum_queue F@is_empty_stream
+F@is_idle F@local_data F@fingerprints
 
 F@default_queue_type = fun () -> case erlang:function_exported(rabbit_queue_type, default_alias, 0) of true ->
 rabbit_queue_type:default_alias(); false -> classic end end, F@default_definitions = fun () -> {ok, VHost} =

@@ -17,15 +17,26 @@ local_data() ->
 
 %% Query the queue itself. The counts in RabbitMQ's statistics are seconds old, and are 0 for a queue that is down.
 is_idle(Queue) ->
-    Pid = amqqueue:get_pid(Queue),
     try
         replica_nodes(Queue) =:= [node()] andalso case {is_quorum_queue(Queue), is_stream(Queue)} of
-            {true, _} -> is_idle_quorum_queue(Pid);
-            {_, true} -> element(1, maps:get(node(), osiris_writer:query_replication_state(Pid))) =:= -1;
+            {true, _} -> is_idle_quorum_queue(amqqueue:get_pid(Queue));
+            {_, true} -> is_empty_stream(Queue);
             _ -> lists:sort(rabbit_amqqueue:info(Queue, [consumers, messages])) =:= [{consumers, 0}, {messages, 0}]
         end
     catch
         _:_ -> false
+    end.
+
+%% A stream stays stopped if the node's stream coordinator was deleted or follows the cluster's. Its files then show
+%% whether it is empty: an empty log is one segment that holds only its header of 8 bytes.
+is_empty_stream(Stream) ->
+    try osiris_writer:query_replication_state(amqqueue:get_pid(Stream)) of
+        Replicas -> element(1, maps:get(node(), Replicas)) =:= -1
+    catch
+        exit:{noproc, _} ->
+            Directory = unicode:characters_to_list(osiris_log:directory(amqqueue:get_type_state(Stream))),
+            Segments = [filename:join(Directory, Name) || Name <- filelib:wildcard("*.segment", Directory)],
+            [filelib:file_size(Segment) || Segment <- Segments] =:= [8]
     end.
 
 %% Return true if the only replica of a lone node's quorum queue has no messages and no consumers of its own.
