@@ -69,9 +69,6 @@ F@has_db_cluster = fun () -> erlang:function_exported(rabbit_db_cluster, join, 2
 F@has_empty_log = fun (Server) -> erlang:function_exported(ra, member_overview, 2) andalso case
 ra:member_overview(Server, 1000) of {ok, #{log := #{last_index := 0}}, _} -> true; _ -> false end end,
 
-F@has_never_had_leader = fun (Server) -> erlang:function_exported(ra, member_overview, 2) andalso case
-ra:member_overview(Server, 1000) of {ok, #{current_term := 0}, _} -> true; _ -> false end end,
-
 F@has_quorum = fun (Queue, Survey) -> Counted = [Node || Node <- F@replica_nodes(Queue), F@replica_problem(Node, Queue,
 Survey) =/= learner], 2 * length(F@voters(Queue, Survey)) > length(Counted) end,
 
@@ -93,8 +90,8 @@ F@is_empty_stream(Queue); _ -> lists:sort(rabbit_amqqueue:info(Queue, [consumers
 
 F@is_idle_quorum_queue = fun ({RaName, Node} = Server) -> case ra:members({local, Server}, 1000) of {ok, [Server], _} ->
 IsZero = fun(Count) -> ra:consistent_query(Server, {rabbit_fifo, Count, []}, 1000) =:= {ok, 0, Server} end,
-F@has_never_had_leader(Server) orelse lists:all(IsZero, [query_messages_total, query_consumer_count]); {ok, _, _} ->
-true; _ -> rpc:call(Node, ra_directory, uid_of, [quorum_queues, RaName], 1000) =:= undefined end end,
+F@has_empty_log(Server) orelse lists:all(IsZero, [query_messages_total, query_consumer_count]); {ok, _, _} -> true; _ ->
+rpc:call(Node, ra_directory, uid_of, [quorum_queues, RaName], 1000) =:= undefined end end,
 
 F@is_quorum_queue = fun (Queue) -> amqqueue:get_type(Queue) =:= rabbit_quorum_queue end,
 
@@ -419,7 +416,7 @@ rabbit_mnesia:forget_cluster_node(Node, false) catch throw:Error -> Error end en
 JOIN = _link(r"""
 F@with_change_lock F@poll F@wait_until F@detach_metadata_store F@drain F@list_or_empty F@begin_maintenance F@listeners
 F@kill_connections F@disconnect_clients F@has_db_cluster F@qualified F@all_queues F@mirror_nodes F@replica_nodes
-F@is_quorum_queue F@is_stream F@has_never_had_leader F@is_idle_quorum_queue F@is_empty_stream F@is_idle F@queue_label
+F@is_quorum_queue F@is_stream F@has_empty_log F@is_idle_quorum_queue F@is_empty_stream F@is_idle F@queue_label
 F@local_data F@fingerprints F@canonical F@definition F@virtual_host_definitions F@field F@user_definitions
 F@parameter_definitions F@queue_properties F@topology_definitions F@definitions F@end_maintenance
 
@@ -452,8 +449,8 @@ F@join_if_empty(Seed, IsListed, Compared, Timeout); false -> store_not_ready end
 LONE_NODE_CONTENTS = _link(r"""
 F@members F@canonical F@definition F@virtual_host_definitions F@field F@qualified F@user_definitions
 F@parameter_definitions F@queue_properties F@all_queues F@is_stream F@queue_label F@topology_definitions F@definitions
-F@mirror_nodes F@replica_nodes F@is_quorum_queue F@has_never_had_leader F@is_idle_quorum_queue F@is_empty_stream
-F@is_idle F@local_data F@fingerprints
+F@mirror_nodes F@replica_nodes F@is_quorum_queue F@has_empty_log F@is_idle_quorum_queue F@is_empty_stream F@is_idle
+F@local_data F@fingerprints
 
 F@default_queue_type = fun () -> case erlang:function_exported(rabbit_queue_type, default_alias, 0) of true ->
 rabbit_queue_type:default_alias(); false -> classic end end, F@default_definitions = fun () -> {ok, VHost} =
@@ -526,8 +523,7 @@ F@has_replica_on F@connected_members F@is_stream F@needs_majority F@has_empty_lo
 F@local_problem F@replica_problems F@survey_replicas F@replica_problem F@voters F@has_quorum_without F@poll F@wait_until
 F@has_db_cluster F@remove_from_raft_group F@others_hold_all_messages F@save_pending_replicas F@pending_replicas
 F@add_pending_replicas F@find_queue F@find_quorum_queue F@detach_metadata_store F@drain F@list_or_empty
-F@begin_maintenance F@listeners F@kill_connections F@disconnect_clients F@has_never_had_leader F@is_idle_quorum_queue
-F@end_maintenance
+F@begin_maintenance F@listeners F@kill_connections F@disconnect_clients F@is_idle_quorum_queue F@end_maintenance
 
 F@has_leader = fun (Queue, EmptiedNode) -> {RaName, _} = amqqueue:get_pid(Queue), element(1, ra:members([{RaName, Node}
 || Node <- F@replica_nodes(Queue), Node =/= EmptiedNode], 1000)) =:= ok end, F@members_listed_by = fun (Node) -> case

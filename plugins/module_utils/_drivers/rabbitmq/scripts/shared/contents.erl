@@ -5,7 +5,7 @@
 %% Lists what a broker holds: its data and its definitions.
 -module(contents).
 -export([local_data/0, is_idle_quorum_queue/1, definitions/0, fingerprints/1, definition/3, qualified/2]).
--import(queues, [all_queues/0, is_stream/1, is_quorum_queue/1, replica_nodes/1, queue_label/1]).
+-import(queues, [all_queues/0, is_stream/1, is_quorum_queue/1, replica_nodes/1, queue_label/1, has_empty_log/1]).
 
 %% Return {Kind, Name} for everything on a node without peers that cannot be declared again: the queues and streams that
 %% are not known to be empty and unused, and the virtual hosts that are down.
@@ -47,19 +47,13 @@ is_idle_quorum_queue({RaName, Node} = Server) ->
     case ra:members({local, Server}, 1000) of
         {ok, [Server], _} ->
             IsZero = fun(Count) -> ra:consistent_query(Server, {rabbit_fifo, Count, []}, 1000) =:= {ok, 0, Server} end,
-            has_never_had_leader(Server) orelse lists:all(IsZero, [query_messages_total, query_consumer_count]);
+            %% When RabbitMQ 4 restarts during a join, it creates a deleted server again but starts no election. Such a
+            %% server has an empty log, and answers no consistent query.
+            has_empty_log(Server) orelse lists:all(IsZero, [query_messages_total, query_consumer_count]);
         {ok, _, _} ->
             true;
         _ ->
             rpc:call(Node, ra_directory, uid_of, [quorum_queues, RaName], 1000) =:= undefined
-    end.
-
-%% When RabbitMQ 4 restarts during a join, it creates a deleted server again but starts no election. Such a server has
-%% accepted nothing, and answers no consistent query.
-has_never_had_leader(Server) ->
-    erlang:function_exported(ra, member_overview, 2) andalso case ra:member_overview(Server, 1000) of
-        {ok, #{current_term := 0}, _} -> true;
-        _ -> false
     end.
 
 %% Return {Kind, Name, Hash} for each definition.

@@ -14,7 +14,8 @@
 -export([survey_replicas/1, replica_problem/3, has_quorum/2, has_quorum_without/3, others_hold_all_messages/3,
          queues_at_risk/3]).
 -import(cluster, [connected_members/1]).
--import(queues, [all_queues/0, replica_nodes/1, needs_majority/1, is_stream/1, is_quorum_queue/1, queue_label/1]).
+-import(queues, [all_queues/0, replica_nodes/1, needs_majority/1, is_stream/1, is_quorum_queue/1, queue_label/1,
+                 has_empty_log/1]).
 
 %% Return a survey with the problems that last for two seconds. A new queue is listed before its replicas exist.
 survey_replicas(Members) ->
@@ -65,12 +66,6 @@ empty_voters(Node, States) ->
             [RaName || {{RaName, _} = Server, #{last_index := 0}} <- lists:zip(Servers, Metrics), has_empty_log(Server)];
         _ ->
             []
-    end.
-
-has_empty_log(Server) ->
-    erlang:function_exported(ra, member_overview, 2) andalso case ra:member_overview(Server, 1000) of
-        {ok, #{log := #{last_index := 0}}, _} -> true;
-        _ -> false
     end.
 
 local_problem(_, unknown) ->
