@@ -343,7 +343,7 @@ class TestClusterWithQueues:
         assert [link["node"] for link in result["connected"]] == [pod.name], warnings(result)
         # The stream coordinator pauses for up to 10 s if it tries to start a replica while the pod restarts.
         wait_until_whole(nodes, tmp_path)
-        assert pod.members() == pod.replicas("orders") == names(nodes)
+        assert pod.members() == pod.replicas("orders") == pod.replicas("log") == names(nodes)
         with client(pod.address) as shop:
             assert shop.take("orders") == b"1"
             assert shop.take("mail") == b"1"
