@@ -67,7 +67,7 @@ Results
 
 - **passed**: every test that ran passed. Tests of features that the version lacks are skipped.
 - **broken**: tests failed with this version and pass with the test machine's own version.
-- **failed**: tests failed, and the test machine has no other version to compare with.
+- **failed**: tests failed, and the test machine has no other version that can run them.
 - **unknown**: the tests also fail with the test machine's own version.
 - **not tested**: there is no result, for the reason given.
 

@@ -5,7 +5,7 @@
 
 A failed test is never retried with the same version. It is run with this machine's own version instead. If it passes
 there, the version under test broke it. If it fails there too, the test or the collection is broken. If this machine has
-no version of its own, the cause is undecided.
+no version that can run the test, the cause is undecided.
 """
 
 from __future__ import annotations
@@ -119,9 +119,11 @@ def judge(tried: Outcomes, baseline: Callable[[Iterable[str]], Outcomes] | None)
         return Verdict(PASSED, passed=passed) if passed else Verdict(NOT_TRIED, "no test ran")
     if baseline is None:
         return Verdict(UNDECIDED, f"no other version to compare with: {_format_names(tried.failed)}", passed)
-    passing = tried.failed & baseline(map(_with_its_class, tried.failed)).passed
-    if passing:
+    compared = baseline(map(_with_its_class, tried.failed))
+    if passing := tried.failed & compared.passed:
         return Verdict(BROKEN, f"passes with the baseline version: {_format_names(passing)}", passed)
+    if skipped := tried.failed - compared.failed:
+        return Verdict(UNDECIDED, f"does not run with the baseline version: {_format_names(skipped)}", passed)
     return Verdict(TEST_BROKEN, f"also fails with the baseline version: {_format_names(tried.failed)}", passed)
 
 

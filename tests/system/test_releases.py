@@ -93,7 +93,7 @@ def ran(passed: str = "", failed: str = "") -> Outcomes:
         (ran(), [], Verdict(NOT_TRIED, "no test ran")),
         (ran("a", "b"), [ran("b")], Verdict(BROKEN, "passes with the baseline version: b", 1)),
         (ran("a", "b"), [ran("", "b")], Verdict(TEST_BROKEN, "also fails with the baseline version: b", 1)),
-        (ran("a", "b"), [ran()], Verdict(TEST_BROKEN, "also fails with the baseline version: b", 1)),
+        (ran("a", "b"), [ran()], Verdict(UNDECIDED, "does not run with the baseline version: b", 1)),
         (ran("a", "b c"), [ran("c", "b")], Verdict(BROKEN, "passes with the baseline version: c", 1)),
     ],
 )
