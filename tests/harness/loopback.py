@@ -5,16 +5,22 @@
 
 from __future__ import annotations
 
+import errno
 import fcntl
+import functools
+import itertools
 import os
 import random
 import socket
 import tempfile
 import threading
+from collections.abc import Iterator
 from ipaddress import IPv4Address
 
 _NETWORKS = range(170, 255)
 """The second bytes of the networks that processes reserve. Tests with fixed addresses use lower ones."""
+_FIRST_PORT, _PORTS_PER_NETWORK = 17000, 100
+"""These ports are below the kernel's ephemeral ports, and between the Redis bus (16379) and RabbitMQ's 25672."""
 
 _unused_blocks: list[IPv4Address] = []
 _lock = threading.Lock()
@@ -50,8 +56,27 @@ def _reserve_network() -> int:
     raise RuntimeError(f"all loopback networks are reserved: see {tempfile.gettempdir()}/selfheal-tests-*.lock")
 
 
+@functools.cache
+def _own_ports() -> Iterator[int]:
+    """Return the ports of this process, over and over. They come with a reserved network."""
+    first = _FIRST_PORT + _PORTS_PER_NETWORK * _NETWORKS.index(_reserve_network())
+    return itertools.cycle(range(first, first + _PORTS_PER_NETWORK))
+
+
+os.register_at_fork(after_in_child=_own_ports.cache_clear)
+
+
 def free_port(address: str) -> int:
+    """Return a port that is free for TCP and UDP, and that neither the kernel nor another test process hands out."""
     family = socket.AF_INET6 if ":" in address else socket.AF_INET
-    with socket.socket(family) as probe:
-        probe.bind((address, 0))
-        return int(probe.getsockname()[1])
+    for port in itertools.islice(_own_ports(), _PORTS_PER_NETWORK):
+        with socket.socket(family, socket.SOCK_STREAM) as tcp, socket.socket(family, socket.SOCK_DGRAM) as udp:
+            try:
+                tcp.bind((address, port))
+                udp.bind((address, port))
+            except OSError as error:
+                if error.errno != errno.EADDRINUSE:
+                    raise
+            else:
+                return port
+    raise RuntimeError(f"all ports of this test process are in use on {address}")

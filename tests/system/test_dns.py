@@ -17,7 +17,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.commo
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
-from tests.harness.dns.nameserver import TTL, Nameserver, free_port, nameserver
+from tests.harness.dns.nameserver import TTL, Nameserver, nameserver
+from tests.harness.loopback import free_port
 
 APP = "app.example.test"
 

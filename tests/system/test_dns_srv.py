@@ -19,9 +19,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
-from tests.harness.dns.nameserver import TTL, Nameserver, free_port, nameserver
+from tests.harness.dns.nameserver import TTL, Nameserver, nameserver
 from tests.harness.erlang.beam import BASENAME, COOKIE, beam
 from tests.harness.erlang.clusters import run_once
+from tests.harness.loopback import free_port
 
 APP = "_app._tcp.example.test"
 SERVICE = "app.prod.svc.cluster.test"

@@ -27,7 +27,7 @@ import dns.rcode
 import dns.rdatatype
 import dns.rrset
 
-from tests.harness.dns.nameserver import free_port
+from tests.harness.loopback import free_port
 
 Fault = Callable[[dns.message.Message, str], Union[bytes, dns.message.Message, None]]
 Answering = Callable[[dns.message.Message, str], dns.message.Message]

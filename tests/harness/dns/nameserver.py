@@ -20,7 +20,6 @@ from __future__ import annotations
 import ipaddress
 import os
 import random
-import socket
 import subprocess
 import tempfile
 import time
@@ -36,6 +35,8 @@ import dns.query
 import dns.rcode
 import dns.rdatatype
 import dns.update
+
+from tests.harness.loopback import free_port
 
 TTL = 30
 _USE_BIND = os.environ.get("TEST_NAMESERVER") == "named"
@@ -221,17 +222,3 @@ def nameserver(
 def _address() -> str:
     """Choose a listening address. BIND listens only on configured interface addresses, so it gets 127.0.0.1."""
     return "127.0.0.1" if _USE_BIND else f"127.{random.randint(16, 250)}.{random.randint(0, 255)}.53"
-
-
-def free_port(address: str) -> int:
-    """Return a port that is free for both UDP and TCP."""
-    family = socket.AF_INET6 if ":" in address else socket.AF_INET
-    while True:
-        with socket.socket(family, socket.SOCK_STREAM) as tcp, socket.socket(family, socket.SOCK_DGRAM) as udp:
-            tcp.bind((address, 0))
-            port = int(tcp.getsockname()[1])
-            try:
-                udp.bind((address, port))
-            except OSError:
-                continue
-            return port

@@ -273,15 +273,14 @@ def running(start: Callable[[Path], Iterable[Beam]], cookie: str = COOKIE) -> It
 @contextmanager
 def epmd(address: str = "127.0.0.1") -> Iterator[int]:
     """Start epmd on a free port, and yield the port."""
-    # epmd also binds 127.0.0.1 and ::1, and exits if the port is in use on either.
-    with _reserved_port() as port:
-        process = subprocess.Popen(["epmd", "-address", address, "-port", str(port)], stdout=subprocess.DEVNULL)
-        try:
-            wait_until(lambda: _listens(address, port), 30, f"epmd on port {port}")
-            yield port
-        finally:
-            process.kill()
-            process.wait()
+    port = free_port("127.0.0.1")  # epmd always binds this address too
+    process = subprocess.Popen(["epmd", "-address", address, "-port", str(port)], stdout=subprocess.DEVNULL)
+    try:
+        wait_until(lambda: _listens(address, port), 30, f"epmd on port {port}")
+        yield port
+    finally:
+        process.kill()
+        process.wait()
 
 
 def join(nodes: Sequence[Beam], timeout: float = 60) -> None:
@@ -317,19 +316,6 @@ def _erlang_address(address: str) -> str:
         packed = socket.inet_pton(socket.AF_INET6, address)
         return "{{{}}}".format(",".join(str(packed[i] << 8 | packed[i + 1]) for i in range(0, 16, 2)))
     return "{{{}}}".format(address.replace(".", ","))
-
-
-@contextmanager
-def _reserved_port() -> Iterator[int]:
-    """Yield a port that is free on all addresses, and keep the kernel from assigning it to another socket.
-
-    The reserving socket never listens, so a server that sets SO_REUSEADDR can still bind the port.
-    """
-    with socket.socket(socket.AF_INET6) as holder:
-        holder.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 0)
-        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        holder.bind(("::", 0))
-        yield int(holder.getsockname()[1])
 
 
 def _listens(address: str, port: int) -> bool:
