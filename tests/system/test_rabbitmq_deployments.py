@@ -9,7 +9,6 @@ Nodes are slow to boot and to join, so the tests of a class share their nodes an
 
 from __future__ import annotations
 
-import re
 import select
 import socket
 import socketserver
@@ -24,9 +23,8 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 
 from tests.harness.amqp import client
-from tests.harness.docs.code_blocks import guide
 from tests.harness.erlang.rabbitmq import Rabbit, Rabbits, cluster, without_disk
-from tests.harness.erlang.rabbitmq_runs import AT_ONCE, heal, refusals
+from tests.harness.erlang.rabbitmq_runs import AT_ONCE, eval_from_guide, heal, refusals
 from tests.harness.waiting import wait_until
 
 pytestmark = pytest.mark.long
@@ -75,15 +73,6 @@ def wait_until_whole(nodes: Sequence[Rabbit], state: Path, **options: Any) -> No
     while (result := heal(nodes, state, check=True, **options))["verdict"] != "whole":
         assert time.monotonic() < deadline, warnings(result)
         time.sleep(0.5)
-
-
-def eval_from_guide(node: Rabbit, function: str, **placeholders: str) -> None:
-    """Evaluate the guide's ``rabbitmqctl eval`` command that calls a function, and repeat it during an election."""
-    (command,) = [block.text for block in guide("rabbitmq") if block.language == "text" and function in block.text]
-    (expression,) = [" ".join(found.split()) for found in re.findall(r"eval '([^']*)'", command) if function in found]
-    for placeholder, value in placeholders.items():
-        expression = expression.replace(placeholder, value)
-    wait_until(lambda: not re.search("nodedown|noproc|unavailable|timeout", node.eval(expression, 100)), 60, function)
 
 
 @contextmanager

@@ -19,7 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
 
 from tests.harness.amqp import client
 from tests.harness.erlang.rabbitmq import Rabbit, Rabbits, without_disk
-from tests.harness.erlang.rabbitmq_runs import AT_ONCE, heal, params, refusals
+from tests.harness.erlang.rabbitmq_runs import AT_ONCE, eval_from_guide, heal, params, refusals
 from tests.harness.own_process import kill_after
 from tests.harness.waiting import wait_until
 
@@ -82,17 +82,38 @@ def test_wiped_node_regains_its_replicas_even_if_metadata_changes_before_the_joi
         assert not heal(members, tmp_path)["changed"]
 
 
+def empty_replicas(nodes: Sequence[Rabbit]) -> None:
+    """Replace these nodes' replicas of ``orders`` with empty ones, as a wiped node does during its boot."""
+    wait_until(lambda: all(node.has_message("orders") for node in nodes), 60, "the replicas to have the message")
+    for node in nodes:
+        assert node.eval("ra:force_delete_server(quorum_queues, {'%2F_orders', node()})", 60) == "ok"
+    for node in nodes:
+        node.eval('rabbit_quorum_queue:recover(<<"/">>, rabbit_amqqueue:list()), ok', 60)
+
+
 def test_empty_replica_of_an_idle_queue_is_replaced(rabbits: Rabbits, tmp_path: Path) -> None:
-    """A wiped node that rejoins during its boot creates such a replica. This test creates it in the same way."""
     with rabbits(3) as nodes:
         cluster_with_orders(nodes, tmp_path)
-        emptied, server = nodes[2], "{'%2F_orders', node()}"
-        wait_until(lambda: emptied.has_message("orders"), 60, "the replica to have the message")
-        assert emptied.eval(f"ra:force_delete_server(quorum_queues, {server})", 60) == "ok"
-        emptied.eval('rabbit_quorum_queue:recover(<<"/">>, rabbit_amqqueue:list()), ok', 60)
+        empty_replicas(nodes[2:])
         result = heal(nodes, tmp_path)
         assert result["verdict"] == "whole", result["warnings"]
-        wait_until(lambda: emptied.has_message("orders"), 60, "the new replica to have the message")
+        wait_until(lambda: nodes[2].has_message("orders"), 60, "the new replica to have the message")
+
+
+def test_two_empty_replicas_are_named_and_the_command_in_the_guide_saves_the_queue(
+    rabbits: Rabbits, tmp_path: Path
+) -> None:
+    with rabbits(3) as nodes:
+        cluster_with_orders(nodes, tmp_path)
+        empty_replicas(nodes[1:])
+        result = heal(nodes, tmp_path)
+        assert (result["verdict"], result["changed"]) == ("not_whole", False)
+        is_named = [any(f"{node.name} has lost its replica" in one for one in result["warnings"]) for node in nodes]
+        assert is_named == [False, True, True], result["warnings"]
+        eval_from_guide(nodes[0], "force_shrink_member_to_current_member", VHOST="/", QUEUE="orders")
+        result = heal(nodes, tmp_path, driver_config={"grow": True})
+        assert result["verdict"] == "whole", result["warnings"]
+        wait_until(lambda: all(node.has_message("orders") for node in nodes), 60, "all replicas to have the message")
 
 
 def test_next_run_continues_after_a_kill_during_replica_removal(rabbits: Rabbits, tmp_path: Path) -> None:

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -13,9 +14,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
+from tests.harness.docs.code_blocks import guide
 from tests.harness.erlang.beam import COOKIE
 from tests.harness.erlang.clusters import with_warnings
 from tests.harness.erlang.rabbitmq import Rabbit
+from tests.harness.waiting import wait_until
 
 AT_ONCE = {"absent_for": 0, "confirmation_interval": 0.1}
 LIVE = {**AT_ONCE, "prune_live": True, "drain": True}
@@ -42,3 +45,12 @@ def heal(nodes: Sequence[Rabbit], memory: Path, *, check: bool = False, **option
 
 def refusals(result: dict[str, Any]) -> dict[str, str]:
     return {refused["node"]: refused["reason"] for refused in result["refused"]}
+
+
+def eval_from_guide(node: Rabbit, function: str, **placeholders: str) -> None:
+    """Evaluate the guide's ``rabbitmqctl eval`` command that calls a function, and repeat it during an election."""
+    (command,) = [block.text for block in guide("rabbitmq") if block.language == "text" and function in block.text]
+    (expression,) = [" ".join(found.split()) for found in re.findall(r"eval '([^']*)'", command) if function in found]
+    for placeholder, value in placeholders.items():
+        expression = expression.replace(placeholder, value)
+    wait_until(lambda: not re.search("nodedown|noproc|unavailable|timeout", node.eval(expression, 100)), 60, function)

@@ -255,18 +255,20 @@ Name} <- [amqqueue:get_name(Queue)]]), Restore = fun ([PendingNodeName, VHost, N
 -> F@restore_replica(Node, VHost, Name, Survey); (_) -> pending end, case F@pending_replicas() of [] -> ok; Pending ->
 F@save_pending_replicas([Replica || Replica <- Pending, Restore(Replica) =:= pending]) end end, F@add_replica = fun
 (Queue, Node) -> {resource, VHost, _, Name} = amqqueue:get_name(Queue), case F@is_stream(Queue) of true ->
-rabbit_stream_queue:add_replica(VHost, Name, Node); false -> rabbit_quorum_queue:add_member(VHost, Name, Node, 5000) end
-end, F@delete_replica = fun (Queue, Node) -> {resource, VHost, _, Name} = amqqueue:get_name(Queue), case
-F@is_stream(Queue) of true -> F@delete_stream_replica(Queue, Node); false -> rabbit_quorum_queue:delete_member(VHost,
-Name, Node) end end, F@grow = fun (Queue, Node, []) -> F@add_replica(Queue, Node); (Queue, Node, Forgotten) ->
-{resource, VHost, _, Name} = amqqueue:get_name(Queue), F@wait_until(fun() -> lists:all(fun(Current) -> case [Other ||
-Other <- Forgotten, F@has_replica_on(Other, Current)] of [] -> F@add_replica(Current, Node) =:= ok; [Other | _] ->
-F@delete_replica(Current, Other), false end end, F@find_queue(VHost, Name)) end) end, F@grow_all = fun (Node, Members,
-Survey, IsCoordinated) -> [F@grow(Queue, Node, F@replica_nodes(Queue) -- Members) || Queue <- F@all_queues(),
-F@needs_majority(Queue), IsCoordinated orelse not F@is_stream(Queue), not F@has_replica_on(Node, Queue),
-F@has_quorum(Queue, Survey)] end, F@is_coordinator_member = fun (Node, Coordinators) -> case ra:members(Coordinators) of
-{ok, Servers, _} -> lists:member({rabbit_stream_coordinator, Node}, Servers); _ -> false end end, F@add_to_coordinator =
-fun (Node, Coordinators) -> F@wait_until(fun() -> F@is_coordinator_member(Node, Coordinators) orelse begin
+rabbit_stream_queue:add_replica(VHost, Name, Node); false -> Server = setelement(2, amqqueue:get_pid(Queue), Node),
+IsLeftOver = not F@has_replica_on(Node, Queue) andalso F@has_empty_log(Server), IsLeftOver andalso
+ra:force_delete_server(quorum_queues, Server), rabbit_quorum_queue:add_member(VHost, Name, Node, 5000) end end,
+F@delete_replica = fun (Queue, Node) -> {resource, VHost, _, Name} = amqqueue:get_name(Queue), case F@is_stream(Queue)
+of true -> F@delete_stream_replica(Queue, Node); false -> rabbit_quorum_queue:delete_member(VHost, Name, Node) end end,
+F@grow = fun (Queue, Node, []) -> F@add_replica(Queue, Node); (Queue, Node, Forgotten) -> {resource, VHost, _, Name} =
+amqqueue:get_name(Queue), F@wait_until(fun() -> lists:all(fun(Current) -> case [Other || Other <- Forgotten,
+F@has_replica_on(Other, Current)] of [] -> F@add_replica(Current, Node) =:= ok; [Other | _] -> F@delete_replica(Current,
+Other), false end end, F@find_queue(VHost, Name)) end) end, F@grow_all = fun (Node, Members, Survey, IsCoordinated) ->
+[F@grow(Queue, Node, F@replica_nodes(Queue) -- Members) || Queue <- F@all_queues(), F@needs_majority(Queue),
+IsCoordinated orelse not F@is_stream(Queue), not F@has_replica_on(Node, Queue), F@has_quorum(Queue, Survey)] end,
+F@is_coordinator_member = fun (Node, Coordinators) -> case ra:members(Coordinators) of {ok, Servers, _} ->
+lists:member({rabbit_stream_coordinator, Node}, Servers); _ -> false end end, F@add_to_coordinator = fun (Node,
+Coordinators) -> F@wait_until(fun() -> F@is_coordinator_member(Node, Coordinators) orelse begin
 [ra:cast_aux_command(Server, maybe_resize_coordinator_cluster) || Server <- Coordinators], false end end) end, F@main =
 fun (#{node := Node, members := Members, listed := Listed, store := Store, grow := Grow}) -> Coordinators =
 F@stream_coordinators(Members, Node), F@with_change_lock(Members, fun() -> Survey = F@survey_replicas([Node | Members]),
@@ -578,10 +580,11 @@ Hosts(Streams)}, [{Node, F@count(Node, QueueHosts), F@count(Node, StreamHosts)} 
 (#{nodes := Nodes, members := Running, store := Store, grow := Grow}) -> #{nodes := Connected} = Survey =
 F@survey_replicas(Running), Queues = F@all_queues(), Members = F@members(Store), Replicated = [Queue || Queue <- Queues,
 F@needs_majority(Queue)], {WithQuorum, WithoutQuorum} = lists:partition(fun(Queue) -> F@has_quorum(Queue, Survey) end,
-Replicated), Problems = [{no_quorum, none, F@queue_label(Queue)} || Queue <- WithoutQuorum] ++ [{Problem, Node,
-F@queue_label(Queue)} || Queue <- WithQuorum, Node <- F@replica_nodes(Queue), Problem <- [F@problem_of(Node, Queue,
-Members, Survey)], Problem =/= none] ++ F@coordinator_problems(Members, Connected), {[Node || Node <- Nodes,
-F@lacks_replica(Node, WithQuorum, Survey, Grow) orelse F@has_pending_replica(Node, Survey)], Problems,
+Replicated), Problems = [{no_quorum, none, F@queue_label(Queue)} || Queue <- WithoutQuorum] ++ [{lost, Node,
+F@queue_label(Queue)} || Queue <- WithoutQuorum, Node <- F@replica_nodes(Queue), F@replica_problem(Node, Queue, Survey)
+=:= missing] ++ [{Problem, Node, F@queue_label(Queue)} || Queue <- WithQuorum, Node <- F@replica_nodes(Queue), Problem
+<- [F@problem_of(Node, Queue, Members, Survey)], Problem =/= none] ++ F@coordinator_problems(Members, Connected), {[Node
+|| Node <- Nodes, F@lacks_replica(Node, WithQuorum, Survey, Grow) orelse F@has_pending_replica(Node, Survey)], Problems,
 F@replica_counts(Queues, Connected)} end, F@main(Script@inputs)
 """)
 

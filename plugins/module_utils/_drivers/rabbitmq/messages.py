@@ -141,6 +141,11 @@ def describe_replica_faults(problems: Iterable[ReplicaProblem], version: str) ->
                 f"{node} has lost its replica of {abbreviate_names(queues)}. To have the replica restored, list the "
                 "node in the discovery source. Otherwise remove the node"
             )
+        elif problem == "lost":
+            yield (
+                f"{node} has lost its replica of {abbreviate_names(queues)}. Do not shrink the queue to this node, "
+                "because that would delete the queue's messages"
+            )
         elif problem == "learner":
             # Ra can miss the promotion of a replica that caught up from a snapshot, until the next log entry.
             yield (

@@ -24,6 +24,7 @@ REPLICA_PROBLEMS = (
     "no_quorum",
     "no_leader",
     "not_member",
+    "lost",
     "not_in_coordinator",
     "missing",
     "stopped",

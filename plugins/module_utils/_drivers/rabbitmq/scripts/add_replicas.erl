@@ -26,7 +26,7 @@
 -export([main/1]).
 -import(cluster, [members/1, with_change_lock/2, wait_until/1, stream_coordinators/2]).
 -import(queues, [all_queues/0, quorum_queues/0, find_queue/2, find_quorum_queue/2, replica_nodes/1, has_replica_on/2,
-                 needs_majority/1, is_stream/1, delete_stream_replica/2]).
+                 needs_majority/1, is_stream/1, has_empty_log/1, delete_stream_replica/2]).
 -import(replica_states, [survey_replicas/1, replica_problem/3, has_quorum/2, others_hold_all_messages/3]).
 -import(pending, [pending_replicas/0, save_pending_replicas/1, add_pending_replicas/1]).
 
@@ -106,8 +106,14 @@ grow(Queue, Node, Forgotten) ->
 add_replica(Queue, Node) ->
     {resource, VHost, _, Name} = amqqueue:get_name(Queue),
     case is_stream(Queue) of
-        true -> rabbit_stream_queue:add_replica(VHost, Name, Node);
-        false -> rabbit_quorum_queue:add_member(VHost, Name, Node, 5000)
+        true ->
+            rabbit_stream_queue:add_replica(VHost, Name, Node);
+        false ->
+            %% On 3.13, a forced shrink leaves the empty replicas running, and they keep new ones from starting.
+            Server = setelement(2, amqqueue:get_pid(Queue), Node),
+            IsLeftOver = not has_replica_on(Node, Queue) andalso has_empty_log(Server),
+            IsLeftOver andalso ra:force_delete_server(quorum_queues, Server),
+            rabbit_quorum_queue:add_member(VHost, Name, Node, 5000)
     end.
 
 delete_replica(Queue, Node) ->

@@ -11,9 +11,9 @@
 %%   grow      true if each of the nodes needs a replica of every quorum queue and stream
 %% Result
 %%   {NodesThatNeedReplicas, [{Problem, Node, {Kind, VHost, Name}}], [{Node, Queues, Streams}]}
-%%   Problem is no_quorum or no_leader (Node is then `none`), not_member, not_in_coordinator, or a problem of
-%%   shared/replica_states.erl. Kind is <<"queue">>, <<"stream">> or <<"coordinator">>. The last element counts the
-%%   replicas on each running member.
+%%   Problem is no_quorum or no_leader (Node is then `none`), lost (missing from a queue without a quorum), not_member,
+%%   not_in_coordinator, or a problem of shared/replica_states.erl. Kind is <<"queue">>, <<"stream">> or
+%%   <<"coordinator">>. The last element counts the replicas on each running member.
 %% Steps
 %%   1. Determine which replicas can vote now, and divide the quorum queues and streams by whether they have a quorum.
 %%   2. Select each node that lacks a replica of a queue with a quorum, or has a pending replica that can be restored.
@@ -34,6 +34,8 @@ main(#{nodes := Nodes, members := Running, store := Store, grow := Grow}) ->
     Replicated = [Queue || Queue <- Queues, needs_majority(Queue)],
     {WithQuorum, WithoutQuorum} = lists:partition(fun(Queue) -> has_quorum(Queue, Survey) end, Replicated),
     Problems = [{no_quorum, none, queue_label(Queue)} || Queue <- WithoutQuorum]
+        ++ [{lost, Node, queue_label(Queue)}
+            || Queue <- WithoutQuorum, Node <- replica_nodes(Queue), replica_problem(Node, Queue, Survey) =:= missing]
         ++ [{Problem, Node, queue_label(Queue)}
             || Queue <- WithQuorum, Node <- replica_nodes(Queue),
                Problem <- [problem_of(Node, Queue, Members, Survey)], Problem =/= none]
