@@ -78,7 +78,8 @@ class MembershipChanger:
 
         async def has_replicas() -> bool:
             status = await self._queries.read_replica_status(member, running, {node})
-            return not status.lacking and all(one.node != node for one in status.problems)
+            # Waiting does not restore a replica that a queue without a quorum has lost.
+            return not status.lacking and all(one.node != node or one.problem == "lost" for one in status.problems)
 
         if await poll_until(has_replicas, _REPLICAS):
             return Done()
