@@ -11,6 +11,8 @@ minor_changes:
 bugfixes:
   - rabbitmq driver - with Khepri, a member that lost its disk and rejoined during its boot kept empty replicas of idle quorum queues, and the
     verdict was ``whole``. The driver now replaces these replicas, or names them if their queue has no quorum.
+  - rabbitmq driver - with Khepri, a member that rejoined with the queues that it had loaded at boot counted as healthy. The verdict is now
+    ``partitioned``, and no member may stop for maintenance.
   - rabbitmq driver - a RabbitMQ 3.10 node that booted without feature flags after it lost its disk is joined again.
   - rabbitmq driver - with Mnesia, a stopped member cannot boot while another member runs with an empty disk. The ``no_quorum`` message gives the steps.
   - rabbitmq driver - ``whole`` requires that the members reach each other and that every replica of a quorum queue or stream can vote. A queue that

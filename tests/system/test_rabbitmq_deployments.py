@@ -23,7 +23,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 
 from tests.harness.amqp import client
-from tests.harness.erlang.rabbitmq import Rabbit, Rabbits, cluster, without_disk
+from tests.harness.erlang.rabbitmq import Rabbit, Rabbits, cluster, definitions_of, without_disk
 from tests.harness.erlang.rabbitmq_runs import AT_ONCE, eval_from_guide, heal, refusals
 from tests.harness.waiting import wait_until
 
@@ -32,13 +32,7 @@ pytestmark = pytest.mark.long
 GROW: dict[str, Any] = {"driver_config": {"grow": True}}
 QUEUES = {"orders": "quorum", "log": "stream", "mail": "classic"}
 DEFINITIONS = {
-    "vhosts": [{"name": "/"}],
-    "users": [{"name": "guest", "password": "guest", "tags": "administrator"}],
-    "permissions": [{"user": "guest", "vhost": "/", "configure": ".*", "write": ".*", "read": ".*"}],
-    "queues": [
-        {"name": name, "vhost": "/", "durable": True, "auto_delete": False, "arguments": {"x-queue-type": kind}}
-        for name, kind in QUEUES.items()
-    ],
+    **definitions_of(QUEUES),
     "bindings": [
         {"source": "amq.direct", "vhost": "/", "destination": "mail", "destination_type": "queue", "routing_key": "key"}
     ],

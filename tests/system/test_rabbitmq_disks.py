@@ -15,10 +15,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import MembershipChanger
 
 from tests.harness.amqp import client
-from tests.harness.erlang.rabbitmq import Rabbit, Rabbits, without_disk
+from tests.harness.erlang.clusters import run_once
+from tests.harness.erlang.rabbitmq import Rabbit, Rabbits, cluster, definitions_of, without_disk
 from tests.harness.erlang.rabbitmq_runs import AT_ONCE, eval_from_guide, heal, params, refusals
 from tests.harness.own_process import kill_after
 from tests.harness.waiting import wait_until
@@ -146,3 +148,41 @@ def test_two_wiped_nodes_rejoin_once_the_loss_of_their_queue_is_accepted(rabbits
         holders = [node for node in members if node.name in nodes[0].replicas("orders")]
         assert len(holders) == 3
         wait_until(lambda: all(node.has_message("orders") for node in holders), 60, "all replicas to have the message")
+
+
+def test_member_that_rejoined_with_its_own_queues_is_named_and_the_steps_in_the_guide_repair_it(
+    rabbits: Rabbits, tmp_path: Path
+) -> None:
+    queues = {"orders": "quorum", "mail": "classic"}
+    with rabbits(3) as nodes, ExitStack() as stack:
+        if nodes[0].keeps_mnesia():
+            pytest.skip("with this RabbitMQ, a new node does not start with Khepri")
+        cluster(nodes)
+        with client(nodes[1].address) as shop:
+            for queue, kind in queues.items():
+                shop.declare(queue, kind)
+                shop.publish(queue, b"1")
+        nodes[2].lead_metadata()
+        nodes[1].lead_metadata()
+        pod = without_disk(nodes[0], stack, definitions_of(queues))
+        members = [pod, *nodes[1:]]
+        with client(nodes[1].address) as shop:
+            shop.declare("metadata-change")
+        wait_until(lambda: "metadata-change" in pod.eval("catch rabbit_amqqueue:list_names()"), 60, "the pod to rejoin")
+
+        for listed in (members, members[1:]):
+            result = heal(listed, tmp_path, policy={**AT_ONCE, "prune_live": True, "drain": True})
+            assert (result["verdict"], result["changed"]) == ("partitioned", False), result["warnings"]
+            (warning,) = {one for one in result["reasons"] if "diverged" in one}
+            assert [node.name in warning for node in members] == [True, False, False]
+            assert "queue://mail" in warning
+        assert not run_once(parse_topology(params(members)), inspects=True)["ok_to_stop"][pod.name]["ok"]
+
+        pod.kill()
+        wait_until(lambda: pod.name not in nodes[1].peers(), 60, "the pod to be seen as down")
+        nodes[1].rabbitmqctl("forget_cluster_node", pod.name)
+        members[0] = without_disk(pod, stack, definitions_of(queues))
+        result = heal(members, tmp_path, driver_config={"grow": True})
+        assert result["verdict"] == "whole", result["warnings"]
+        with client(members[0].address) as shop:
+            assert [shop.take(queue) for queue in queues] == [b"1", b"1"]

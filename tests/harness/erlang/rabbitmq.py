@@ -379,6 +379,19 @@ def cluster(nodes: Sequence[Rabbit]) -> None:
     join(nodes)
 
 
+def definitions_of(queues: Mapping[str, str]) -> dict[str, Any]:
+    """Return a document of definitions with the default user and these queues, given as a type for each name."""
+    return {
+        "vhosts": [{"name": "/"}],
+        "users": [{"name": "guest", "password": "guest", "tags": "administrator"}],
+        "permissions": [{"user": "guest", "vhost": "/", "configure": ".*", "write": ".*", "read": ".*"}],
+        "queues": [
+            {"name": name, "vhost": "/", "durable": True, "auto_delete": False, "arguments": {"x-queue-type": kind}}
+            for name, kind in queues.items()
+        ],
+    }
+
+
 def without_disk(
     node: Rabbit, stack: ExitStack, definitions: Mapping[str, Any] | None = None, is_reachable: bool = False
 ) -> Rabbit:

@@ -44,6 +44,13 @@ F@disconnect_clients = fun (Node, #{drain_result := DrainResult}, Timeout) -> [r
 [Listener], Timeout) || Listener <- F@listeners(Node, Timeout)], case F@kill_connections(Node, Timeout, 200) of ok ->
 DrainResult =:= ok orelse F@drain(Node, Timeout), ok; Error -> Error end end,
 
+F@diverged_queues = fun (Members, Queues) -> Homes = maps:from_list([{amqqueue:get_name(Queue), catch
+amqqueue:qnode(Queue)} || Queue <- Queues]), Replies = lists:zip(Members, erpc:multicall(Members, rabbit_amqqueue,
+list_local_names, [], 10000)), lists:keymember({error, {erpc, timeout}}, 2, Replies) andalso error(timeout), Disputed =
+lists:usort([Name || {Node, {ok, Names}} <- Replies, Name <- Names, maps:get(Name, Homes, Node) =/= Node]), case [Name
+|| Name <- Disputed, F@outvoted_members(Name, Members) =/= []] of [] -> []; Suspects -> timer:sleep(2000),
+lists:append([F@outvoted_members(Name, Members) || Name <- Suspects]) end end,
+
 F@drain = fun (Node, Timeout) -> rpc:call(Node, rabbit_maintenance, drain, [], Timeout) end,
 
 F@empty_voters = fun (Node, States) -> Servers = [{RaName, Node} || {RaName, follower} <- maps:to_list(States)], case
@@ -137,6 +144,11 @@ F@needs_majority = fun (Queue) -> F@is_quorum_queue(Queue) orelse F@is_stream(Qu
 
 F@others_hold_all_messages = fun (Node, Queue, Survey) -> 2 * length(F@voters(Queue, Survey) -- [Node]) >=
 length(F@replica_nodes(Queue)) end,
+
+F@outvoted_members = fun (Name, Members) -> Replies = lists:zip(Members, erpc:multicall(Members, rabbit_amqqueue,
+lookup, [Name], 2000)), Records = [{Node, Queue} || {Node, {ok, {ok, Queue}}} <- Replies], Lists = [catch
+F@replica_nodes(Queue) || {_, Queue} <- Records], [{Node, F@queue_label(Queue)} || {{Node, Queue}, [Only]} <-
+lists:zip(Records, Lists), Only =:= Node, 2 * length([List || List <- Lists, List =:= [Node]]) =< length(Lists)] end,
 
 F@parameter_definitions = fun () -> Internal = [internal_cluster_id, imported_definition_hash_value,
 selfheal_cluster_copies], [F@definition(<<"policy">>, F@qualified(F@field(name, Policy), F@field(vhost, Policy)),
@@ -559,8 +571,8 @@ Node), F@with_change_lock(Members, fun() -> F@remove_if_alone(Inputs, Coordinato
 REPLICA_STATUS = _link(r"""
 F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority F@has_empty_log F@empty_voters
 F@local_replicas F@mirror_nodes F@replica_nodes F@local_problem F@replica_problems F@survey_replicas F@members
-F@replica_problem F@voters F@has_quorum F@queue_label F@has_replica_on F@others_hold_all_messages F@find_queue
-F@find_quorum_queue F@pending_replicas
+F@replica_problem F@voters F@has_quorum F@queue_label F@outvoted_members F@diverged_queues F@has_replica_on
+F@others_hold_all_messages F@find_queue F@find_quorum_queue F@pending_replicas
 
 F@problem_of = fun (Node, Queue, Members, Survey) -> case lists:member(Node, Members) of true -> F@replica_problem(Node,
 Queue, Survey); false -> not_member end end, F@coordinator_problems = fun (Members, Running) -> Label =
@@ -583,9 +595,10 @@ F@needs_majority(Queue)], {WithQuorum, WithoutQuorum} = lists:partition(fun(Queu
 Replicated), Problems = [{no_quorum, none, F@queue_label(Queue)} || Queue <- WithoutQuorum] ++ [{lost, Node,
 F@queue_label(Queue)} || Queue <- WithoutQuorum, Node <- F@replica_nodes(Queue), F@replica_problem(Node, Queue, Survey)
 =:= missing] ++ [{Problem, Node, F@queue_label(Queue)} || Queue <- WithQuorum, Node <- F@replica_nodes(Queue), Problem
-<- [F@problem_of(Node, Queue, Members, Survey)], Problem =/= none] ++ F@coordinator_problems(Members, Connected), {[Node
-|| Node <- Nodes, F@lacks_replica(Node, WithQuorum, Survey, Grow) orelse F@has_pending_replica(Node, Survey)], Problems,
-F@replica_counts(Queues, Connected)} end, F@main(Script@inputs)
+<- [F@problem_of(Node, Queue, Members, Survey)], Problem =/= none] ++ [{diverged, Node, Label} || Store =:= khepri,
+lists:usort(Connected) =:= lists:usort(Members), {Node, Label} <- F@diverged_queues(Members, Queues)] ++
+F@coordinator_problems(Members, Connected), {[Node || Node <- Nodes, F@lacks_replica(Node, WithQuorum, Survey, Grow)
+orelse F@has_pending_replica(Node, Survey)], Problems, F@replica_counts(Queues, Connected)} end, F@main(Script@inputs)
 """)
 
 REVIVE = _link(r"""

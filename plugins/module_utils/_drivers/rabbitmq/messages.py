@@ -117,6 +117,19 @@ def describe_disagreement(one: RabbitNodeStatus, other: RabbitNodeStatus) -> Opt
     return None
 
 
+def describe_divergence(problems: Collection[ReplicaProblem]) -> str:
+    """Describe the members whose metadata differs from the cluster's, or return an empty string if there are none."""
+    diverged = [one for one in problems if one.problem == "diverged"]
+    if not diverged:
+        return ""
+    nodes, queues = {one.node for one in diverged}, {one.queue for one in diverged}
+    return (
+        f"the metadata of {abbreviate_names(nodes)} has diverged from the cluster's, with a separate "
+        f"{abbreviate_names(queues)}. Do not restart such a node, because its queues would replace the cluster's. "
+        f'See "A member has its own queues" in {GUIDE}'
+    )
+
+
 def describe_replica_faults(problems: Iterable[ReplicaProblem], version: str) -> Iterator[str]:
     """Yield one message for each kind of queue replica problem on each node."""
     by_cause = groupby(sorted(problems), lambda one: (one.problem, one.node))

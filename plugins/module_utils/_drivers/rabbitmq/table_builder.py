@@ -52,7 +52,8 @@ def build_member_table(
     :param forgotten: the nodes, running or stopped, that the cluster has removed but that still list its members.
     """
     main, inside = layout.reference_node_status, layout.statuses_of_confirmed_members
-    blocker = find_change_blocker(layout)
+    divergence = messages.describe_divergence(replicas.problems)
+    blocker = ChangeBlocker(divergence, is_partition=True) if divergence else find_change_blocker(layout)
     unjoinable = {
         **dict.fromkeys(forgotten, (Reason.OTHER_CLUSTER, messages.REJOIN_FORGOTTEN)),
         **_unjoinable_nodes(layout, departing),

@@ -12,7 +12,7 @@
 %% Result
 %%   {NodesThatNeedReplicas, [{Problem, Node, {Kind, VHost, Name}}], [{Node, Queues, Streams}]}
 %%   Problem is no_quorum or no_leader (Node is then `none`), lost (missing from a queue without a quorum), not_member,
-%%   not_in_coordinator, or a problem of shared/replica_states.erl. Kind is <<"queue">>, <<"stream">> or
+%%   not_in_coordinator, diverged, or a problem of shared/replica_states.erl. Kind is <<"queue">>, <<"stream">> or
 %%   <<"coordinator">>. The last element counts the replicas on each running member.
 %% Steps
 %%   1. Determine which replicas can vote now, and divide the quorum queues and streams by whether they have a quorum.
@@ -25,6 +25,7 @@
 -import(queues, [all_queues/0, replica_nodes/1, has_replica_on/2, needs_majority/1, is_stream/1, find_quorum_queue/2,
                  queue_label/1]).
 -import(replica_states, [survey_replicas/1, replica_problem/3, has_quorum/2, others_hold_all_messages/3]).
+-import(divergence, [diverged_queues/2]).
 -import(pending, [pending_replicas/0]).
 
 main(#{nodes := Nodes, members := Running, store := Store, grow := Grow}) ->
@@ -39,6 +40,9 @@ main(#{nodes := Nodes, members := Running, store := Store, grow := Grow}) ->
         ++ [{Problem, Node, queue_label(Queue)}
             || Queue <- WithQuorum, Node <- replica_nodes(Queue),
                Problem <- [problem_of(Node, Queue, Members, Survey)], Problem =/= none]
+        ++ [{diverged, Node, Label}
+            || Store =:= khepri, lists:usort(Connected) =:= lists:usort(Members),
+               {Node, Label} <- diverged_queues(Members, Queues)]
         ++ coordinator_problems(Members, Connected),
     {[Node || Node <- Nodes, lacks_replica(Node, WithQuorum, Survey, Grow) orelse has_pending_replica(Node, Survey)],
      Problems,

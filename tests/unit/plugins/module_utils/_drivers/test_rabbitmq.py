@@ -242,7 +242,8 @@ def test_cluster_is_not_whole_if_the_replica_check_times_out() -> None:
 @pytest.mark.parametrize("problem", REPLICA_PROBLEMS)
 def test_cluster_is_not_whole_while_a_replica_cannot_vote(problem: str) -> None:
     replicas = ReplicaStatus(problems=(ReplicaProblem(problem, C, "queue://orders"),))
-    assert planned(clustered(A, B, C), replicas=replicas).verdict == "not_whole"
+    verdict = "partitioned" if problem == "diverged" else "not_whole"
+    assert planned(clustered(A, B, C), replicas=replicas).verdict == verdict
 
 
 def test_missing_queue_replica_does_not_block_the_plan_that_restores_it() -> None:

@@ -1,0 +1,35 @@
+%% Copyright (c) 2026, the selfheal.cluster maintainers
+%% GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+%% SPDX-License-Identifier: GPL-3.0-or-later
+
+%% Finds the members whose Khepri store has diverged from the cluster's.
+%%
+%% A node that lost its disk and loaded definitions at boot has a Raft log of its own. If it then rejoins by itself, it
+%% keeps the entries that have the same index and term as the cluster's, and with them its own queues (4.2.5).
+-module(divergence).
+-export([diverged_queues/2]).
+-import(queues, [replica_nodes/1, queue_label/1]).
+
+%% Return {Node, Label} for each queue that Node lists on itself alone, unlike most members. All Members must respond,
+%% because RabbitMQ calls each of them to list queues.
+diverged_queues(Members, Queues) ->
+    Homes = maps:from_list([{amqqueue:get_name(Queue), catch amqqueue:qnode(Queue)} || Queue <- Queues]),
+    Replies = lists:zip(Members, erpc:multicall(Members, rabbit_amqqueue, list_local_names, [], 10000)),
+    lists:keymember({error, {erpc, timeout}}, 2, Replies) andalso error(timeout),
+    Disputed = lists:usort([Name || {Node, {ok, Names}} <- Replies, Name <- Names, maps:get(Name, Homes, Node) =/= Node]),
+    case [Name || Name <- Disputed, outvoted_members(Name, Members) =/= []] of
+        [] ->
+            [];
+        Suspects ->
+            %% A member may not have applied the latest changes yet.
+            timer:sleep(2000),
+            lists:append([outvoted_members(Name, Members) || Name <- Suspects])
+    end.
+
+outvoted_members(Name, Members) ->
+    Replies = lists:zip(Members, erpc:multicall(Members, rabbit_amqqueue, lookup, [Name], 2000)),
+    Records = [{Node, Queue} || {Node, {ok, {ok, Queue}}} <- Replies],
+    Lists = [catch replica_nodes(Queue) || {_, Queue} <- Records],
+    [{Node, queue_label(Queue)}
+     || {{Node, Queue}, [Only]} <- lists:zip(Records, Lists), Only =:= Node,
+        2 * length([List || List <- Lists, List =:= [Node]]) =< length(Lists)].
