@@ -331,24 +331,6 @@ class TestClusterWithQueues:
             assert shop.take("orders") == b"1"
             assert shop.take("mail") == b"1"
 
-    @pytest.mark.extended
-    def test_pod_that_loads_definitions_does_not_rejoin_by_itself_after_forget_cluster_node(
-        self, nodes: list[Rabbit], stack: ExitStack, tmp_path: Path
-    ) -> None:
-        with client(nodes[0].address) as shop:
-            shop.publish("mail", b"2")
-        nodes[3].kill()
-        wait_until(lambda: nodes[3].name not in nodes[0].peers(), 60, "the pod to be seen as down")
-        nodes[0].rabbitmqctl("forget_cluster_node", nodes[3].name)
-        nodes[3] = pod = without_disk(nodes[3], stack, DEFINITIONS)
-        with client(nodes[0].address) as shop:
-            shop.declare("metadata-change")
-        assert pod.members() == {pod.name}
-        result = heal(nodes, tmp_path, **GROW)
-        assert result["verdict"] == "whole", warnings(result)
-        with client(pod.address) as shop:
-            assert shop.take("mail") == b"2"
-
     def test_dead_member_is_removed_from_streams_and_from_the_stream_coordinator(
         self, nodes: list[Rabbit], tmp_path: Path
     ) -> None:

@@ -182,6 +182,9 @@ def test_member_that_rejoined_with_its_own_queues_is_named_and_the_steps_in_the_
         wait_until(lambda: pod.name not in nodes[1].peers(), 60, "the pod to be seen as down")
         nodes[1].rabbitmqctl("forget_cluster_node", pod.name)
         members[0] = without_disk(pod, stack, definitions_of(queues))
+        with client(nodes[1].address) as shop:
+            shop.declare("second-metadata-change")
+        assert members[0].members() == {pod.name}
         result = heal(members, tmp_path, driver_config={"grow": True})
         assert result["verdict"] == "whole", result["warnings"]
         with client(members[0].address) as shop:
