@@ -180,12 +180,14 @@ class RootFolder:
 
     def _programs_of(self, packages: Sequence[str]) -> list[str]:
         files = self._run("dpkg", "--listfiles", *packages).splitlines()
-        return [file for file in files if re.fullmatch(r"(/usr)?/s?bin/[^/]+", file)]
+        return [file for file in files if re.fullmatch(r"(/usr)?(/lib/rabbitmq)?/s?bin/[^/]+", file)]
 
     def _write_wrappers(self, programs: Sequence[str]) -> None:
         """Put wrappers for the programs on :attr:`path`. Tests use the ``dpkg`` wrapper to locate a package's files."""
         for program in programs:
-            file = self._bin / Path(program).name
+            # Tests call RabbitMQ's commands in lib/rabbitmq/bin, as they do on the host.
+            file = self._bin.parent / program.removeprefix("/usr").replace("/sbin/", "/bin/").lstrip("/")
+            file.parent.mkdir(parents=True, exist_ok=True)
             file.write_text(_WRAPPER.format(enter=ROOT / "scripts" / "in-root", root=self._root, program=program))
             file.chmod(0o755)
 
@@ -193,7 +195,7 @@ class RootFolder:
 def upstream(version: str) -> str:
     """Strip Debian's additions from a version: 1:27.3.4.1+dfsg-1+deb13u4 becomes 27.3.4.1."""
     without_revision = re.sub(r"-[^-]*$", "", re.sub(r"^\d+:", "", version))
-    return re.sub(r"[+~](dfsg|ds|repack).*$", "", without_revision)
+    return re.sub(r"[+~.](dfsg|ds|repack).*$", "", without_revision)
 
 
 def _check_prerequisites() -> None:
