@@ -124,8 +124,8 @@ def describe_divergence(problems: Collection[ReplicaProblem]) -> str:
         return ""
     nodes, queues = {one.node for one in diverged}, {one.queue for one in diverged}
     return (
-        f"the metadata of {abbreviate_names(nodes)} has diverged from the cluster's, with a separate "
-        f"{abbreviate_names(queues)}. Do not restart such a node, because its queues would replace the cluster's. "
+        f"the members' metadata has diverged. These members have their own {abbreviate_names(queues)}: "
+        f"{abbreviate_names(nodes)}. Do not restart them, because an empty queue could replace one with messages. "
         f'See "A member has its own queues" in {GUIDE}'
     )
 

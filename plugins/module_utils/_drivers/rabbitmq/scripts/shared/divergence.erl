@@ -5,18 +5,19 @@
 %% Finds the members whose Khepri store has diverged from the cluster's.
 %%
 %% A node that lost its disk and loaded definitions at boot has a Raft log of its own. If it then rejoins by itself, it
-%% keeps the entries that have the same index and term as the cluster's, and with them its own queues (4.2.5).
+%% keeps the entries that have the same index and term as the cluster's, and with them its own queues (4.2, 4.3).
 -module(divergence).
 -export([diverged_queues/2]).
 -import(queues, [replica_nodes/1, queue_label/1]).
 
-%% Return {Node, Label} for each queue that Node lists on itself alone, unlike most members. All Members must respond,
-%% because RabbitMQ calls each of them to list queues.
+%% Return {Node, Label} for each queue that Node lists on itself alone, unlike most members. Queues are this node's
+%% records. All Members must respond, because RabbitMQ calls each of them to list queues.
 diverged_queues(Members, Queues) ->
     Homes = maps:from_list([{amqqueue:get_name(Queue), catch amqqueue:qnode(Queue)} || Queue <- Queues]),
     Replies = lists:zip(Members, erpc:multicall(Members, rabbit_amqqueue, list_local_names, [], 10000)),
     lists:keymember({error, {erpc, timeout}}, 2, Replies) andalso error(timeout),
-    Disputed = lists:usort([Name || {Node, {ok, Names}} <- Replies, Name <- Names, maps:get(Name, Homes, Node) =/= Node]),
+    Disputed = lists:usort([Name || {Node, {ok, Names}} <- Replies, Name <- Names,
+                                    maps:get(Name, Homes, Node) =/= Node]),
     case [Name || Name <- Disputed, outvoted_members(Name, Members) =/= []] of
         [] ->
             [];
@@ -26,6 +27,7 @@ diverged_queues(Members, Queues) ->
             lists:append([outvoted_members(Name, Members) || Name <- Suspects])
     end.
 
+%% Return {Node, Label} for each member that lists the queue on itself alone, if no majority agrees.
 outvoted_members(Name, Members) ->
     Replies = lists:zip(Members, erpc:multicall(Members, rabbit_amqqueue, lookup, [Name], 2000)),
     Records = [{Node, Queue} || {Node, {ok, {ok, Queue}}} <- Replies],
