@@ -12,6 +12,7 @@ minor_changes:
   - etcd driver - the start options of a new member include ``--listen-client-http-urls`` if the other members use it.
   - etcd driver - etcd 3.6 and 3.7 cause no version warning.
 bugfixes:
+  - etcd driver - a login during an election was reported as a lost quorum.
   - etcd driver - learners are promoted with authentication on, a ``username`` works with authentication off, and a lost quorum is ``no_quorum`` with both.
   - etcd driver - a dead member is replaced even if its DNS record is gone or a running member is unlisted too.
     An unlisted learner makes way for a new node.

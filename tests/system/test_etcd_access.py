@@ -5,16 +5,18 @@
 
 from __future__ import annotations
 
+import asyncio
 import socketserver
 import subprocess
 import threading
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from typing import Any
 
 import pytest
 import yaml
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.gateway import AccessSettings, Gateway
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 
 from tests.harness.certificates import CertificateAuthority
@@ -58,6 +60,17 @@ def test_dead_member_is_replaced_with_authentication_and_tls(tmp_path: Path) -> 
         assert (operations(result["steps"]), result["verdict"]) == (["promote"], "whole"), warnings(result)
         assert not heal(wanted, driver_config=config)["changed"]
         assert PASSWORD not in str(result)
+
+
+def test_login_during_an_election_is_not_taken_for_a_lost_quorum() -> None:
+    """etcd 3.5.30 demands a login for every status request. Older releases need one only for a change."""
+    with etcds(3) as members:
+        members.enable_authentication(PASSWORD)
+        follower, _other, leader = sorted(members, key=Member.leads)
+        leader.kill()
+        with closing(Gateway(follower.address, follower.port, AccessSettings(None, "root", PASSWORD))) as gateway:
+            asyncio.run(gateway.log_in(30))
+            assert asyncio.run(gateway.call("auth/user/list", 30))["users"] == ["root"]
 
 
 def test_lost_quorum_is_reported_with_authentication() -> None:

@@ -24,6 +24,8 @@ _NO_USER = "user name is empty"
 _NEEDS_TOKEN = (_NO_USER, "invalid auth token", "revision of auth store is old")
 """etcd's errors for a missing token, an expired token, and a token from before a change of users or roles."""
 _AUTH_IS_OFF = "authentication is not enabled"
+_NEW_LEADER = "leader changed"
+"""etcd's error for a request that was under way during an election."""
 _MAX_QUOTED = 200
 _POLL = 0.02
 _REPLICATION = 2.0
@@ -143,7 +145,7 @@ class Gateway:
     def close(self) -> None:
         self._connection.close()
 
-    async def _authenticate(self, seconds: float) -> str:
+    async def _authenticate(self, seconds: float, may_retry: bool = True) -> str:
         """Return a new token, or an empty string if authentication is off."""
         credentials = {"name": self._access.username, "password": self._access.password}
         try:
@@ -151,6 +153,8 @@ class Gateway:
         except EtcdRefusedError as refused:
             if _AUTH_IS_OFF in str(refused):
                 return ""
+            if may_retry and _NEW_LEADER in str(refused):
+                return await self._authenticate(seconds, may_retry=False)
             if refused.code != UNAVAILABLE or FOR_LEARNER in str(refused):
                 raise
         except NoReplyError as error:
