@@ -316,6 +316,7 @@ class TestClusterWithQueues:
             shop.publish("mail", b"1")
         uses_khepri = not nodes[0].keeps_mnesia()
         if uses_khepri:
+            nodes[3].give_up_stream("log")
             nodes[1].lead_metadata()
             nodes[0].lead_metadata()
         nodes[3] = pod = without_disk(nodes[3], stack, DEFINITIONS)

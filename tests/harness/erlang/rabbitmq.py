@@ -270,6 +270,15 @@ class Rabbit(Beam):
         assert self.eval(restart) == "ok"
         self._take_leadership(server, "the stream coordinator")
 
+    def give_up_stream(self, stream: str) -> None:
+        """Restart a stream until another node is its leader and this node's replica runs. It needs RabbitMQ 3.12."""
+        found = f'{{ok, Q}} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"/">>, queue, <<"{stream}">>))'
+        restart = "rabbit_stream_coordinator:restart_stream(Q, #{preferred_leader_node => hd(nodes())})"
+        leads = f"begin {found}, amqqueue:qnode(Q) =:= node() andalso {restart} end"
+        wait_until(lambda: self.eval(leads) == "false", 60, f"another node to lead {stream}")
+        replicas = "[Type || {_, _, _, [Type]} <- supervisor:which_children(osiris_server_sup)]"
+        wait_until(lambda: self.eval(replicas) == "[osiris_replica]", 60, f"the replica of {stream}")
+
     def rabbitmqctl(self, *arguments: str) -> None:
         """Run the real command against this node."""
         command = [commands_directory() / "rabbitmqctl", "--longnames", "--node", self.name, "--erlang-cookie", COOKIE]
