@@ -96,7 +96,8 @@ class _OrphanKiller:
 
     def __init__(self) -> None:
         null = subprocess.DEVNULL
-        self._process = subprocess.Popen(  # noqa: S603 (a constant command)
+        # The command is constant. Ansible's run_command cannot start it, because it waits for the process to exit.
+        self._process = subprocess.Popen(  # noqa: S603  # pylint: disable=ansible-bad-function
             _GUARD, bufsize=0, stdin=subprocess.PIPE, stdout=null, stderr=null, env={}, start_new_session=True
         )
 
