@@ -49,7 +49,6 @@ Other versions
 
 ``make releases`` runs the tests of each server with other versions. The table shows the latest run of each version.
 A result applies only to the code at that commit: to see what has changed since, run ``git log COMMIT.. -- plugins``.
-"Before" names the commit that recorded the result, where the tested commit itself is not known.
 
 .. csv-table::
    :header: Software, Version, Packages, Result, Date and commit
