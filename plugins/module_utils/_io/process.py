@@ -96,7 +96,7 @@ class _OrphanKiller:
 
     def __init__(self) -> None:
         null = subprocess.DEVNULL
-        # The command is constant. Ansible's run_command cannot start it, because it waits for the process to exit.
+        # _GUARD contains no user input. Ansible's run_command would block until the helper exits.
         self._process = subprocess.Popen(  # noqa: S603  # pylint: disable=ansible-bad-function
             _GUARD, bufsize=0, stdin=subprocess.PIPE, stdout=null, stderr=null, env={}, start_new_session=True
         )
