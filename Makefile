@@ -9,10 +9,10 @@
 # Tests in one file share their servers. They mostly wait, so three workers run per core.
 PARALLEL = --numprocesses $$((3 * $$(nproc))) --dist loadfile --no-loadscope-reorder
 # The slowest files start first, so that all workers finish at about the same time.
-RABBITMQ = tests/system/test_rabbitmq.py tests/system/test_rabbitmq_doubt.py tests/system/test_rabbitmq_deployments.py
-SLOWEST = $(RABBITMQ) tests/system/test_rolling.py tests/system/test_runner.py tests/system/test_terminal.py \
-	tests/system/test_schedule_kubernetes.py tests/system/test_schedule_systemd.py tests/faults/test_members.py tests/system/test_schedule_awx.py tests/system/test_role_tasks.py
-SYSTEM = $(SLOWEST) $(filter-out $(SLOWEST),$(wildcard tests/faults/test_*.py tests/system/test_*.py tests/system/[a-z]*/))
+RABBITMQ = tests/system/rabbitmq/test_rabbitmq.py tests/system/rabbitmq/test_rabbitmq_doubt.py tests/system/rabbitmq/test_rabbitmq_deployments.py
+SLOWEST = $(RABBITMQ) tests/system/rolling/test_rolling.py tests/system/runs/test_runner.py tests/system/reports/test_terminal.py \
+	tests/system/schedule/test_schedule_kubernetes.py tests/system/schedule/test_schedule_systemd.py tests/faults/test_members.py tests/system/awx/test_schedule_awx.py tests/system/runs/test_role_tasks.py
+SYSTEM = $(SLOWEST) $(filter-out $(SLOWEST),$(wildcard tests/faults/test_*.py tests/system/*/test_*.py))
 MAIN = not long and not extended and not booted
 OLDEST = 2.19
 NEWEST = 2.22
@@ -53,12 +53,12 @@ long: ## Run the remaining system and fault tests that guard against losing a me
 khepri: ## Test the rabbitmq driver with RabbitMQ 4.2 (from conda-forge) and its Khepri metadata store
 	@scripts/setup test
 	@TEST_KHEPRI=1 CORES=$${CORES:-newest} scripts/with-conda rabbitmq-server=4.2 scripts/test -m "not extended" --numprocesses 3 --dist loadfile --no-loadscope-reorder \
-		$(RABBITMQ) tests/system/test_rabbitmq_disks.py tests/system/test_rabbitmq_rolling.py tests/system/test_rabbitmq_settings.py tests/system/test_member_tables.py tests/faults/test_rabbitmq.py
+		$(RABBITMQ) tests/system/rabbitmq/test_rabbitmq_disks.py tests/system/rabbitmq/test_rabbitmq_rolling.py tests/system/rabbitmq/test_rabbitmq_settings.py tests/system/erlang/test_member_tables.py tests/faults/test_rabbitmq.py
 
 redis: ## Test the redis_cluster driver with Redis 8 and Valkey 9 (from conda-forge)
 	@scripts/setup test
 	@for server in redis-server=8 valkey-server=9; do CORES=$${CORES:-newest} scripts/with-conda $$server scripts/test \
-		--numprocesses $$((3 * $$(nproc))) tests/faults/test_redis_cluster.py tests/system/test_redis_cluster*.py || exit; done
+		--numprocesses $$((3 * $$(nproc))) tests/faults/test_redis_cluster.py tests/system/redis_cluster || exit; done
 
 ansible: ## Run the main system tests that use Ansible, with each ansible-core
 	@scripts/setup test
@@ -67,7 +67,7 @@ ansible: ## Run the main system tests that use Ansible, with each ansible-core
 kubernetes: ## Run the Kubernetes tests against a real API server, or against the cluster in TEST_KUBECONFIG
 	@scripts/setup test
 	@scripts/with-kubernetes scripts/test -m "$${MARKS-not extended}" --numprocesses $$(nproc) tests/state tests/system/kubernetes_credentials \
-		tests/system/test_kubernetes*.py tests/system/test_inventory_cache.py tests/system/test_schedule_kubernetes*.py
+		tests/system/kubernetes tests/system/inventory/test_inventory_cache.py tests/system/schedule/test_schedule_kubernetes*.py
 
 extended: ## Run the slow, low-risk tests: schedule lifecycles, the Elixir guide, and each benchmark once
 	@scripts/setup test
@@ -86,7 +86,7 @@ soak: ## Random faults on real etcd, RabbitMQ and Redis clusters; SYSTEMS, SEEDS
 systemd: ## Test the schedule role in a container that boots systemd (as root)
 	@scripts/setup test
 	@command -v debootstrap >/dev/null && command -v systemd-nspawn >/dev/null || scripts/install-packages debootstrap systemd-container
-	@scripts/test -m booted tests/system/test_schedule_booted.py
+	@scripts/test -m booted tests/system/schedule/test_schedule_booted.py
 
 guides: ## Follow the install page and the Kubernetes tutorial, and build and run the image (as root)
 	@scripts/setup test

@@ -280,7 +280,7 @@ def tarball(session: nox.Session) -> None:
     with tempfile.TemporaryDirectory(prefix="selfheal-") as directory:
         env = {"RELEASE_TARBALL": str(build_tarball(session, Path(directory)))}
         session.run("scripts/link-collection", external=True, silent=True)
-        session.run("python", "-m", "pytest", "tests/release", *session.posargs, env=env)
+        session.run("python", "-m", "pytest", "tests/tarball", *session.posargs, env=env)
 
 
 @nox.session(name="docs")

@@ -12,11 +12,11 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 _MESH_TESTS = (
-    "tests/system/test_converge_erlang.py",
-    "tests/system/test_converge_tls.py",
-    "tests/system/test_erlang_no_auto_connect.py",
-    "tests/system/test_erlang_busy_global.py",
-    "tests/system/test_fence.py",
+    "tests/system/erlang/test_converge_erlang.py",
+    "tests/system/erlang/test_converge_tls.py",
+    "tests/system/erlang/test_erlang_no_auto_connect.py",
+    "tests/system/erlang/test_erlang_busy_global.py",
+    "tests/system/erlang/test_fence.py",
     "tests/faults/test_members.py",
 )
 _SMOKE = "tests/releases/test_smoke.py::test_"
@@ -41,7 +41,7 @@ class Software:
     environment: dict[str, str] = field(default_factory=dict)
 
 
-_DNS_TESTS = ("tests/system/test_dns.py", "tests/system/test_dns_srv.py")
+_DNS_TESTS = ("tests/system/strategies/test_dns.py", "tests/system/strategies/test_dns_srv.py")
 SOFTWARE = {
     software.name: software
     for software in (
@@ -58,11 +58,11 @@ SOFTWARE = {
             ("erl", "rabbitmqctl"),
             "joining and replacing nodes without data loss, partitions, and that driver erlang leaves brokers alone",
             (
-                "tests/system/test_rabbitmq.py",
-                "tests/system/test_rabbitmq_doubt.py",
-                "tests/system/test_rabbitmq_disks.py",
-                "tests/system/test_rabbitmq_deployments.py",
-                "tests/system/test_member_tables.py",
+                "tests/system/rabbitmq/test_rabbitmq.py",
+                "tests/system/rabbitmq/test_rabbitmq_doubt.py",
+                "tests/system/rabbitmq/test_rabbitmq_disks.py",
+                "tests/system/rabbitmq/test_rabbitmq_deployments.py",
+                "tests/system/erlang/test_member_tables.py",
             ),
         ),
         Software(
@@ -70,14 +70,14 @@ SOFTWARE = {
             ("ejabberd",),
             ("erl", "ejabberdctl"),
             "joining, leaving, a dead member, a lost database, partitions and separate clusters",
-            ("tests/system/test_ejabberd.py",),
+            ("tests/system/erlang/test_ejabberd.py",),
         ),
         Software(
             "Serf",
             ("serf",),
             ("serf",),
             "driver exec: joining, merging islands, pruning a failed agent, and frozen agents",
-            ("tests/system/test_exec_serf.py",),
+            ("tests/system/exec/test_exec_serf.py",),
         ),
         Software("Knot", ("knot",), ("knotd",), "strategies dns and dns_srv", _DNS_TESTS),
         Software(
@@ -90,7 +90,10 @@ SOFTWARE = {
             "replacing dead and live members, quorum, authentication and TLS",
             (
                 f"{_SMOKE}etcd_version_matches_its_package",
-                *(f"tests/system/test_etcd{suffix}.py" for suffix in ("", "_access", "_members", "_progress", "_runs")),
+                *(
+                    f"tests/system/etcd/test_etcd{suffix}.py"
+                    for suffix in ("", "_access", "_members", "_progress", "_runs")
+                ),
             ),
         ),
         *(
@@ -101,7 +104,7 @@ SOFTWARE = {
                 "creating, growing and draining a cluster, lost disks, new addresses, TLS and interrupted migrations",
                 (
                     *(
-                        f"tests/system/test_redis_cluster{suffix}.py"
+                        f"tests/system/redis_cluster/test_redis_cluster{suffix}.py"
                         for suffix in ("", "_access", "_migration", "_repair", "_replicas")
                     ),
                     "tests/faults/test_redis_cluster.py",

@@ -19,7 +19,7 @@ def strings_used_by(where: str) -> set[str]:
     :raises AssertionError: there is no such test, or it is always skipped.
     """
     file, _colons, name = where.partition("::")
-    path = ROOT / "tests" / "system" / file
+    (path,) = (*ROOT.glob(f"tests/system/*/{file}"), *ROOT.glob(f"tests/guides/{file}"))
     test = _definitions(path).get(name)
     assert isinstance(test, ast.FunctionDef | ast.ClassDef), f"{where}: no such test"
     marks = {ast.unparse(decorator) for decorator in test.decorator_list}

@@ -50,7 +50,7 @@ RUN_BY = {
     "ec2": "test_recipes.py::test_ec2_recipe_converges_in_a_single_run_and_in_a_loop",
     "eda": "test_execution_environment.py::test_systemd_accepts_the_example_eda_unit",
     "extending": "test_docs_changes.py::test_example_strategy_discovers_nodes",
-    "image": "../guides/test_image.py::test_image_is_built_and_heals_a_cluster",
+    "image": "test_image.py::test_image_is_built_and_heals_a_cluster",
     "nagios": "test_check.py::test_nagios_plugin_converts_the_check_exit_code_to_a_nagios_status",
     "postgresql": "test_recipes.py::test_postgresql_recipe_converges_and_prunes_nothing_if_the_query_fails",
     "prometheus": "test_prometheus.py::test_example_alerts_are_valid_and_pass_their_unit_tests",
@@ -68,9 +68,9 @@ RUN_BY_PAGE = {
     ("awx.rst", "text"): "test_awx_jobs.py::test_workflow_removes_only_what_its_preview_showed",
     **dict.fromkeys(
         (("kubernetes_tutorial.rst", language) for language in ("text", "yaml", "yaml+jinja")),
-        "../guides/test_kubernetes_tutorial.py::test_tutorial_prints_the_documented_output",
+        "test_kubernetes_tutorial.py::test_tutorial_prints_the_documented_output",
     ),
-    ("install.rst", "yaml"): "../guides/test_install.py::test_collection_is_installed_from_git",
+    ("install.rst", "yaml"): "test_install.py::test_collection_is_installed_from_git",
 }
 _TASKS = "test_role_tasks.py::test_documented_task_files_heal_the_cluster_and_a_second_run_changes_nothing"
 _RELEASE = "test_docs_elixir.py::test_documented_release_forms_a_cluster"
@@ -383,8 +383,7 @@ def test_paths_in_the_manual_exist() -> None:
     text = "".join(page.read_text() for page in PAGES)
     paths = set(re.findall(r"(?<![\w/])(?:docs|plugins|tests|extensions|scripts)/[\w./-]*\w", text))
     created_by_example = {"tests/unit/plugins/module_utils/_strategies/test_lines.py"}
-    patterns = {"tests/system/test_docs"}
-    assert {path for path in paths if not (ROOT / path).exists()} == created_by_example | patterns
+    assert {path for path in paths if not (ROOT / path).exists()} == created_by_example
 
 
 def test_guide_references_in_messages_exist() -> None:
