@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The base class of drivers for clusters that keep a member table, such as etcd.
+"""The base classes of drivers for clusters that keep a member table, such as etcd.
 
 A driver passes its rules to :class:`TableDriver` and implements three methods: ``read_member``, ``apply_change`` and
 ``classify_change_error``. The base class guarantees the following:
@@ -39,7 +39,6 @@ from .common.member_lists import (
     PortsAndHostsForMatching,
     R,
     choose_trusted_report,
-    is_foreign_node,
     node_host,
 )
 from .common.polling import observe_until_settled, poll_until
@@ -86,33 +85,27 @@ class RetryableRefusal(NamedTuple):
     reason: str
 
 
-class TableDriver(Driver, Generic[R]):
-    """The base class of drivers for clusters that keep a member table. ``R`` is the type of a member's report.
+class BaseTableDriver(Driver, Generic[R]):
+    """Reads members concurrently, and applies and verifies changes. ``R`` is the type of a member's report.
 
-    ``system``: the name of the clustered software in messages, such as etcd.
-    ``needs_leader``: whether the cluster needs a leader.
-    ``table``: the member table from the last observation.
+    A driver extends this class directly only if a node's name is its member id, so that no matching is needed.
+
+    ``desired``, ``table``: the desired nodes by name, and the member table, of the last observation.
 
     :param timeout: seconds after which ``read_member`` gives up.
-    :param lost: the ids of members whose data is gone, according to the user.
     """
-
-    system: str
-    needs_leader = True
 
     _rules: VotingRules
 
-    def __init__(self, rules: VotingRules, timeout: float, lost: AbstractSet[str] = frozenset()) -> None:
+    def __init__(self, rules: VotingRules, timeout: float) -> None:
         self._rules = rules
         self.timeout = timeout
         self.table: Optional[MemberTable] = None
-        self._lost = lost
+        self.desired: Mapping[str, Node] = {}
         self._members: Sequence[Member] = ()
         self._responding: Mapping[str, tuple[Node, R]] = {}
         self._timed_out: dict[Hashable, Unreachable] = {}
         self._peer_problems_seen: set[str] = set()
-
-    # What every driver implements.
 
     async def read_member(self, node: Node) -> R:
         """Query one node for its own id and its member list, without changing anything.
@@ -136,7 +129,9 @@ class TableDriver(Driver, Generic[R]):
         """
         raise NotImplementedError
 
-    # What a driver may override.
+    async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
+        """Build the member table from :meth:`read_nodes`, and set ``_members`` and ``_responding`` for the changes."""
+        raise NotImplementedError
 
     def node_connection_id(self, node: Node) -> Hashable:
         """Return the value that identifies a node's connection, by default its host and port.
@@ -145,117 +140,8 @@ class TableDriver(Driver, Generic[R]):
         """
         return node_host(node), node.port
 
-    def choose_authoritative_report(self, reports: Iterable[R]) -> Optional[R]:
-        """Return the report whose member list is taken as correct, or None if no report qualifies.
-
-        A subclass may merge the lists of several members, or choose an empty node as the start of a new cluster.
-        """
-        return choose_trusted_report(reports)
-
-    def is_from_other_cluster(self, report: R, main: R) -> bool:
-        """Return True if the reporting node is not a member of the managed cluster."""
-        return is_foreign_node(report, main)
-
-    async def desired_ports_and_hosts(
-        self, desired: Sequence[Node], snapshot: ClusterSnapshot[R]
-    ) -> Mapping[str, PortsAndHostsForMatching]:
-        """Return each desired node's ports and hosts, which are used to match an unresponsive node to a member.
-
-        :param snapshot: the observation so far. Its fields ``ports`` and ``silent`` are not filled in yet.
-        """
-        return {node.name: PortsAndHostsForMatching(node.known_port, node.peer_port) for node in desired}
-
-    def endpoints_from_member_list(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
-        """Return the addresses at which to query a started member, taken from its entry in the member list."""
-        return [
-            Node(member.name_or_host, one.host, port=one.port) for one in map(try_parse_endpoint, member.clients) if one
-        ]
-
-    async def read_connected_member_ids(self, node: Node, report: R) -> Optional[AbstractSet[str]]:
-        """Return the ids of the members that this member is connected to.
-
-        This method is called only if some member is unresponsive, or is reported as disconnected by another member.
-        """
-        return report.connected
-
-    async def complete_reports(self, responding: Mapping[str, tuple[Node, R]], foreign: Iterable[R]) -> Mapping[str, R]:
-        """Query members again for facts that depend on the other members' reports. Return the changed reports by id."""
-        return {}
-
-    def annotate_member_table(self, table: MemberTable, snapshot: ClusterSnapshot[R]) -> MemberTable:
-        """Add driver-specific facts to the member table, such as advice, or alarms that block changes.
-
-        The default implementation returns the table unchanged.
-        """
-        return table
-
-    async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
-        """Read the desired nodes and the other members, and build the member table.
-
-        A subclass that overrides this method must read the nodes with :meth:`read_nodes_concurrently` and pass the
-        results to :meth:`store_member_list_and_reports`.
-        """
-        reports, unreachable, others = await self._read_all_known_nodes(desired)
-        main = self.choose_authoritative_report(reports.values())
-        if not main:
-            self.store_member_list_and_reports((), {})
-            return Observation(
-                {}, {**unreachable, **dict.fromkeys(reports, Unreachable(_why_no_trusted_member_list(reports)))}
-            )
-        nodes = {node.name: node for node in desired}
-        foreign_reports = {name: report for name, report in reports.items() if self.is_from_other_cluster(report, main)}
-        inside = {name: report for name, report in reports.items() if name not in foreign_reports}
-        responding = {**{report.id: (nodes[name], report) for name, report in inside.items()}, **others}
-        completed = await self.complete_reports(responding, foreign_reports.values())
-        inside = {name: completed.get(report.id, report) for name, report in inside.items()}
-        responding = {number: (node, completed.get(number, one)) for number, (node, one) in responding.items()}
-        silent = [node for node in desired if node.name not in inside]
-        is_complete = responding.keys() >= main.member_ids and all(
-            report.connected is None or main.member_ids <= {member_id, *report.connected}
-            for member_id, (_node, report) in responding.items()
-        )
-        hosts = {*map(node_host, desired), *_member_hosts(main.members)} if silent or not is_complete else ()
-        snapshot = ClusterSnapshot(
-            main,
-            inside,
-            {member_id: responding[member_id][1] for member_id in others},
-            foreign_reports,
-            addresses=await resolve_hosts(hosts, self.timeout) if hosts else {},
-            connected={} if is_complete else await self._read_peer_connections(responding),
-            lost=self._lost,
-            refusing={
-                node.name: node for node in silent if node.name in unreachable and unreachable[node.name].refused
-            },
-            listed_as=self.listed_as,
-        )
-        ports = await self.desired_ports_and_hosts(desired, snapshot)
-        places = {
-            node.name: {node_host(node), *snapshot.addresses[node_host(node)], *ports[node.name].hosts}
-            for node in silent
-        }
-        snapshot = replace(snapshot, ports=ports, silent=places)
-        wanted = {node.name for node in desired if node.state != TERMINATING}
-        table = self.annotate_member_table(
-            snapshot.build_member_table(self.system, wanted, self.needs_leader), snapshot
-        )
-        blank = {name: (nodes[name], report) for name, report in foreign_reports.items() if report.blank}
-        self.store_member_list_and_reports(
-            main.members,
-            {**blank, **{snapshot.member_names_by_id[member_id]: one for member_id, one in responding.items()}},
-        )
-        for entry in table.entries:
-            if entry.state == DEAD and entry.start_instructions and entry.name in unreachable:
-                why = unreachable[entry.name]
-                unreachable[entry.name] = replace(why, reason=f"{why.reason}. {entry.start_instructions}")
-        unreachable.update((name, Unreachable(why)) for name, why in table.foreign_nodes.items())
-        for name, other in snapshot.member_names_by_alias.items():
-            unreachable[name] = Unreachable(_LISTED_TWICE.format(other), answers_as=other)
-        return Observation(snapshot.peer_lists_from_member_table(table), unreachable, table)
-
     async def close(self) -> None:
         """Close every connection. The base class has no connections to close."""
-
-    # What the base provides.
 
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         return await self._observe(desired, in_scope)
@@ -290,16 +176,6 @@ class TableDriver(Driver, Generic[R]):
         """Return the address and port at which a member responded in the last observation, or None if it did not."""
         return self._responding[name][0] if name in self._responding else None
 
-    def store_member_list_and_reports(
-        self, members: Sequence[Member], responding: Mapping[str, tuple[Node, R]]
-    ) -> None:
-        """Store the member list and each member's report, for use by the changes that follow this observation."""
-        self._members, self._responding = members, responding
-
-    async def read_nodes_concurrently(self, nodes: Sequence[Node]) -> tuple[dict[str, R], dict[str, Unreachable]]:
-        """Query the nodes concurrently. Return the reports and the failures, by node name."""
-        return _split_reports_and_failures(zip(nodes, await asyncio.gather(*map(self._read_node, nodes))))
-
     async def _observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         """Observe the members, and wait for an election if they have a quorum but no leader.
 
@@ -307,6 +183,7 @@ class TableDriver(Driver, Generic[R]):
         """
         now = asyncio.get_running_loop().time
         deadline = now() + _ELECTION_TIMEOUT
+        self.desired = {node.name: node for node in desired}
         while True:
             observation = await self.read_cluster(desired, in_scope)
             self.table = table = observation.member_table
@@ -334,12 +211,13 @@ class TableDriver(Driver, Generic[R]):
             self._timed_out[place] = why
         return why
 
-    async def _read_all_known_nodes(
-        self, desired: Sequence[Node]
-    ) -> tuple[dict[str, R], dict[str, Unreachable], dict[str, tuple[Node, R]]]:
-        """Read the desired nodes, then read any remaining members at their addresses in the member list.
+    async def read_nodes(
+        self, desired: Sequence[Node], find_others: Callable[[Mapping[str, R]], Iterable[tuple[str, Node]]]
+    ) -> tuple[dict[str, R], dict[str, Unreachable], list[tuple[str, Node, Union[R, Unreachable]]]]:
+        """Read the desired nodes and the other members concurrently, so that their timeouts overlap.
 
-        :returns: the desired nodes' reports and failures by name, and the remaining members' reports by id.
+        :param find_others: takes the desired nodes' reports so far, and yields a member id and an endpoint to query.
+        :returns: the desired nodes' reports and failures by name, and each further id and endpoint with its reply.
         """
         reads: dict[Hashable, asyncio.Future[Union[R, Unreachable]]] = {}
 
@@ -355,41 +233,16 @@ class TableDriver(Driver, Generic[R]):
             while True:
                 if pending:
                     _done, pending = await asyncio.wait(pending, timeout=_FALLBACK_DELAY)
-                reports, unreachable = _split_reports_and_failures(
-                    (node, task.result()) for node, task in listed if task.done()
-                )
-                main = self.choose_authoritative_report(reports.values())
-                answered = {
-                    report.id for report in reports.values() if main and not self.is_from_other_cluster(report, main)
-                }
-                absent = [one for one in (main.members if main else ()) if one.started and one.id not in answered]
-                own = [
-                    (one.id, node, read_endpoint_once(node))
-                    for one in absent
-                    for node in self.endpoints_from_member_list(one, desired)
-                ]
+                answers = {node.name: task.result() for node, task in listed if task.done()}
+                reports = {name: one for name, one in answers.items() if not isinstance(one, Unreachable)}
+                others = [(member_id, node, read_endpoint_once(node)) for member_id, node in find_others(reports)]
                 if not pending:
-                    break
-            others = {}
-            for member_id, node, task in own:
-                report = await task
-                if (
-                    main
-                    and not isinstance(report, Unreachable)
-                    and report.id == member_id
-                    and not self.is_from_other_cluster(report, main)
-                ):
-                    others[member_id] = node, report
-            return reports, unreachable, others
+                    failures = {name: one for name, one in answers.items() if isinstance(one, Unreachable)}
+                    return reports, failures, [(member_id, node, await task) for member_id, node, task in others]
         finally:
             unfinished = [task for task in reads.values() if task.cancel()]
             if unfinished:
                 await asyncio.wait(unfinished)
-
-    async def _read_peer_connections(self, responding: Mapping[str, tuple[Node, R]]) -> dict[str, AbstractSet[str]]:
-        """Read the peer connections of each member that reports them."""
-        found = await asyncio.gather(*(self.read_connected_member_ids(*one) for one in responding.values()))
-        return {member_id: peers for member_id, peers in zip(responding, found) if peers is not None}
 
     async def _apply_and_verify(self, action: Action, desired: Sequence[Node]) -> Outcome:
         """Apply and verify one action, unless a change in the member list has made the action invalid."""
@@ -459,24 +312,105 @@ class TableDriver(Driver, Generic[R]):
         )
 
 
-def _split_reports_and_failures(
-    answers: Iterable[tuple[Node, Union[R, Unreachable]]],
-) -> tuple[dict[str, R], dict[str, Unreachable]]:
-    reports, unreachable = {}, {}
-    for node, answer in answers:
-        if isinstance(answer, Unreachable):
-            unreachable[node.name] = answer
-        else:
-            reports[node.name] = answer
-    return reports, unreachable
+class TableDriver(BaseTableDriver[R]):
+    """Builds the member table of a cluster whose members have ids, by matching the desired nodes to the members.
+
+    ``system``: the name of the clustered software in messages, such as etcd.
+    ``needs_leader``: whether the cluster needs a leader.
+
+    :param lost: the ids of members whose data is gone, according to the user.
+    :param choose_report: returns the report whose member list is taken as correct, or None if no report qualifies.
+    """
+
+    system: str
+    needs_leader = True
+
+    def __init__(
+        self,
+        rules: VotingRules,
+        timeout: float,
+        lost: AbstractSet[str] = frozenset(),
+        choose_report: Callable[[Iterable[R]], Optional[R]] = choose_trusted_report,
+    ) -> None:
+        super().__init__(rules, timeout)
+        self._lost, self._choose_report = lost, choose_report
+
+    def endpoints_from_member_list(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
+        """Return the addresses at which to query a started member, taken from its entry in the member list."""
+        return [
+            Node(member.name_or_host, one.host, port=one.port) for one in map(try_parse_endpoint, member.clients) if one
+        ]
+
+    async def complete_snapshot(self, snapshot: ClusterSnapshot[R]) -> ClusterSnapshot[R]:
+        """Add the facts that depend on several members' reports. The field ``silent`` is not filled in yet."""
+        return snapshot
+
+    def annotate_member_table(self, table: MemberTable, snapshot: ClusterSnapshot[R]) -> MemberTable:
+        """Add driver-specific facts to the member table, such as advice, or alarms that block changes."""
+        return table
+
+    async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
+        reports, unreachable, further = await self.read_nodes(desired, partial(self._find_unread_members, desired))
+        main, nodes = self._choose_report(reports.values()), self.desired
+        if not main:
+            self._members, self._responding = (), {}
+            why = Unreachable(_why_no_trusted_member_list(reports))
+            return Observation({}, {**unreachable, **dict.fromkeys(reports, why)})
+        foreign = {name: report for name, report in reports.items() if report.is_foreign_to(main)}
+        inside = {name: report for name, report in reports.items() if name not in foreign}
+        others, endpoints = {}, {report.id: nodes[name] for name, report in inside.items()}
+        for member_id, node, answer in further:
+            if not isinstance(answer, Unreachable) and answer.id == member_id and not answer.is_foreign_to(main):
+                others[member_id], endpoints[member_id] = answer, node
+        snapshot = ClusterSnapshot(
+            main,
+            inside,
+            others,
+            foreign,
+            lost=self._lost,
+            ports={node.name: PortsAndHostsForMatching(node.known_port, node.peer_port) for node in desired},
+            refusing={name: nodes[name] for name, failure in unreachable.items() if failure.refused},
+            listed_as=self.listed_as,
+            endpoints=endpoints,
+        )
+        snapshot = await self._add_connections_and_addresses(snapshot, desired)
+        wanted = {node.name for node in desired if node.state != TERMINATING}
+        table = snapshot.build_member_table(self.system, wanted, self.needs_leader)
+        table = self.annotate_member_table(table, snapshot)
+        blank = {name: (nodes[name], report) for name, report in foreign.items() if report.blank}
+        members = {snapshot.member_names_by_id[member_id]: one for member_id, one in snapshot.responding.items()}
+        self._members, self._responding = main.members, {**blank, **members}
+        for entry in table.entries:
+            if entry.state == DEAD and entry.start_instructions and entry.name in unreachable:
+                why = unreachable[entry.name]
+                unreachable[entry.name] = replace(why, reason=f"{why.reason}. {entry.start_instructions}")
+        unreachable.update((name, Unreachable(why)) for name, why in table.foreign_nodes.items())
+        for name, other in snapshot.member_names_by_alias.items():
+            unreachable[name] = Unreachable(_LISTED_TWICE.format(other), answers_as=other)
+        return Observation(snapshot.peer_lists_from_member_table(table), unreachable, table)
+
+    def _find_unread_members(self, desired: Sequence[Node], reports: Mapping[str, R]) -> list[tuple[str, Node]]:
+        main = self._choose_report(reports.values())
+        answered = {report.id for report in reports.values() if main and not report.is_foreign_to(main)}
+        absent = [one for one in (main.members if main else ()) if one.started and one.id not in answered]
+        return [(one.id, node) for one in absent for node in self.endpoints_from_member_list(one, desired)]
+
+    async def _add_connections_and_addresses(self, snapshot: ClusterSnapshot[R], desired: Sequence[Node]) -> ClusterSnapshot[R]:
+        """Add the driver's facts and, unless the cluster is healthy, those that identify and assess silent members."""
+        silent = {node.name: node_host(node) for node in desired if node.name not in snapshot.reports}
+        if not snapshot.is_fully_connected:
+            peers = {key: one.connected for key, one in snapshot.responding_reports.items() if one.connected is not None}
+            snapshot = replace(snapshot, connected=peers)
+        if silent or not snapshot.is_fully_connected:
+            hosts = {*map(node_host, desired), *(host for one in snapshot.main.members for host in one.hosts)}
+            snapshot = replace(snapshot, addresses=await resolve_hosts(hosts, self.timeout))
+        snapshot = await self.complete_snapshot(snapshot)
+        places = {name: {host, *snapshot.addresses[host], *snapshot.ports[name].hosts} for name, host in silent.items()}
+        return replace(snapshot, silent=places)
 
 
 def _is_change_partly_done(outcome: Outcome) -> bool:
     return isinstance(outcome, Pending) and outcome.is_partial
-
-
-def _member_hosts(members: Sequence[Member]) -> set[str]:
-    return {host for member in members for host in member.hosts}
 
 
 def _why_no_trusted_member_list(reports: Mapping[str, R]) -> str:

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Mapping, NamedTuple, Optional
+from types import MappingProxyType
+from typing import Any, Mapping, NamedTuple, Optional
 
 from .reasons import Reason, Role
-from .shards import ShardMap
 
 RUNS, SILENT, DEAD, UNSTARTED = "runs", "silent", "dead", "unstarted"
 
@@ -56,11 +56,11 @@ class MemberEntry(NamedTuple):
     ``added_by_run``: whether an earlier run added the member.
     ``why``: why an unresponsive (SILENT) member is not considered dead.
     ``sole_replicas``: the data that no other member holds, such as ``queue:shop/orders``.
-    ``to_copy``: a sentence on how the user can copy that data to other members.
     ``lost``: whether the user has declared that the member's data is gone.
     ``to_remove``: a sentence on how the user can remove the member.
     ``peer_problem``: a message with advice, for a member that responds but that the other members cannot reach.
-    ``new_peers``: the peer URLs that a run may register to fix ``peer_problem``.
+    ``awaits_vote``: whether the member is a non-voter that is to be promoted. Other non-voters block no change.
+    ``role``: the system's own word for the member's role. By default, the role follows from the vote.
     """
 
     name: str
@@ -77,8 +77,8 @@ class MemberEntry(NamedTuple):
     lost: bool = False
     to_remove: str = ""
     peer_problem: str = ""
-    new_peers: tuple[str, ...] = ()
-    to_copy: str = ""
+    awaits_vote: bool = False
+    role: str = ""
 
 
 class MemberDetails(NamedTuple):
@@ -88,9 +88,8 @@ class MemberDetails(NamedTuple):
     ``endpoint``: the client endpoint.
     ``lag``: the number of log entries by which the member is behind the leader.
     ``holds``: a count for each kind of data, such as ``{"queues": 12}``.
-    ``db_size``, ``memory_used``, ``memory_limit``: in bytes.
-    ``link``: the state of a replica's link to its primary.
-    ``serving``: whether a member of a sharded cluster accepts commands for keys.
+    ``raft_index``: the member's position in the replicated log, from which ``lag`` is computed.
+    ``extra``: the driver's own keys for the member's entry in the result.
     """
 
     display_name: Optional[str] = None
@@ -98,13 +97,8 @@ class MemberDetails(NamedTuple):
     version: Optional[str] = None
     lag: Optional[int] = None
     holds: Optional[Mapping[str, int]] = None
-    db_size: Optional[int] = None
-    raft_term: Optional[int] = None
     raft_index: Optional[int] = None
-    memory_used: Optional[int] = None
-    memory_limit: Optional[int] = None
-    link: Optional[str] = None
-    serving: Optional[bool] = None
+    extra: Mapping[str, Any] = MappingProxyType({})
 
 
 @dataclass(frozen=True)
@@ -118,19 +112,22 @@ class MemberTable:
     ``foreign_nodes``: the missing nodes that belong to another cluster, each with a description and advice.
     ``needs_leader``: whether the system needs a leader.
     ``is_partitioned``: whether the cause of ``blocker`` is a partition.
-    ``needs_replicas``: the members that still need replicas.
     ``joinable``: the responding nodes that would lose nothing by joining.
     ``unjoinable``: the nodes that cannot be brought into the cluster, each with a reason and an explanation.
     ``unremovable``: the members that the servers' settings make indispensable, likewise.
     ``faults``: problems that reduce the cluster's fault tolerance but do not block changes.
     ``in_progress``: a description of an unfinished membership change, even one started by hand.
-    ``shards``: the shard layout of a sharded cluster. Its voters are the primaries that own slots.
+    ``fails_over``: whether each voter has its own data, and replicas that take over both the data and the vote.
+    ``data_tolerance``: the number of failures that the least replicated data survives, if that limits the tolerance.
+    ``outage``: a message about data that no running member serves.
     ``cluster_id``: the cluster's ID, used to detect that a new cluster has replaced the known one (see
     ``policy.allow_new_cluster``). Only drivers that can create a cluster set it. If it is empty, member IDs are
     compared instead.
     ``established``: whether this is clearly an existing cluster, unlike a lone node without data.
     ``note``: a warning for users, independent of the plan.
     ``details``: display information by member name. It changes with every write, so comparisons ignore it.
+    ``extra``: the driver's own keys for the table in the result.
+    ``driver_data``: the facts that only the driver and its rules read.
     """
 
     system: str
@@ -141,26 +138,27 @@ class MemberTable:
     foreign_nodes: Mapping[str, str] = field(default_factory=dict)
     needs_leader: bool = True
     is_partitioned: bool = False
-    needs_replicas: frozenset[str] = frozenset()
     joinable: frozenset[str] = frozenset()
     unjoinable: Mapping[str, tuple[Reason, str]] = field(default_factory=dict)
     unremovable: Mapping[str, tuple[Reason, str]] = field(default_factory=dict)
     faults: tuple[str, ...] = ()
     in_progress: str = ""
-    shards: Optional[ShardMap] = None
+    fails_over: bool = False
+    data_tolerance: Optional[int] = None
+    outage: str = ""
     cluster_id: Optional[str] = None
     established: bool = True
     note: str = ""
     details: Mapping[str, MemberDetails] = field(default_factory=dict, compare=False)
+    extra: Mapping[str, Any] = field(default_factory=dict)
+    driver_data: Any = None
 
-    def member_role(self, entry: MemberEntry) -> Role:
-        if self.shards:
-            return Role.REPLICA if self.shards.members[entry.name].primary else Role.PRIMARY
-        if not self.needs_leader:
-            return Role.MEMBER
+    def member_role(self, entry: MemberEntry) -> str:
+        if entry.role or not self.needs_leader:
+            return entry.role or Role.MEMBER.value
         if entry.name == self.leader:
-            return Role.LEADER
-        return Role.VOTER if entry.voter else Role.LEARNER
+            return Role.LEADER.value
+        return (Role.VOTER if entry.voter else Role.LEARNER if entry.awaits_vote else Role.NON_VOTER).value
 
     @cached_property
     def by_name(self) -> Mapping[str, MemberEntry]:
@@ -193,7 +191,7 @@ class MemberTable:
     def failure_tolerance(self) -> int:
         """The number of further voter failures that the cluster tolerates. Negative if the quorum is lost."""
         voters = len(self.running_voters) - self.quorum
-        return min(voters, self.shards.tolerance) if self.shards else voters
+        return voters if self.data_tolerance is None else min(voters, self.data_tolerance)
 
 
 def quorum_size(voters: int) -> int:

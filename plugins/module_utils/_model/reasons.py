@@ -106,6 +106,7 @@ class Role(_StringEnum):
     LEADER = "leader"
     VOTER = "voter"
     LEARNER = "learner"
+    NON_VOTER = "non_voter"
     MEMBER = "member"
     PRIMARY = "primary"
     REPLICA = "replica"

@@ -28,7 +28,6 @@ from .._model.plan import CONNECT
 from .._model.readiness import ServerProcess
 from .._model.reasons import Reason
 from .._model.results import ModuleResult
-from .._model.shards import describe_slots
 from .._results.events import Emit, add_timestamp, build_event
 from .._rules.base import ReasonToRefuse
 from .._rules.stopping import StopRules
@@ -453,7 +452,7 @@ class MaintenanceRun:
     def _is_replaced(name: str, poll: ClusterPoll) -> bool:
         """Return True if a node with another ID has taken the place of a member of a shard that is in maintenance."""
         table, record = poll.observation.member_table, poll.records.get(name)
-        return bool(table and table.shards and record and record.id != poll.describe_member(name).id)
+        return bool(table and table.fails_over and record and record.id != poll.describe_member(name).id)
 
     async def _return_to_service(self, name: str, poll: ClusterPoll) -> str:
         """Resume a drained member, or reconnect a node. Return why it has not recovered, or an empty string."""
@@ -461,10 +460,10 @@ class MaintenanceRun:
         if name in poll.readiness.drained:
             problem = await self._call_driver("undo_hand_over", self._driver.undo_hand_over, name)
             return "" if self._request.check_mode else f"{why}{problem and f': {problem}'}"
-        if table and table.shards and (name in table.joinable or self._is_replaced(name, poll)):
+        if table and table.fails_over and (name in table.joinable or self._is_replaced(name, poll)):
             actions = self._reconnector.plan_new_replica(name, poll.discovery, poll.observation)
-            if table.shards.uncovered:
-                why = f"no running primary serves {describe_slots(table.shards.uncovered)}"
+            if table.outage:
+                why = table.outage
             elif name in table.joinable or (actions and not why):
                 why = "the node is empty, and is not a replica yet"
         elif not self._driver.rules.keeps_table and name in poll.observation.views:

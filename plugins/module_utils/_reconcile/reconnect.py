@@ -13,7 +13,7 @@ from .._model.observation import Observation
 from .._model.outcomes import Done
 from .._model.plan import CONNECT, PRUNE, Action, Plan
 from .._model.policy import Policy
-from .._model.reasons import Operation, Reason
+from .._model.reasons import Reason
 from .._planner.gates import ChangeBlockers
 from .._planner.plan import plan
 from .._results.record import RunRecord
@@ -61,7 +61,7 @@ class Reconnector:
             lambda member: self._driver.rules.is_timed_out_change_over(member, observation)
         )
         gates = ChangeBlockers(self._state.pause.pause_message(), pending)
-        may_join = bool(table and table.shards and not table.shards.uncovered)
+        may_join = bool(table and table.fails_over and not table.outage)
         return [
             action
             for action in self._plan_without_prunes(discovery, observation, gates)
@@ -69,7 +69,7 @@ class Reconnector:
             or (
                 may_join
                 and action.node == name
-                and (action.kind != CONNECT or action.operation in (Operation.MEET, Operation.REPLICATE))
+                and (action.kind != CONNECT or action.operation in self._driver.rules.rejoin_operations)
             )
         ]
 

@@ -69,7 +69,7 @@ def _display_name(name: str, table: Optional[MemberTable]) -> str:
 def _describe_member_problems(name: str, desired: frozenset[str], observation: Observation) -> Iterator[str]:
     table = observation.member_table
     if table and name in table.by_name:
-        yield table.member_role(table.by_name[name]).value
+        yield table.member_role(table.by_name[name])
         yield STATE_WORDS[table.by_name[name].state]
     else:
         yield from ["not a member"] if table else []

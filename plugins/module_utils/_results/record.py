@@ -32,12 +32,10 @@ from .._model.results import (
     PastChange,
     PlannedAction,
     RunEvent,
-    ShardResult,
     StateSummary,
     Step,
     VerdictEvent,
 )
-from .._model.shards import ShardMap, slot_ranges
 from .._planner.verdict import find_verdicts
 from .._rules.base import Rules
 from .._rules.stopping import StopDecision
@@ -481,23 +479,9 @@ def _member_table_to_dict(table: Optional[MemberTable]) -> Optional[MemberTableR
         "leader": table.leader,
         "quorum": table.quorum,
         "tolerance": table.failure_tolerance,
-        "shards": _shards_to_dicts(table.shards) if table.shards else None,
+        "shards": table.extra.get("shards"),
         "members": [_member_to_dict(entry, table) for entry in table.entries],
     }
-
-
-def _shards_to_dicts(shards: ShardMap) -> list[ShardResult]:
-    """Return the shards that have slots, in the order of their lowest slots."""
-    found: list[ShardResult] = [
-        {
-            "primary": name,
-            "replicas": sorted(shards.replicas_of_primary(name)),
-            "synced_replicas": sorted(shards.synced_replicas_of_primary(name)),
-            "slots": [list(bounds) for bounds in slot_ranges(shards.members[name].slots)],
-        }
-        for name in shards.slot_counts_by_primary
-    ]
-    return sorted(found, key=lambda shard: shard["slots"])
 
 
 def _member_to_dict(entry: MemberEntry, table: MemberTable) -> MemberResult:
@@ -508,19 +492,19 @@ def _member_to_dict(entry: MemberEntry, table: MemberTable) -> MemberResult:
         "state": entry.state,
         "voter": entry.voter,
         "start": dict(entry.start),
-        "role": table.member_role(entry).value,
+        "role": table.member_role(entry),
         "display_name": details.display_name or entry.name,
         "endpoint": details.endpoint,
         "version": details.version,
         "lag": details.lag,
         "holds": None if details.holds is None else dict(details.holds),
-        "db_size": details.db_size,
-        "raft_term": details.raft_term,
+        "db_size": details.extra.get("db_size"),
+        "raft_term": details.extra.get("raft_term"),
         "raft_index": details.raft_index,
-        "memory_used": details.memory_used,
-        "memory_limit": details.memory_limit,
-        "link": details.link,
-        "serving": details.serving,
+        "memory_used": details.extra.get("memory_used"),
+        "memory_limit": details.extra.get("memory_limit"),
+        "link": details.extra.get("link"),
+        "serving": details.extra.get("serving"),
     }
 
 

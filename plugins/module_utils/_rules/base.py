@@ -92,6 +92,8 @@ class Rules:
 
     keeps_table: ClassVar[bool] = False
     """Whether the cluster keeps a member table, where a request that got no response may still take effect later."""
+    rejoin_operations: ClassVar[tuple[str, ...]] = ()
+    """The operations with which the end of a maintenance may bring back a member that has restarted empty."""
 
     def is_timed_out_change_over(self, called_member: str, observation: Observation) -> bool:
         """Return True if an unanswered membership change request to ``called_member`` can no longer take effect."""

@@ -19,7 +19,6 @@ from .._model.observation import Observation
 from .._model.policy import Policy
 from .._model.readiness import ReplicaGroup, ReplicationState, StopRisk
 from .._model.reasons import Reason
-from .._model.shards import ShardMap
 from .base import ReasonToRefuse
 
 _NEVER_SAFE = (
@@ -117,10 +116,10 @@ class StopRules:
             is_enough = staying >= policy.min_nodes
             return "" if is_enough else f"{staying} nodes would run, and policy.min_nodes is {policy.min_nodes}"
         voters = {entry.name for entry in table.voters}
-        if not table.shards and voters & names and len(voters - names) < table.quorum + policy.min_tolerance:
+        if not table.fails_over and voters & names and len(voters - names) < table.quorum + policy.min_tolerance:
             needed = table.quorum + policy.min_tolerance
             return f"{len(voters - names)} of {len(voters)} voters would run, and {needed} are needed"
-        tolerance = policy.min_tolerance if table.shards else 0
+        tolerance = policy.min_tolerance if table.fails_over else 0
         lost = [
             group.name
             for group in self._readiness.groups
@@ -176,14 +175,14 @@ class StopRules:
             advice = "To put that member back into service, run selfheal.cluster.maintenance for it with state: absent"
             yield ReasonToRefuse(Reason.MAINTENANCE, f"{other} is drained. {advice}")
 
-    def _shard_stop_blockers(self, names: AbstractSet[str], shards: ShardMap) -> Iterator[ReasonToRefuse]:
+    def _shard_stop_blockers(self, names: AbstractSet[str], voters: AbstractSet[str]) -> Iterator[ReasonToRefuse]:
         """Yield an obstacle if stopping the members would leave a shard fewer replicas than ``policy.min_tolerance``.
 
         The quorum of primaries needs no check, because a replica takes over before a primary stops.
         """
-        for primary in sorted({shards.members[name].primary or name for name in names if name in shards.members}):
-            spare = len({primary, *shards.synced_replicas_of_primary(primary)} - names) - 1
-            if primary in shards.slot_counts_by_primary and 0 <= spare < self._policy.min_tolerance:
+        for group in self._readiness.groups:
+            spare = len((group.current or group.replicas & voters) - names) - 1
+            if names & group.replicas and 0 <= spare < self._policy.min_tolerance:
                 yield ReasonToRefuse(
                     Reason.MIN_TOLERANCE,
                     f"without {_list(names)}, the shard would tolerate {spare} more failures, and policy.min_tolerance "
@@ -194,10 +193,10 @@ class StopRules:
         if table.blocker:
             yield ReasonToRefuse(Reason.PARTITIONED if table.is_partitioned else Reason.NO_QUORUM, table.blocker)
             return
-        if table.shards:
-            yield from self._shard_stop_blockers(names, table.shards)
-            return
         voters = {entry.name for entry in table.voters}
+        if table.fails_over:
+            yield from self._shard_stop_blockers(names, voters)
+            return
         if not names & voters:
             return
         staying = {entry.name for entry in table.running_voters} - names

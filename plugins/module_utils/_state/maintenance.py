@@ -89,7 +89,7 @@ def key_by_current_name(
     found: dict[str, MaintenanceRecord] = {}
     for record in sorted(records, key=lambda one: (names.get(one.id) not in running, one.name)):
         name = names.get(record.id, record.name)
-        if name not in listed and name not in running and (not table or table.shards):
+        if name not in listed and name not in running and (not table or table.fails_over):
             free = [node for node in nodes if node.name not in found]
             name = _find_successor(record, free, bool(table)) or name
         found[name] = record

@@ -11,7 +11,7 @@ from time import strptime
 from typing import NamedTuple
 
 from ...module_utils._model.reasons import VERDICTS
-from ...module_utils._model.shards import slot_count
+from ...module_utils._drivers.redis_cluster.shards import slot_count
 from .slot_bar import unserved_slots
 from .topology_result import ActionRow, TopologyResult, latest_results_by_name
 

@@ -9,7 +9,7 @@ its address. A match by address can prevent the removal of a member, but never c
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property, lru_cache, partial
 from typing import AbstractSet, Generic, Iterable, Mapping, NamedTuple, Optional, Sequence, TypeVar
 
@@ -27,6 +27,7 @@ class Member(NamedTuple):
     ``peers``: the URLs or ``host:port`` addresses at which it serves other members.
     ``clients``: the URLs or ``host:port`` addresses at which it serves clients.
     ``started``: whether it has ever run since it was added.
+    ``awaits_vote``: whether it is a non-voter that is to be promoted.
     """
 
     id: str
@@ -35,6 +36,7 @@ class Member(NamedTuple):
     clients: tuple[str, ...] = ()
     voter: bool = True
     started: bool = True
+    awaits_vote: bool = False
 
     @property
     def hosts(self) -> tuple[str, ...]:
@@ -75,6 +77,10 @@ class MemberReport:
         """Return True if both reports have the same cluster id or, if there are no such ids, list a common member."""
         return self.cluster == other.cluster and bool(self.cluster or self.member_ids & other.member_ids)
 
+    def is_foreign_to(self, main: MemberReport) -> bool:
+        """Return True if the node is not a member of the cluster of ``main``. Two clusters may use the same member id."""
+        return self.blank or self.cluster != main.cluster or self.id not in main.member_ids
+
 
 class PortsAndHostsForMatching(NamedTuple):
     """The ports and host names that are used to match a desired node to an entry of the member list.
@@ -112,6 +118,7 @@ class ClusterSnapshot(Generic[R]):
     ``ports``: the ports of each desired node.
     ``refusing``: the desired nodes whose host refused the connection.
     ``listed_as``: for each member id, the name that discovery gave the member in an earlier run.
+    ``endpoints``: the address and port at which each member responded, by id.
     """
 
     main: R
@@ -125,6 +132,25 @@ class ClusterSnapshot(Generic[R]):
     ports: Mapping[str, PortsAndHostsForMatching] = field(default_factory=dict)
     refusing: Mapping[str, Node] = field(default_factory=dict)
     listed_as: Mapping[str, str] = field(default_factory=dict)
+    endpoints: Mapping[str, Node] = field(default_factory=dict)
+
+    def with_reports(self, changed: Mapping[str, R]) -> ClusterSnapshot[R]:
+        """Return a copy in which these reports, given by member id, replace the earlier reports."""
+        reports = {name: changed.get(one.id, one) for name, one in self.reports.items()}
+        return replace(self, reports=reports, others={key: changed.get(key, one) for key, one in self.others.items()})
+
+    @property
+    def responding(self) -> Mapping[str, tuple[Node, R]]:
+        """The endpoint and the report of each member that responded, by id."""
+        return {key: (self.endpoints[key], report) for key, report in self.responding_reports.items()}
+
+    @property
+    def is_fully_connected(self) -> bool:
+        """Whether every member responded, and no member reports another as disconnected."""
+        return self.responding_reports.keys() >= self.main.member_ids and all(
+            one.connected is None or self.main.member_ids <= {one.id, *one.connected}
+            for one in self.responding_reports.values()
+        )
 
     @cached_property
     def responding_reports(self) -> Mapping[str, R]:
@@ -220,7 +246,7 @@ class ClusterSnapshot(Generic[R]):
 
     def peer_lists_from_member_table(self, table: MemberTable) -> dict[str, View]:
         """Return the peer list of each responding member, as shown in the module's result. Learners count as down."""
-        learners = {entry.name for entry in table.entries if not entry.voter and not table.shards}
+        learners = {entry.name for entry in table.entries if entry.awaits_vote}
         down = frozenset(entry.name for entry in table.entries if entry.state in (DEAD, UNSTARTED)) | learners
         views = {}
         for report in self.responding_reports.values():
@@ -242,6 +268,7 @@ class ClusterSnapshot(Generic[R]):
             member.voter,
             self._find_possible_desired_alias(member, desired),
             lost=member.id in self.lost,
+            awaits_vote=member.awaits_vote,
             peer_problem="the other members cannot reach it" if member.id in self.isolated_member_ids else "",
         )
 
@@ -365,14 +392,6 @@ def choose_trusted_report(reports: Iterable[R]) -> Optional[R]:
         return None
     inside = (one for _size, one in sizes if one.is_from_same_cluster(largest[0]))
     return max(inside, key=lambda one: (one.proven, one.leader == one.id, len(one.id), one.id))
-
-
-def is_foreign_node(report: MemberReport, main: MemberReport) -> bool:
-    """Return True if the reporting node is not a member of the managed cluster.
-
-    The cluster ids are compared too, because members of two clusters can have the same member id.
-    """
-    return report.blank or report.cluster != main.cluster or report.id not in main.member_ids
 
 
 def describe_responding_voters(entries: Sequence[MemberEntry]) -> str:

@@ -19,7 +19,6 @@ from ..._model.outcomes import Failed, Outcome, Pending, Unknown
 from ..._model.plan import Stage
 from ..._model.readiness import ReplicationState, ServerProcess, StopRisk
 from ..._model.reasons import Operation
-from ..._rules.tables.voting import VotingRules
 from ..base import ConnectionPhase, OutcomeCallback
 from ..common.member_lists import Member, PortsAndHostsForMatching
 from ..common.tls_config import TLS
@@ -35,6 +34,7 @@ from .members import EtcdMembers, MemberEndpoint
 from .ports import check_nodes, check_peer_addresses
 from .replies import MemberStatus, Snapshot
 from .risks import SettingsRisks
+from .rules import EtcdRules, new_peer_urls
 from .settings import choose_inherited_variables
 from .table_builder import annotate_table
 
@@ -87,12 +87,11 @@ class EtcdDriver(TableDriver[MemberStatus]):
 
     def __init__(self, topology: Topology) -> None:
         policy, config = topology.policy, topology.driver_config
-        rules = VotingRules(reversible=False, min_tolerance=policy.min_tolerance, drain=policy.drain)
+        rules = EtcdRules(reversible=False, min_tolerance=policy.min_tolerance, drain=policy.drain)
         super().__init__(rules, config["timeout"], {f"{int(member_id, 16):x}" for member_id in config["lost"] or ()})
         self._etcd = EtcdMembers(topology)
         self._topology = topology.name
         self._layout = MemberUrlGuesser(config)
-        self._nodes: Mapping[str, Node] = {}
         self._http_ports: dict[Member, Optional[GrpcAndHttpPorts]] = {}
         self._awaited_learners: set[str] = set()
         self._stop_risks: tuple[StopRisk, ...] = ()
@@ -106,11 +105,8 @@ class EtcdDriver(TableDriver[MemberStatus]):
         self._http_ports.clear()
         self._awaited_learners.clear()
 
-    async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
-        self._etcd.desired_count, self._stop_risks = len(desired), ()
-        return await super().read_cluster(desired, in_scope)
-
     async def read_member(self, node: Node) -> MemberStatus:
+        self._etcd.desired_count = len(self.desired)
         return await self._etcd.read_member_status(node)
 
     async def apply_change(self, step: MembershipChange) -> Outcome:
@@ -121,7 +117,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
             self._awaited_learners.add(step.member.id)
             return await promote_learner(self._etcd, step, step.member, wait)
         if step.action.operation == Operation.UPDATE_PEER_URL:
-            urls = self.table.by_name[step.action.node].new_peers if self.table else ()
+            urls = new_peer_urls(self.table, step.action.node)
             if not urls:
                 return Pending("the member's peer URLs or state have changed since the update was planned")
             return await update_peer_urls(self._etcd, step, step.member, urls)
@@ -138,18 +134,23 @@ class EtcdDriver(TableDriver[MemberStatus]):
     def node_connection_id(self, node: Node) -> MemberEndpoint:
         return self._etcd.node_connection_id(node)
 
-    async def desired_ports_and_hosts(
-        self, desired: Sequence[Node], snapshot: Snapshot
-    ) -> Mapping[str, PortsAndHostsForMatching]:
+    async def complete_snapshot(self, snapshot: Snapshot) -> Snapshot:
+        snapshot = snapshot.with_reports(await mark_diverged_members(self._etcd, snapshot.responding))
+        if not snapshot.is_fully_connected:
+            gateways = [self._etcd.gateway_for_node(node) for node, _report in snapshot.responding.values()]
+            found = zip(snapshot.responding, await asyncio.gather(*map(self._etcd.read_connected_peer_ids, gateways)))
+            snapshot = replace(snapshot, connected={one: peers for one, peers in found if peers is not None})
+        return replace(snapshot, ports=await self._expected_ports_and_hosts(snapshot))
+
+    async def _expected_ports_and_hosts(self, snapshot: Snapshot) -> Mapping[str, PortsAndHostsForMatching]:
         """Return the ports and hosts expected in each desired node's URLs, which are used to match it to a member.
 
         The values follow the pattern of the existing members' URLs. That pattern is also stored, for later use in
         advice and in adding members.
         """
-        self._nodes = {node.name: node for node in desired}
         members = {member.id: member for member in snapshot.main.members}
         examples = [
-            (self._nodes[name], members[report.id])
+            (self.desired[name], members[report.id])
             for name, report in sorted(snapshot.reports.items())
             if report.id not in snapshot.isolated_member_ids
         ]
@@ -161,7 +162,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
         )
         self._layout = MemberUrlGuesser(self._layout.config, staying, examples, snapshot.addresses, inherited=inherited)
         if examples and not (
-            self._nodes.keys() == snapshot.reports.keys() and members.keys() == snapshot.responding_reports.keys()
+            self.desired.keys() == snapshot.reports.keys() and members.keys() == snapshot.responding_reports.keys()
         ):
             node, member = examples[0]
             if member not in self._http_ports:
@@ -169,23 +170,15 @@ class EtcdDriver(TableDriver[MemberStatus]):
             self._layout = replace(self._layout, http_port=self._http_ports[member])
         return {
             node.name: self._layout.expected_ports_and_hosts(node, self._etcd.gateway_for_node(node).port)
-            for node in desired
+            for node in self.desired.values()
         }
 
     def endpoints_from_member_list(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
         return self._etcd.endpoints_from_member_list(member, desired)
 
-    async def read_connected_member_ids(self, node: Node, report: MemberStatus) -> Optional[frozenset[str]]:
-        return await self._etcd.read_connected_peer_ids(self._etcd.gateway_for_node(node))
-
-    async def complete_reports(
-        self, responding: Mapping[str, tuple[Node, MemberStatus]], foreign: Iterable[MemberStatus]
-    ) -> Mapping[str, MemberStatus]:
-        return await mark_diverged_members(self._etcd, responding)
-
     def annotate_member_table(self, table: MemberTable, snapshot: Snapshot) -> MemberTable:
         self._stop_risks = tuple(SettingsRisks(table, snapshot).stop_risks())
-        return annotate_table(table, snapshot, self._layout, self._nodes)
+        return annotate_table(table, snapshot, self._layout, self.desired)
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         via = self.last_responding_endpoint(str(stage[0].observer))
@@ -197,7 +190,8 @@ class EtcdDriver(TableDriver[MemberStatus]):
             await super().perform(stage, desired, report)
 
     async def read_readiness(self, observation: Observation) -> ReplicationState:
-        return replace(build_maintenance_readiness(observation.member_table), risks=self._stop_risks)
+        table = observation.member_table
+        return replace(build_maintenance_readiness(table), risks=self._stop_risks if table else ())
 
     async def read_process(self, member: str) -> ServerProcess:
         if member not in self._responding:

@@ -79,9 +79,8 @@ def parse_status(reply: Mapping[str, Any]) -> Status:
     figures = {key: _parse_number(reply[key]) for key in ("dbSize", "raftTerm", "raftIndex") if key in reply}
     details = MemberDetails(
         version=str(reply.get("version", "")) or None,
-        db_size=figures.get("dbSize"),
-        raft_term=figures.get("raftTerm"),
         raft_index=figures.get("raftIndex"),
+        extra={"db_size": figures.get("dbSize"), "raft_term": figures.get("raftTerm")},
     )
     member, cluster = _parse_id(header["member_id"]), _parse_id(header["cluster_id"])
     applied = _parse_number(reply.get("raftAppliedIndex", 0))
@@ -134,6 +133,7 @@ def _parse_member(member: Any) -> Member:
         _parse_urls(member.get("clientURLs", [])),
         voter=not member.get("isLearner"),
         started=bool(member.get("name")),
+        awaits_vote=bool(member.get("isLearner")),
     )
 
 

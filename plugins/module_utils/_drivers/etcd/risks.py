@@ -86,7 +86,7 @@ class SettingsRisks:
         if name in self._members_with_flag(FORCE_NEW_CLUSTER):
             return Reason.DATA, _describe_forced_cluster(name)
         quota, needed = self._quotas.get(name), min(filter(None, map(self._quotas.get, self._voters)), default=0)
-        size = max(report.details.db_size or 0 for report in self._reports.values())
+        size = max(report.details.extra.get("db_size") or 0 for report in self._reports.values())
         if quota and quota < needed and size >= _NEARLY_FULL * quota:
             return Reason.DATA, (
                 f"the learner's quota of {quota} bytes is too small for the database, and one full member makes etcd "
@@ -102,7 +102,7 @@ class SettingsRisks:
         return None
 
     def _quota_warnings(self) -> Iterator[str]:
-        sizes = {name: self._reports[name].details.db_size or 0 for name in self._quotas}
+        sizes = {name: self._reports[name].details.extra.get("db_size") or 0 for name in self._quotas}
         full = [name for name, quota in self._quotas.items() if sizes[name] >= _NEARLY_FULL * quota]
         if full:
             yield (

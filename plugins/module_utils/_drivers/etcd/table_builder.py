@@ -31,6 +31,11 @@ def annotate_table(
     members = snapshot.main.members
     risks = SettingsRisks(table, snapshot)
     split = _describe_split_brain(snapshot)
+    moves = {
+        entry.name: layout.guess_new_peer_urls(nodes[entry.name], member)
+        for entry, member in zip(table.entries, members)
+        if entry.peer_problem and entry.name in nodes and snapshot.responding_reports[member.id].proven
+    }
     notes = [
         _unsupported_version_message(snapshot),
         *_warn_about_stale_options(snapshot, layout, nodes),
@@ -54,6 +59,7 @@ def annotate_table(
         },
         faults=(*filter(None, [_describe_full_database(snapshot)]), *risks.faults()),
         note="; ".join(filter(None, notes)),
+        driver_data={name: one.urls for name, one in moves.items() if one.is_certain and layout.config["update_peer_urls"]},
     )
 
 
@@ -81,12 +87,7 @@ def _add_member_advice(
         return entry._replace(start_instructions=todo, start=tuple(options.items()))
     if entry.peer_problem:
         move = layout.guess_new_peer_urls(node, member) if node else GuessedPeerUrls()
-        is_updated = (
-            move.is_certain and snapshot.responding_reports[member.id].proven and layout.config["update_peer_urls"]
-        )
-        return entry._replace(
-            peer_problem=_describe_peer_problem(member, move), new_peers=move.urls if is_updated else ()
-        )
+        return entry._replace(peer_problem=_describe_peer_problem(member, move))
     return entry
 
 

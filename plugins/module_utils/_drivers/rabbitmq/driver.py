@@ -11,7 +11,7 @@ from __future__ import annotations
 import asyncio
 from dataclasses import dataclass
 from functools import partial
-from typing import AbstractSet, Callable, Sequence, Union, cast
+from typing import AbstractSet, Callable, Mapping, Sequence, Union, cast
 
 from ..._erldist.errors import BadRpc
 from ..._model.nodes import Node
@@ -19,14 +19,14 @@ from ..._model.observation import Observation, Unreachable
 from ..._model.options import DriverOptions, Option, Topology
 from ..._model.outcomes import Failed, Outcome, Unknown
 from ..._model.readiness import ReplicationState, ServerProcess
-from ..._rules.tables.holds_data import VotingWithReplicatedDataRules
+from .rules import RabbitRules
 from ..base import NOT_QUERIED, max_undesired_members_to_query
 from ..common.beam.driver import BEAM_OPTIONS, check_transport_fits_strategy, warn_of_overridden_ports
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
 from ..common.beam.table_systems import RABBITMQ
 from ..common.member_lists import Member, MemberReport
-from ..table_driver import MembershipChange, TableDriver
+from ..table_driver import MembershipChange, BaseTableDriver
 from .changes import MembershipChanger
 from .cluster_queries import ClusterQueries
 from .maintenance import drain_node, read_readiness, read_run_id, revive_node
@@ -52,18 +52,14 @@ class RabbitReport(MemberReport):
     view: RabbitNodeStatus = RabbitNodeStatus("", frozenset())  # noqa: RUF009 - it is immutable
 
 
-class RabbitDriver(TableDriver[RabbitReport]):
-    system = RABBITMQ.name
-    needs_leader = False
-
+class RabbitDriver(BaseTableDriver[RabbitReport]):
     def __init__(self, topology: Topology) -> None:
         policy, config = topology.policy, topology.driver_config
-        rules = VotingWithReplicatedDataRules(
+        rules = RabbitRules(
             reversible=False,
             min_tolerance=policy.min_tolerance,
             drain=policy.drain,
-            accept_loss=policy.accept_loss,
-            replicated="queues",
+            accept_loss=policy.accept_loss
         )
         super().__init__(rules, config["timeout"])
         self._beam = BeamMembers(config, ConnectionOpener(topology), partial(RabbitStatusQuery, config["timeout"]))
@@ -88,21 +84,24 @@ class RabbitDriver(TableDriver[RabbitReport]):
         return node.name
 
     async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
-        """Read the members and build the member table, with RabbitMQ's own way of identifying members and dead nodes.
+        """Read the desired nodes and the in-scope members that they list, and build the member table."""
+        names, limit = self._beam.set_desired_nodes(desired), max_undesired_members_to_query(len(desired))
 
-        A member's id is its node name. A member counts as dead only if a probe of its host shows that it is not
-        running.
-        """
-        reports, failures = await self._read_desired_nodes_and_their_peers(desired, in_scope)
+        def find_undesired(reports: Mapping[str, RabbitReport]) -> list[tuple[str, Node]]:
+            listed = frozenset().union(*(report.member_ids for report in reports.values()))
+            return [(name, Node(name)) for name in sorted(listed - names) if in_scope(name)]
+
+        await self._beam.prepare_peer_list_queries([node for node in desired if not self.has_timed_out(node)], names)
+        reports, failures, others = await self.read_nodes(desired, lambda found: find_undesired(found)[:limit])
+        failures.update((name, NOT_QUERIED) for name, _node in find_undesired(reports)[limit:])
+        failures.update((name, one) for name, _node, one in others if isinstance(one, Unreachable))
+        reports.update((name, one) for name, _node, one in others if not isinstance(one, Unreachable))
         self._beam.close_connections_except(reports.keys())
         views = {name: report.view for name, report in reports.items()}
-        observation = await self._observer.add_member_table(views, failures, frozenset(node.name for node in desired))
-        nodes = {node.name: node for node in desired}
+        observation = await self._observer.add_member_table(views, failures, names)
         entries = observation.member_table.entries if observation.member_table else ()
-        self.store_member_list_and_reports(
-            [Member(entry.id, entry.name) for entry in entries],
-            {name: (nodes.get(name, Node(name)), reports[name]) for name in observation.views},
-        )
+        self._members = [Member(entry.id, entry.name) for entry in entries]
+        self._responding = {name: (self.desired.get(name, Node(name)), reports[name]) for name in observation.views}
         return observation
 
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
@@ -124,34 +123,3 @@ class RabbitDriver(TableDriver[RabbitReport]):
 
     async def close(self) -> None:
         await self._beam.close()
-
-    async def _read_desired_nodes_and_their_peers(
-        self, desired: Sequence[Node], in_scope: Callable[[str], bool]
-    ) -> tuple[dict[str, RabbitReport], dict[str, Unreachable]]:
-        """Read the desired nodes and the in-scope members that they list.
-
-        Each member is queried as soon as any node lists it, so that the timeouts of unresponsive nodes overlap.
-        """
-        names = self._beam.set_desired_nodes(desired)
-        reports: dict[str, RabbitReport] = {}
-        failures: dict[str, Unreachable] = {}
-        undesired: list[str] = []
-
-        async def read_nodes(nodes: Sequence[Node]) -> None:
-            await self._beam.prepare_peer_list_queries([node for node in nodes if not self.has_timed_out(node)], names)
-            await asyncio.gather(*map(read_node_and_peers, nodes))
-
-        async def read_node_and_peers(node: Node) -> None:
-            report, failure = await self.read_nodes_concurrently([node])
-            reports.update(report)
-            failures.update(failure)
-            listed = report[node.name].member_ids if report and node.name in names else frozenset()
-            new = [name for name in sorted(listed.difference(names, undesired)) if in_scope(name)]
-            room = max(0, max_undesired_members_to_query(len(desired)) - len(undesired))
-            undesired.extend(new)
-            failures.update(dict.fromkeys(new[room:], NOT_QUERIED))
-            if new[:room]:
-                await read_nodes([Node(name) for name in new[:room]])
-
-        await read_nodes(desired)
-        return reports, failures

@@ -18,6 +18,7 @@ from ..common.beam.table_systems import RABBITMQ
 from . import messages, settings
 from .layout import NodesGroupedByCluster, has_quorum, is_cut_off_from_majority, may_hold_queue_data
 from .replies import MNESIA, RabbitNodeStatus, ReplicaStatus
+from .rules import QueueFacts
 
 _IF_SLOW = "If the query keeps timing out, raise driver_config.timeout"
 
@@ -78,12 +79,15 @@ def build_member_table(
     )
     return MemberTable(
         RABBITMQ.name,
-        tuple(_build_table_entry(name, layout, departing.get(name), replicas) for name in sorted(main.members)),
+        tuple(_build_table_entry(name, layout, departing.get(name)) for name in sorted(main.members)),
         blocker=blocker.text,
         missing=desired - main.members,
         needs_leader=False,
         is_partitioned=blocker.is_partition,
-        needs_replicas=replicas.lacking & layout.running_member_names,  # a node that rejoins gets its replicas then
+        driver_data=QueueFacts(
+            replicas.lacking & layout.running_member_names,  # a node that rejoins gets its replicas then
+            {name: _advise_on_copying(one.sole_replicas or (), replicas) for name, one in departing.items()},
+        ),
         joinable=joinable,
         unjoinable=unjoinable,
         unremovable={name: refusal for name, refusal in must_stay.items() if refusal},
@@ -208,20 +212,18 @@ def _why_node_cannot_join(
     return None
 
 
-def _build_table_entry(
-    name: str, layout: NodesGroupedByCluster, departing: Optional[DepartingMember], replicas: ReplicaStatus
-) -> MemberEntry:
+def _advise_on_copying(queues: Collection[str], replicas: ReplicaStatus) -> str:
+    behind = [one for one in replicas.problems if one.problem == "unsynchronised" and one.queue in queues]
+    return messages.sync_advice(behind) if behind and {one.queue for one in behind} >= set(queues) else ""
+
+
+def _build_table_entry(name: str, layout: NodesGroupedByCluster, departing: Optional[DepartingMember]) -> MemberEntry:
     entry = MemberEntry(
         name, name, SILENT, (name, name.partition("@")[2]), sole_replicas=(departing and departing.sole_replicas) or ()
     )
     command = f"rabbitmqctl forget_cluster_node {name}"
-    unsynchronised = [
-        one for one in replicas.problems if one.problem == "unsynchronised" and one.queue in entry.sole_replicas
-    ]
-    is_enough = bool(unsynchronised) and {one.queue for one in unsynchronised} >= set(entry.sole_replicas)
     entry = entry._replace(
-        to_remove=f"To remove the node by hand, move its queues, stop it, and run on a member: {command}",
-        to_copy=messages.sync_advice(unsynchronised) if is_enough else "",
+        to_remove=f"To remove the node by hand, move its queues, stop it, and run on a member: {command}"
     )
     if name in layout.statuses_of_confirmed_members:
         if is_cut_off_from_majority(layout.statuses_of_confirmed_members[name]):

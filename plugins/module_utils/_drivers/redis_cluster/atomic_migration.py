@@ -10,7 +10,7 @@ from contextlib import suppress
 from typing import Optional
 
 from ..._model.errors import ClusterError
-from ..._model.shards import describe_slots, slot_count, slot_ranges
+from .shards import describe_slots, slot_count, slot_ranges
 from .connection import CommandRefusedError, NoReplyError
 from .key_transfer import MigrationEndpoint
 from .migration import check_that_nothing_was_evicted

@@ -19,7 +19,7 @@ from ..._model.errors import UnreachableError
 from ..._model.member_table import MemberTable
 from ..._model.nodes import Node
 from ..._model.outcomes import Done, Failed, Outcome, Unknown
-from ..._model.shards import Migration, describe_slots, format_slot_ranges, slot_count, slot_list, slot_ranges
+from .shards import Migration, describe_slots, format_slot_ranges, slot_count, slot_list, slot_ranges
 from ..._rules.base import is_data_loss_accepted
 from ..common.polling import poll_until
 from .connection import BUS_OFFSET, Command, CommandRefusedError, NodeConnection

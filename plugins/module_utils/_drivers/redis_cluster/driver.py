@@ -34,7 +34,7 @@ from .replication import LinkReader
 from .replies import NodeReport
 from .rules import FEWEST_PRIMARIES, ShardedRules
 from .slot_mover import SlotMover
-from .table_builder import TableBuilder, is_outside_managed_cluster, merge_member_lists
+from .table_builder import TableBuilder, merge_member_lists
 
 _MOST_REPLICAS = 100
 _POLL = 0.1
@@ -102,10 +102,9 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             accept_eviction=config["accept_eviction"],
             min_primaries=config["min_primaries"],
         )
-        super().__init__(rules, config["timeout"])
+        super().__init__(rules, config["timeout"], choose_report=merge_member_lists)
         self._config = config
         self._nodes = RedisNodes(config)
-        self._desired: Sequence[Node] = ()
         self._next_failover: dict[str, float] = {}
         self._mover = SlotMover(self._nodes.access)
         self._has_changed = False
@@ -145,17 +144,6 @@ class RedisClusterDriver(TableDriver[NodeReport]):
     def node_connection_id(self, node: Node) -> NodeEndpoint:
         return self._nodes.node_connection_id(node)
 
-    def choose_authoritative_report(self, reports: Iterable[NodeReport]) -> Optional[NodeReport]:
-        return merge_member_lists(reports)
-
-    def is_from_other_cluster(self, report: NodeReport, main: NodeReport) -> bool:
-        return is_outside_managed_cluster(report, main)
-
-    async def desired_ports_and_hosts(
-        self, desired: Sequence[Node], snapshot: ClusterSnapshot[NodeReport]
-    ) -> Mapping[str, PortsAndHostsForMatching]:
-        return {node.name: PortsAndHostsForMatching(node_client_port(node, self._config), None) for node in desired}
-
     def endpoints_from_member_list(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
         """Also try the listed nodes' TLS port, because Redis 7.0 with tls-cluster no announces only its plain port."""
         announced = super().endpoints_from_member_list(member, desired)
@@ -164,20 +152,17 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             return announced
         return [*announced, *(node._replace(port=min(ports)) for node in announced if node.port not in ports)]
 
-    async def complete_reports(
-        self, responding: Mapping[str, tuple[Node, NodeReport]], foreign: Iterable[NodeReport]
-    ) -> Mapping[str, NodeReport]:
-        everyone = [*(report for _node, report in responding.values()), *foreign]
-        return await LinkReader(
-            responding, everyone, self.read_member, self._nodes.connection_to_node
-        ).complete_reports()
+    async def complete_snapshot(self, snapshot: ClusterSnapshot[NodeReport]) -> ClusterSnapshot[NodeReport]:
+        everyone = [*snapshot.responding_reports.values(), *snapshot.foreign_nodes.values()]
+        links = LinkReader(snapshot.responding, everyone, self.read_member, self._nodes.connection_to_node)
+        ports = {name: PortsAndHostsForMatching(node_client_port(node, self._config), None) for name, node in self.desired.items()}
+        return replace(snapshot.with_reports(await links.complete_reports()), ports=ports)
 
     def annotate_member_table(self, table: MemberTable, snapshot: ClusterSnapshot[NodeReport]) -> MemberTable:
-        table = TableBuilder(snapshot, self._desired, self._rules).build_table(table)
+        table = TableBuilder(snapshot, self.desired, self._rules).build_table(table)
         return replace(table, note="; ".join(filter(None, (table.note, *self._mover.warnings))))
 
     async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
-        self._desired = desired
         observation = await super().read_cluster(desired, in_scope)
         self._nodes.close_connections_except(node for node, _report in self._responding.values())
         return observation
@@ -262,7 +247,8 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         now = asyncio.get_running_loop().time
         deadline = now() + GOSSIP
         while True:
-            obstacle = self._rules.why_step_is_unsafe(action, await self.observe(self._desired, lambda _name: True))
+            observation = await self.observe(list(self.desired.values()), lambda _name: True)
+            obstacle = self._rules.why_step_is_unsafe(action, observation)
             if action.kind == PRUNE and _member_id_and_is_dead(self.table, action.node) != _member_id_and_is_dead(
                 self._planned_on, action.node
             ):

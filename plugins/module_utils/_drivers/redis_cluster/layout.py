@@ -6,25 +6,72 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import AbstractSet, Mapping, Optional
 
 from ..._model.member_table import MemberTable
-from ..._model.shards import ShardMap
+from ..._model.results import ShardResult
+from .shards import Migration, ShardMember, slot_count, slot_ranges
 from .server import MemoryLimit, Server, shard_memory_limit, why_replica_cannot_take_over
 
 
 @dataclass(frozen=True)
-class Layout(ShardMap):
-    """A shard map with the facts that only this driver uses.
+class Layout:
+    """The shards of one cluster.
 
+    ``desired``: the nodes that the source lists, in any state.
+    ``newcomers``: the empty nodes that may join.
+    ``uncovered``: the slots that no running primary claims.
+    ``unassigned``: the slots that have no owner at all.
+    ``cut_off``: the running members that another running member cannot reach, and that may need to be introduced again.
+    ``resharding``: a description of a slot migration that another tool is performing.
+    ``unsettled``: a description of any disagreement between members that gossip has not resolved yet.
     ``servers``: the responding members and empty nodes. They change with every write, so comparisons ignore them.
     ``accept_eviction``: the user's option of the same name.
     ``older_copies``: for a primary that is down and has no heir, a replica that has an older copy of the shard.
     """
 
+    members: Mapping[str, ShardMember]
+    desired: frozenset[str] = frozenset()
+    newcomers: Mapping[str, ShardMember] = field(default_factory=dict)
+    uncovered: int = 0
+    unassigned: int = 0
+    cut_off: tuple[str, ...] = ()
+    interrupted: Optional[Migration] = None
+    resharding: str = ""
+    unsettled: str = ""
     servers: Mapping[str, Server] = field(default_factory=dict, compare=False)
     accept_eviction: bool = False
     older_copies: Mapping[str, str] = field(default_factory=dict)
+
+    @cached_property
+    def slot_counts_by_primary(self) -> Mapping[str, int]:
+        """The number of slots that each primary owns. Primaries without slots are omitted."""
+        return {name: slot_count(member.slots) for name, member in self.members.items() if member.slots}
+
+    @property
+    def is_cluster_being_created(self) -> bool:
+        """Whether the cluster is still being created: it has slots without an owner, and no keys."""
+        return bool(self.unassigned) and not any(member.has_keys for member in self.members.values())
+
+    def replicas_of_primary(self, primary: str) -> list[str]:
+        return [name for name, member in self.members.items() if member.primary == primary]
+
+    def synced_replicas_of_primary(self, primary: str) -> list[str]:
+        return [name for name in self.replicas_of_primary(primary) if self.members[name].is_synced]
+
+    def as_result(self) -> list[ShardResult]:
+        """Return the shards that have slots, in the order of their lowest slots."""
+        found: list[ShardResult] = [
+            {
+                "primary": name,
+                "replicas": sorted(self.replicas_of_primary(name)),
+                "synced_replicas": sorted(self.synced_replicas_of_primary(name)),
+                "slots": [list(bounds) for bounds in slot_ranges(self.members[name].slots)],
+            }
+            for name in self.slot_counts_by_primary
+        ]
+        return sorted(found, key=lambda shard: shard["slots"])
 
     def listed_replicas(self, primary: str) -> list[str]:
         return [name for name in self.replicas_of_primary(primary) if name in self.desired]
@@ -49,7 +96,7 @@ class Layout(ShardMap):
 
 
 def get_layout(table: MemberTable) -> Layout:
-    return table.shards if isinstance(table.shards, Layout) else Layout({})
+    return table.driver_data if isinstance(table.driver_data, Layout) else Layout({})
 
 
 def eligible_slot_receivers(table: MemberTable) -> frozenset[str]:

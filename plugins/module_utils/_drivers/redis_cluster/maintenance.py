@@ -11,7 +11,7 @@ from typing import AbstractSet, Iterator
 from ..._model.member_table import MemberTable
 from ..._model.readiness import ReplicaGroup, ReplicationState, StopRisk
 from ..._model.reasons import Reason
-from ..._model.shards import describe_slots
+from .shards import describe_slots
 from .health import describe_link_fault, describe_open_slots
 from .layout import Layout, get_layout
 from .replies import BEHIND

@@ -13,7 +13,7 @@ import asyncio
 from typing import Callable, Mapping, NoReturn, Optional, Sequence
 
 from ..._model.errors import ClusterError
-from ..._model.shards import describe_slots, slot_count, slot_list, slot_set, take_highest_numbered_slots
+from .shards import describe_slots, slot_count, slot_list, slot_set, take_highest_numbered_slots
 from ..common.polling import poll_until
 from .connection import Command, CommandRefusedError, ConnectionSettings, NoReplyError, raise_first_refusal
 from .key_transfer import BYTES_PER_CALL, Key, KeyTransfer, MigrationEndpoint

@@ -9,7 +9,7 @@ from collections import Counter
 from typing import Optional, Sequence
 
 from ..._model.reasons import Reason
-from ..._model.shards import slot_count
+from .shards import slot_count
 from ..._rules.base import ReasonToRefuse
 from .layout import Layout
 from .placement import SlotMove

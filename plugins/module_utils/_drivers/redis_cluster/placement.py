@@ -9,7 +9,8 @@ from collections import Counter
 from dataclasses import replace
 from typing import AbstractSet, Callable, Iterable, Mapping, NamedTuple, Optional, Sequence
 
-from ..._model.shards import SLOT_COUNT, ShardMap, ShardMember, slot_count, take_highest_numbered_slots
+from .layout import Layout
+from .shards import SLOT_COUNT, ShardMember, slot_count, take_highest_numbered_slots
 
 _IMBALANCE = 0.02
 """The fraction of its share that a primary may lack before it is given slots."""
@@ -82,7 +83,7 @@ def has_too_few_slots(count: int, primaries: int) -> bool:
     return count < int(SLOT_COUNT // primaries * (1 - _IMBALANCE))
 
 
-def next_rebalancing_move(shards: ShardMap, target: str, receivers: Iterable[str]) -> Optional[SlotMove]:
+def next_rebalancing_move(shards: Layout, target: str, receivers: Iterable[str]) -> Optional[SlotMove]:
     """Return the next slot migration to the primary ``target``, or None if it already has its share of the slots.
 
     :param receivers: all primaries that are to own slots, including those that have none yet.
@@ -98,7 +99,7 @@ def next_rebalancing_move(shards: ShardMap, target: str, receivers: Iterable[str
     )
 
 
-def next_draining_move(shards: ShardMap, source: str, targets: AbstractSet[str]) -> SlotMove:
+def next_draining_move(shards: Layout, source: str, targets: AbstractSet[str]) -> SlotMove:
     """Return the next slot migration away from the primary ``source``, keeping the other primaries balanced."""
     counts = sorted((shards.slot_counts_by_primary[name], name) for name in targets)
     left = shards.slot_counts_by_primary[source]
@@ -107,17 +108,17 @@ def next_draining_move(shards: ShardMap, source: str, targets: AbstractSet[str])
     return SlotMove(source, target, take_highest_numbered_slots(shards.members[source].slots, level - count))
 
 
-def all_draining_moves(shards: ShardMap, source: str, targets: AbstractSet[str]) -> list[SlotMove]:
+def all_draining_moves(shards: Layout, source: str, targets: AbstractSet[str]) -> list[SlotMove]:
     return _predict_moves(
         shards, lambda now: next_draining_move(now, source, targets) if now.members[source].slots else None
     )
 
 
-def all_rebalancing_moves(shards: ShardMap, target: str, receivers: Sequence[str]) -> list[SlotMove]:
+def all_rebalancing_moves(shards: Layout, target: str, receivers: Sequence[str]) -> list[SlotMove]:
     return _predict_moves(shards, lambda now: next_rebalancing_move(now, target, receivers))
 
 
-def _predict_moves(shards: ShardMap, next_move: Callable[[ShardMap], Optional[SlotMove]]) -> list[SlotMove]:
+def _predict_moves(shards: Layout, next_move: Callable[[Layout], Optional[SlotMove]]) -> list[SlotMove]:
     moves: list[SlotMove] = []
     while True:
         move = next_move(shards)
@@ -133,7 +134,7 @@ def _predict_moves(shards: ShardMap, next_move: Callable[[ShardMap], Optional[Sl
 
 
 def plan_successions(
-    shards: ShardMap, leaving: Iterable[str], spares: Sequence[str], replicas: int, min_primaries: int
+    shards: Layout, leaving: Iterable[str], spares: Sequence[str], replicas: int, min_primaries: int
 ) -> dict[str, list[str]]:
     """Choose the leaving primaries whose shard stays, because listed nodes can take it over. The others are drained.
 

@@ -10,7 +10,7 @@ from typing import Optional, Sequence
 from ..._model.member_table import RUNS, SILENT, MemberEntry, MemberTable
 from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Operation, Reason
-from ..._model.shards import describe_slots
+from .shards import describe_slots
 from ..._rules.base import ReasonToRefuse
 from .layout import get_layout
 

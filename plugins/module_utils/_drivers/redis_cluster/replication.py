@@ -13,7 +13,7 @@ from typing import Awaitable, Callable, Iterable, Mapping, Optional
 
 from ..._model.errors import ClusterError, UnreachableError
 from ..._model.nodes import Node
-from ..._model.shards import slot_list
+from .shards import slot_list
 from ..common.polling import poll_until
 from .connection import NodeConnection
 from .replies import BEHIND, COPYING, DOWN, UP, WRONG_PRIMARY, NodeReport, count_keys_by_database, info_number

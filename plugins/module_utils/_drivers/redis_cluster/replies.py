@@ -13,7 +13,7 @@ from typing import Any, Mapping, NamedTuple, Optional
 from ..._io.text import make_printable
 from ..._model.endpoints import Endpoint
 from ..._model.member_table import MemberDetails
-from ..._model.shards import SLOT_COUNT, slot_count, slot_set
+from .shards import SLOT_COUNT, slot_count, slot_set
 from ..common.member_lists import Member, MemberReport
 
 _LINE = re.compile(
@@ -125,6 +125,11 @@ class NodeReport(MemberReport):
     @cached_property
     def member_ids(self) -> frozenset[str]:
         return frozenset(self.lines)
+
+    def is_foreign_to(self, main: MemberReport) -> bool:
+        """Also count a node that the cluster still lists, but that was reset and has joined another cluster."""
+        shares_too_few = len(self.member_ids & main.member_ids) < min(2, len(main.member_ids))
+        return self.id not in main.member_ids or (shares_too_few and not self.blank)
 
     @property
     def own_cluster_nodes_line(self) -> ClusterNodesLine:
@@ -263,9 +268,11 @@ def build_node_report(info: Mapping[str, str], nodes: Any, cluster_info: Any, jo
         details=MemberDetails(
             version=version,
             holds={"slots": slot_count(own.slots), "keys": keys},
-            memory_used=counted_memory(info) if "used_memory" in info else None,
-            memory_limit=info_number(info, "maxmemory") or None,
-            serving=state["cluster_state"] == "ok",
+            extra={
+                "memory_used": counted_memory(info) if "used_memory" in info else None,
+                "memory_limit": info_number(info, "maxmemory") or None,
+                "serving": state["cluster_state"] == "ok",
+            },
         ),
         lines={line.id: line for line in listed if "handshake" not in line.flags or line is own},
         info=info,

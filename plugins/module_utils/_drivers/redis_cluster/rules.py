@@ -19,7 +19,7 @@ from ..._model.nodes import COMPLETE, Discovery
 from ..._model.observation import Observation
 from ..._model.plan import CONNECT, PRUNE, REFUSE, Action
 from ..._model.reasons import Operation, Reason
-from ..._model.shards import ShardMember, describe_slots
+from .shards import ShardMember, describe_slots
 from ..._rules.base import ReasonToRefuse, refuse_connect, why_removal_would_lose_data
 from ..._rules.tables.voting import VotingRules
 from .health import advise_promotion
@@ -57,6 +57,7 @@ class ShardedRules(VotingRules):
     """
 
     guarded: ClassVar[bool] = False  # the driver calls why_step_is_unsafe itself, under its lock in the cluster
+    rejoin_operations = (Operation.MEET, Operation.REPLICATE)
 
     accept_loss: tuple[str, ...] = ()
     replicas: Optional[int] = None

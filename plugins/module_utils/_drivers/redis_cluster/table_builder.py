@@ -17,7 +17,7 @@ from typing import Iterable, Iterator, Mapping, Optional, Sequence
 
 from ..._model.member_table import DEAD, RUNS, SILENT, MemberEntry, MemberTable, quorum_size
 from ..._model.nodes import Node
-from ..._model.shards import (
+from .shards import (
     ALL_SLOTS,
     Migration,
     ShardMember,
@@ -72,16 +72,6 @@ def merge_member_lists(reports: Iterable[NodeReport]) -> Optional[NodeReport]:
         return None
     lines = {number: _line_with_current_address(number, best) for number in sorted(_listed_node_ids(best))}
     return replace(best[0], members=tuple(line.as_member_entry for line in lines.values()), lines=lines)
-
-
-def is_outside_managed_cluster(report: NodeReport, main: NodeReport) -> bool:
-    """Return True if the reporting node is not a member of the managed cluster.
-
-    A node that the cluster still lists can be foreign too: it may have been reset and joined another cluster.
-    """
-    if report.id not in main.member_ids:
-        return True
-    return not report.blank and len(report.member_ids & main.member_ids) < min(2, len(main.member_ids))
 
 
 def _group_nodes_by_cluster(reports: Mapping[str, NodeReport]) -> list[list[NodeReport]]:
@@ -143,12 +133,12 @@ class TableBuilder:
     :param rules: the driver's rules, which hold the options ``replicas`` and ``rebalance``.
     """
 
-    def __init__(self, snapshot: ClusterSnapshot[NodeReport], desired: Sequence[Node], rules: ShardedRules) -> None:
+    def __init__(self, snapshot: ClusterSnapshot[NodeReport], desired: Mapping[str, Node], rules: ShardedRules) -> None:
         self._snapshot = snapshot
         self._reports = snapshot.responding_reports
         self._names = snapshot.member_names_by_id
-        self._desired = frozenset(node.name for node in desired)
-        self._attributes = {node.name: node.attributes for node in desired}
+        self._desired = frozenset(desired)
+        self._attributes = {name: node.attributes for name, node in desired.items()}
         self._rules = rules
 
     def build_table(self, table: MemberTable) -> MemberTable:
@@ -179,11 +169,11 @@ class TableBuilder:
             accept_eviction=self._rules.accept_eviction,
             older_copies=dict(self._find_older_copies()),
         )
-        shards = replace(shards, tolerance=count_tolerated_failures(shards))
+        roles = {name: "replica" if member.primary else "primary" for name, member in shards.members.items()}
         links = {self._names[number]: report.link for number, report in self._reports.items() if report.link}
         return replace(
             table,
-            entries=entries,
+            entries=tuple(entry._replace(role=roles[entry.name]) for entry in entries),
             blocker=self._describe_partition(pairs) or describe_missing_quorum(entries, shards),
             is_partitioned=bool(pairs),
             missing=table.missing.difference(blank).union(joinable.values()),
@@ -196,8 +186,12 @@ class TableBuilder:
             cluster_id="",
             established=bool(shards.slot_counts_by_primary),
             note="; ".join(filter(None, (self._describe_unused_empty_nodes(shards), *describe_warnings(shards)))),
-            details={name: details._replace(link=links.get(name)) for name, details in table.details.items()},
-            shards=shards,
+            details={name: one._replace(extra={**one.extra, "link": links.get(name)}) for name, one in table.details.items()},
+            fails_over=True,
+            data_tolerance=count_tolerated_failures(shards),
+            outage=f"no running primary serves {describe_slots(shards.uncovered)}" if shards.uncovered else "",
+            extra={"shards": shards.as_result()},
+            driver_data=shards,
         )
 
     def _peer_lines_about_member(self, number: str) -> list[ClusterNodesLine]:

@@ -4,7 +4,7 @@
 """Rules for a cluster that keeps one member table and changes it by a majority vote.
 
 One change is made at a time, and only while a majority of the voters runs and agrees. Dead members are removed first,
-because each of them raises the quorum without voting. Then new nodes join one by one, as learners until they have
+because each of them raises the quorum without voting. Then new nodes join one by one, without a vote until they have
 caught up. A running voter is removed last, and only if the other voters keep their quorum.
 """
 
@@ -30,6 +30,8 @@ class VotingRules(Rules):
 
     guarded: ClassVar[bool] = True
     keeps_table: ClassVar[bool] = True
+    joining_role: ClassVar[str] = "non-voter"
+    """The word in messages for a member that awaits its vote."""
 
     by_link: frozenset[str] = frozenset()
     min_tolerance: int = 0
@@ -52,9 +54,11 @@ class VotingRules(Rules):
     ) -> Iterator[Action]:
         table = observation.member_table
         members = table.by_name if table else {}
-        yield from self._peer_url_actions(observation, wanted, staying)
+        for member in members.values():
+            if member.peer_problem and member.name in staying:
+                yield self.plan_for_cut_off_member(member, observation, wanted)
         obstacle = self._why_additions_are_blocked(observation, staying)
-        learner = next((entry.name for entry in members.values() if not entry.voter and entry.name in staying), None)
+        joining = next((one.name for one in members.values() if one.awaits_vote and one.name in staying), None)
         for node in sorted(wanted):
             entry, unreachable = members.get(node), observation.unreachable.get(node)
             if unreachable and (unreachable.answers_as or unreachable.is_down):
@@ -65,39 +69,23 @@ class VotingRules(Rules):
                 yield refuse_connect(node, *table.unjoinable[node])
             elif entry and entry.state == UNSTARTED:
                 yield refuse_connect(node, Reason.AWAITING_START, entry.start_instructions)
-            elif entry and (entry.voter or entry.state != RUNS or entry.peer_problem):
+            elif entry and (not entry.awaits_vote or entry.state != RUNS or entry.peer_problem):
                 continue
             elif obstacle:
                 yield refuse_connect(node, *obstacle)
-            elif not entry and learner:
-                yield refuse_connect(node, Reason.CHANGING, _describe_pending_learner(learner))
+            elif not entry and joining:
+                yield refuse_connect(node, Reason.CHANGING, self._describe_pending_promotion(joining))
             else:
-                learner = node
-                why = "it is a learner" if entry else "it is not a member"
+                joining = node
+                why = f"it is a {self.joining_role}" if entry else "it is not a member"
                 yield Action(CONNECT, node, Reason.MISSING, choose_request_target(table, node), detail=why)
 
-    def _peer_url_actions(
-        self, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
-    ) -> Iterator[Action]:
-        """Yield an update of the peer URL, or a refusal, for each member that its peers cannot reach."""
-        table = observation.member_table
-        obstacle = self.why_all_removals_are_blocked(observation)
-        for entry in table.entries if table else ():
-            if not entry.peer_problem or entry.name not in staying:
-                continue
-            if not entry.new_peers or entry.name not in wanted:
-                yield refuse_connect(entry.name, Reason.PEER_URL, entry.peer_problem)
-            elif obstacle:
-                yield refuse_connect(entry.name, *obstacle)
-            else:
-                detail = f"its peer URL becomes {','.join(entry.new_peers)}"
-                yield Action(
-                    CONNECT,
-                    entry.name,
-                    Reason.PEER_URL,
-                    choose_request_target(table, entry.name),
-                    detail=detail,
-                )
+    def plan_for_cut_off_member(self, entry: MemberEntry, observation: Observation, wanted: frozenset[str]) -> Action:
+        """Return the repair of a member that responds but that its peers cannot reach, or else a refusal."""
+        return refuse_connect(entry.name, Reason.NO_ANSWER, entry.peer_problem)._replace(operation=Operation.JOIN)
+
+    def _describe_pending_promotion(self, name: str) -> str:
+        return f"one change is made at a time, and {self.joining_role} {name} must first be promoted or removed"
 
     def why_all_removals_are_blocked(self, observation: Observation) -> Optional[ReasonToRefuse]:
         table = observation.member_table
@@ -175,15 +163,15 @@ class VotingRules(Rules):
                 Reason.CHANGING, f"members are removed one at a time, and {first.name} is removed first"
             )
         if not entry.voter:
-            return None  # a learner does not count towards the quorum, and it keeps other nodes from being added
+            return None  # a non-voter does not count towards the quorum, and may keep other nodes from being added
         if table.missing:
             return ReasonToRefuse(
                 Reason.CHANGING,
                 f"this member will be removed only after the new node {min(table.missing)} has been added",
             )
         for other in table.entries:
-            if not other.voter:
-                return ReasonToRefuse(Reason.CHANGING, _describe_pending_learner(other.name))
+            if other.awaits_vote:
+                return ReasonToRefuse(Reason.CHANGING, self._describe_pending_promotion(other.name))
             if other.peer_problem and other.state == RUNS and not entry.peer_problem:
                 return ReasonToRefuse(
                     Reason.CHANGING, f"this member will be removed once the other members can reach {other.name}"
@@ -215,10 +203,7 @@ class VotingRules(Rules):
         """Return the next member table operation needed to add or remove this node. ``verb`` is connect or prune."""
         if verb == PRUNE:
             return Operation.REMOVE
-        entry = table.by_name.get(node) if table else None
-        if not entry:
-            return Operation.ADD_LEARNER
-        return Operation.UPDATE_PEER_URL if entry.voter and entry.peer_problem else Operation.PROMOTE
+        return Operation.PROMOTE if table and node in table.by_name else Operation.ADD_LEARNER
 
     def is_action_outdated(self, action: Action, table: Optional[MemberTable]) -> bool:
         """Return True if the cluster has changed, and the node now needs a different operation than was planned."""
@@ -235,8 +220,6 @@ class VotingRules(Rules):
         return {action: obstacle for action, obstacle in found.items() if obstacle}
 
     def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Optional[ReasonToRefuse]:
-        if action.operation == Operation.UPDATE_PEER_URL:
-            return self.why_all_removals_are_blocked(observation)
         if action.kind == CONNECT:
             return self._why_additions_are_blocked(observation, observation.members)
         entry = _table_entry(action.node, observation)
@@ -253,15 +236,11 @@ def _table_entry(name: str, observation: Observation) -> Optional[MemberEntry]:
 
 
 def _removal_sort_key(entry: MemberEntry, table: MemberTable) -> tuple[bool, bool, bool, bool, str]:
-    """Order members for removal: stopped members first, then learners, then voters that their peers cannot reach.
+    """Order members for removal: stopped members first, then non-voters, then voters that their peers cannot reach.
 
     The leader is last, because writes stall while the leader changes.
     """
     return entry.state == RUNS, entry.voter, not entry.peer_problem, entry.name == table.leader, entry.name
-
-
-def _describe_pending_learner(name: str) -> str:
-    return f"one change is made at a time, and learner {name} must first be promoted or removed"
 
 
 def _describe_blocking_voter(entry: MemberEntry) -> str:

@@ -14,7 +14,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.m
     ClusterSnapshot,
     Member,
     choose_trusted_report,
-    is_foreign_node,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.driver import OPTIONS
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.layout import MemberUrlGuesser
@@ -39,7 +38,7 @@ def listed(number: int, host: str | None = None, *, started: bool = True, learne
     host = host or f"10.0.0.{number}"
     clients = (f"http://{host}:2379",) if started else ()
     name = f"etcd-{number}" if started else ""
-    return Member(str(number), name, (f"http://{host}:2380",), clients, not learner, started)
+    return Member(str(number), name, (f"http://{host}:2380",), clients, not learner, started, learner)
 
 
 THREE = (listed(1), listed(2), listed(3))
@@ -59,8 +58,8 @@ def snapshot_of(reports: Mapping[str, MemberStatus], *more: Any, **named: Any) -
 
 
 def table(snapshot: Snapshot) -> MemberTable:
-    assert all(is_foreign_node(one, snapshot.main) for one in snapshot.foreign_nodes.values())
-    assert not any(is_foreign_node(one, snapshot.main) for one in snapshot.reports.values())
+    assert all(one.is_foreign_to(snapshot.main) for one in snapshot.foreign_nodes.values())
+    assert not any(one.is_foreign_to(snapshot.main) for one in snapshot.reports.values())
     desired = snapshot.reports.keys() | snapshot.silent.keys() | snapshot.foreign_nodes.keys()
     layout = MemberUrlGuesser(dict.fromkeys(OPTIONS.names), snapshot.main.members)
     return annotate_table(

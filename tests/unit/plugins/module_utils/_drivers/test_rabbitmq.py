@@ -55,8 +55,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import find_verdicts
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.holds_data import (
-    VotingWithReplicatedDataRules,
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.rules import (
+    RabbitRules,
 )
 
 A, B, C, D, E = (f"rabbit@{letter}" for letter in "abcde")
@@ -135,7 +135,7 @@ def planned(views: Views, *desired: str, partial: bool = False, stopping: str = 
     observation = asyncio.run(observer.add_member_table(views, failures, frozenset(desired)))
     nodes = [Node(name, state=TERMINATING if name == stopping else READY) for name in desired]
     discovery = Discovery.partial(nodes, ["a page is missing"]) if partial else Discovery.complete(nodes)
-    todo = plan(discovery, observation, TOPOLOGY.policy, VotingWithReplicatedDataRules(reversible=False))
+    todo = plan(discovery, observation, TOPOLOGY.policy, RabbitRules(reversible=False))
     return Result(observation, todo, find_verdicts(discovery, observation, todo)[0])
 
 

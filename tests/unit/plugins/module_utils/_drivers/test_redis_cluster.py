@@ -12,12 +12,12 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import placement, replies
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.driver import RedisClusterDriver
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.layout import Layout
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.shards import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.shards import (
     ALL_SLOTS,
-    ShardMap,
     ShardMember,
     slot_count,
     slot_ranges,
@@ -310,7 +310,7 @@ def test_drain_moves_each_slot_once_and_fills_the_smallest_primaries(cuts):
     targets, receivers = slots.keys() - {"0"}, set()
     for _move in range(2 * len(slots)):
         if slots["0"]:
-            shards = ShardMap({name: ShardMember(slots=own) for name, own in slots.items()})
+            shards = Layout({name: ShardMember(slots=own) for name, own in slots.items()})
             move = placement.next_draining_move(shards, "0", targets)
             assert move.slots & slots["0"] == move.slots != 0
             slots["0"] &= ~move.slots

@@ -22,6 +22,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import find_verdicts
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
@@ -40,6 +41,7 @@ class Member:
     voter: bool = True
     started: bool = True
     runs: bool = True
+    never_votes: bool = False
 
 
 @dataclass
@@ -70,6 +72,7 @@ class Cluster:
                 f"{member.id:x}",
                 RUNS if member.runs else silent if member.started else UNSTARTED,
                 voter=member.voter,
+                awaits_vote=not (member.voter or member.never_votes),
             )
             for name, member in sorted(self.members.items())
         )
@@ -81,12 +84,12 @@ class Cluster:
             "" if self.has_quorum else "no quorum",
             frozenset(desired) - self.members.keys(),
         )
-        down = frozenset(entry.name for entry in entries if entry.state in (DEAD, UNSTARTED) or not entry.voter)
+        down = frozenset(entry.name for entry in entries if entry.state in (DEAD, UNSTARTED) or entry.awaits_vote)
         everyone = frozenset(self.members)
         views = {
             name: View(name, everyone - {name}, down=down - {name})
             for name, member in self.members.items()
-            if member.runs and member.voter
+            if member.runs and (member.voter or member.never_votes)
         }
         unreachable = {name: Unreachable("refused") for name in desired if name not in views}
         return Observation(views, unreachable, table)
@@ -284,6 +287,15 @@ def test_unlisted_learners_are_removed_before_an_unlisted_voter() -> None:
     assert [action.node for action in run(cluster, desired, LIVE)] == ["kv4"]
     heal(cluster, desired, LIVE)
     assert sorted(cluster.members) == desired
+
+
+def test_permanent_non_voter_is_not_promoted_and_blocks_no_change() -> None:
+    cluster, desired = _cluster(3), NAMES[:4]
+    cluster.add("kv4", voter=False, never_votes=True)
+    found, _rules = planned(cluster, desired, LIVE)
+    assert find_verdicts(Discovery.complete(map(Node, desired)), cluster.observe(desired), found) == ("whole",)
+    assert [(one.kind, one.node) for one in planned(cluster, NAMES[:5], LIVE)[0].actions] == [(CONNECT, "kv5")]
+    assert [(one.kind, one.node) for one in planned(cluster, NAMES[1:4], LIVE)[0].actions] == [(PRUNE, "kv1")]
 
 
 def test_learner_outside_the_scope_still_blocks_an_addition() -> None:

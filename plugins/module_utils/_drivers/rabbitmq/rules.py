@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rules for clusters in which a member may hold the only replica of some data.
+"""The rules of RabbitMQ, where a member may hold the only replica of a queue. No I/O.
 
 A node loses its contents when it joins, so the driver reports which nodes may join. A member is removed only if the
 cluster keeps its quorum and loses no data.
@@ -10,27 +10,33 @@ cluster keeps its quorum and loses no data.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Iterator, Optional
+from typing import Iterator, Mapping, NamedTuple, Optional
 
 from ..._model.member_table import MemberTable
 from ..._model.nodes import COMPLETE, Discovery
 from ..._model.observation import Observation
 from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Operation, Reason
-from ..base import ReasonToRefuse, is_data_loss_accepted, refuse_connect, why_removal_would_lose_data
-from .voting import VotingRules, choose_request_target
+from ..._rules.base import ReasonToRefuse, is_data_loss_accepted, refuse_connect, why_removal_would_lose_data
+from ..._rules.tables.voting import VotingRules, choose_request_target
+
+
+class QueueFacts(NamedTuple):
+    """The ``driver_data`` of RabbitMQ's member table.
+
+    ``needs_replicas``: the members that still need replicas.
+    ``to_copy``: for a member, a sentence on how the user can copy its ``sole_replicas`` to other members.
+    """
+
+    needs_replicas: frozenset[str]
+    to_copy: Mapping[str, str]
 
 
 @dataclass(frozen=True)
-class VotingWithReplicatedDataRules(VotingRules):
-    """Rules for a voting cluster whose members hold data.
-
-    ``accept_loss``: the data that the user agrees to lose (``policy.accept_loss``).
-    ``replicated``: the name of the replicated kind of data, for messages.
-    """
+class RabbitRules(VotingRules):
+    """The membership rules of RabbitMQ. ``accept_loss`` comes from ``policy``."""
 
     accept_loss: tuple[str, ...] = ()
-    replicated: str = "data"
 
     def plan_additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
@@ -52,16 +58,16 @@ class VotingWithReplicatedDataRules(VotingRules):
                 yield refuse_connect(
                     node, Reason.NO_ANSWER, "the node is not a member, and cannot join until it responds"
                 )
-        for node in sorted((table.needs_replicas & wanted).difference(table.unjoinable)):
+        for node in sorted((table.driver_data.needs_replicas & wanted).difference(table.unjoinable)):
             obstacle = self.why_all_removals_are_blocked(observation)
-            detail = f"some {self.replicated} have no replica on this member"
+            detail = "some queues have no replica on this member"
             add_replicas = Action(CONNECT, node, Reason.MISSING, choose_request_target(table, node), detail=detail)
             yield refuse_connect(node, *obstacle) if obstacle else add_replicas
 
     def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
         if verb != CONNECT:
             return Operation.FORGET
-        return Operation.ADD_REPLICA if table and node in table.needs_replicas else Operation.JOIN
+        return Operation.ADD_REPLICA if table and node in table.driver_data.needs_replicas else Operation.JOIN
 
     def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
         table = observation.member_table
@@ -90,12 +96,13 @@ class VotingWithReplicatedDataRules(VotingRules):
 
     def _why_removing_member_would_lose_data(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
         """Return an obstacle if removing this member would lose data."""
-        entry = observation.member_table.by_name.get(name) if observation.member_table else None
-        obstacle = why_removal_would_lose_data(entry.sole_replicas, self.accept_loss) if entry else None
-        if obstacle and entry and entry.to_copy:
-            return obstacle._replace(
-                detail=f"{obstacle.detail}. The member can also leave without a loss. {entry.to_copy}"
-            )
+        table = observation.member_table
+        if not table or name not in table.by_name:
+            return None
+        obstacle = why_removal_would_lose_data(table.by_name[name].sole_replicas, self.accept_loss)
+        advice = table.driver_data.to_copy.get(name)
+        if obstacle and advice:
+            return obstacle._replace(detail=f"{obstacle.detail}. The member can also leave without a loss. {advice}")
         return obstacle
 
     def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Optional[ReasonToRefuse]:
@@ -106,9 +113,9 @@ class VotingWithReplicatedDataRules(VotingRules):
             )
         if action.kind != CONNECT:
             return super()._why_action_must_be_cancelled(action, observation)
-        if action.node in table.needs_replicas and action.node in table.unjoinable:
+        if action.node in table.driver_data.needs_replicas and action.node in table.unjoinable:
             return ReasonToRefuse(*table.unjoinable[action.node])
-        if action.node not in table.joinable | table.needs_replicas:
+        if action.node not in table.joinable | table.driver_data.needs_replicas:
             return ReasonToRefuse(
                 Reason.CHANGING,
                 "since the plan was made, the node has stopped responding, received data or joined a cluster",

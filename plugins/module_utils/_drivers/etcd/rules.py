@@ -1,0 +1,45 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The rules of etcd, which add the repair of a member's peer URL to the rules of a voting cluster. No I/O."""
+
+from __future__ import annotations
+
+from typing import Optional
+
+from ..._model.member_table import MemberEntry, MemberTable
+from ..._model.observation import Observation
+from ..._model.plan import CONNECT, Action
+from ..._model.reasons import Operation, Reason
+from ..._rules.base import ReasonToRefuse, refuse_connect
+from ..._rules.tables.voting import VotingRules, choose_request_target
+
+
+def new_peer_urls(table: Optional[MemberTable], name: str) -> tuple[str, ...]:
+    """Return the peer URLs that a run may register for a member that its peers cannot reach."""
+    return tuple(table.driver_data.get(name, ())) if table else ()
+
+
+class EtcdRules(VotingRules):
+    joining_role = "learner"
+
+    def plan_for_cut_off_member(self, entry: MemberEntry, observation: Observation, wanted: frozenset[str]) -> Action:
+        table, name = observation.member_table, entry.name
+        urls, obstacle = new_peer_urls(table, name), self.why_all_removals_are_blocked(observation)
+        if not urls or name not in wanted:
+            return refuse_connect(name, Reason.PEER_URL, entry.peer_problem)
+        if obstacle:
+            return refuse_connect(name, *obstacle)
+        detail = f"its peer URL becomes {','.join(urls)}"
+        return Action(CONNECT, name, Reason.PEER_URL, choose_request_target(table, name), detail=detail)
+
+    def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
+        entry = table.by_name.get(node) if table else None
+        if verb == CONNECT and entry and entry.voter and entry.peer_problem:
+            return Operation.UPDATE_PEER_URL
+        return super().next_operation_for_node(verb, node, table)
+
+    def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Optional[ReasonToRefuse]:
+        if action.operation == Operation.UPDATE_PEER_URL:
+            return self.why_all_removals_are_blocked(observation)
+        return super()._why_action_must_be_cancelled(action, observation)
