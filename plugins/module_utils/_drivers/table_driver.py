@@ -387,7 +387,7 @@ class TableDriver(BaseTableDriver[R]):
         unreachable.update((name, Unreachable(why)) for name, why in table.foreign_nodes.items())
         for name, other in snapshot.member_names_by_alias.items():
             unreachable[name] = Unreachable(_LISTED_TWICE.format(other), answers_as=other)
-        return Observation(snapshot.peer_lists_from_member_table(table), unreachable, table)
+        return Observation({}, unreachable, table)
 
     def _find_unread_members(self, desired: Sequence[Node], reports: Mapping[str, R]) -> list[tuple[str, Node]]:
         main = self._choose_report(reports.values())
@@ -395,11 +395,15 @@ class TableDriver(BaseTableDriver[R]):
         absent = [one for one in (main.members if main else ()) if one.started and one.id not in answered]
         return [(one.id, node) for one in absent for node in self.endpoints_from_member_list(one, desired)]
 
-    async def _add_connections_and_addresses(self, snapshot: ClusterSnapshot[R], desired: Sequence[Node]) -> ClusterSnapshot[R]:
+    async def _add_connections_and_addresses(
+        self, snapshot: ClusterSnapshot[R], desired: Sequence[Node]
+    ) -> ClusterSnapshot[R]:
         """Add the driver's facts and, unless the cluster is healthy, those that identify and assess silent members."""
         silent = {node.name: node_host(node) for node in desired if node.name not in snapshot.reports}
         if not snapshot.is_fully_connected:
-            peers = {key: one.connected for key, one in snapshot.responding_reports.items() if one.connected is not None}
+            peers = {
+                key: one.connected for key, one in snapshot.responding_reports.items() if one.connected is not None
+            }
             snapshot = replace(snapshot, connected=peers)
         if silent or not snapshot.is_fully_connected:
             hosts = {*map(node_host, desired), *(host for one in snapshot.main.members for host in one.hosts)}

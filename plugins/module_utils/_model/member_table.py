@@ -126,6 +126,7 @@ class MemberTable:
     ``established``: whether this is clearly an existing cluster, unlike a lone node without data.
     ``note``: a warning for users, independent of the plan.
     ``details``: display information by member name. It changes with every write, so comparisons ignore it.
+    ``member_lists``: the other members in each responding node's own copy of the table.
     ``extra``: the driver's own keys for the table in the result.
     ``driver_data``: the facts that only the driver and its rules read.
     """
@@ -150,6 +151,7 @@ class MemberTable:
     established: bool = True
     note: str = ""
     details: Mapping[str, MemberDetails] = field(default_factory=dict, compare=False)
+    member_lists: Mapping[str, frozenset[str]] = field(default_factory=dict)
     extra: Mapping[str, Any] = field(default_factory=dict)
     driver_data: Any = None
 
@@ -158,7 +160,7 @@ class MemberTable:
             return entry.role or Role.MEMBER.value
         if entry.name == self.leader:
             return Role.LEADER.value
-        return (Role.VOTER if entry.voter else Role.LEARNER if entry.awaits_vote else Role.NON_VOTER).value
+        return str(Role.VOTER if entry.voter else Role.LEARNER if entry.awaits_vote else Role.NON_VOTER)
 
     @cached_property
     def by_name(self) -> Mapping[str, MemberEntry]:

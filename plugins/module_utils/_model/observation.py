@@ -10,7 +10,7 @@ from functools import cached_property
 from itertools import combinations
 from typing import AbstractSet, Mapping, Optional
 
-from .member_table import EmbeddedDatabaseReport, MemberTable
+from .member_table import DEAD, UNSTARTED, EmbeddedDatabaseReport, MemberTable
 
 DISAGREEMENT_TEXT = "disagree about which members exist and are running"
 
@@ -72,6 +72,7 @@ class Unreachable:
 class Observation:
     """A snapshot of a cluster: the peers that each responding node reports, and why the other nodes did not respond.
 
+    ``views``: the links that each node reports. Empty if the nodes report only a member table.
     ``member_table``: the cluster's member table, for systems that keep one.
     """
 
@@ -98,21 +99,31 @@ class Observation:
         return known.get(entry.id, member) if entry else member
 
     @cached_property
+    def peer_lists(self) -> Mapping[str, frozenset[str]]:
+        """Each node that responded, with the other nodes that it lists as peers or as members of its table."""
+        if self.member_table and not self.views:
+            return self.member_table.member_lists
+        return {name: view.peers for name, view in self.views.items()}
+
+    @cached_property
     def members(self) -> frozenset[str]:
         """All nodes that responded, and all peers that they list."""
-        listed = frozenset().union(*(view.peers for view in self.views.values()))
-        return listed | frozenset(self.views)
+        return frozenset(self.peer_lists).union(*self.peer_lists.values())
 
     @cached_property
     def down(self) -> frozenset[str]:
-        """The nodes that at least one member reports as unreachable."""
+        """The nodes that a member reports as unreachable, or the members of a table that are dead or still joining."""
+        if self.member_table and not self.views:
+            entries = self.member_table.entries
+            return frozenset(one.name for one in entries if one.state in (DEAD, UNSTARTED) or one.awaits_vote)
         return frozenset().union(*(view.down for view in self.views.values()))
 
     @cached_property
     def responding_or_linked_nodes(self) -> frozenset[str]:
-        """All nodes that responded, and all peers that they are linked to."""
+        """All nodes that responded or are linked to such a node, and the members of a table that are not down."""
         running = self.member_table.running_member_names if self.member_table else ()
-        return frozenset(self.views).union(running, *(view.connected_peers for view in self.views.values()))
+        linked = (view.connected_peers for view in self.views.values())
+        return (self.members - self.down).union(self.peer_lists, running, *linked)
 
     @cached_property
     def nodes_with_unsynchronised_links(self) -> Mapping[str, str]:

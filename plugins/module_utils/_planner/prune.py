@@ -107,8 +107,9 @@ def undesired_members(discovery: Discovery, observation: Observation) -> frozens
     """
     if not discovery.nodes:
         return observation.members
-    listed = frozenset().union(*(view.peers for name, view in observation.views.items() if name in discovery.names))
-    linked = (name for name, view in observation.views.items() if not view.peers.isdisjoint(discovery.names))
+    lists = observation.peer_lists.items()
+    listed = frozenset().union(*(peers for name, peers in lists if name in discovery.names))
+    linked = (name for name, peers in lists if not peers.isdisjoint(discovery.names))
     return listed.union(linked) - discovery.names
 
 
@@ -359,7 +360,7 @@ def _refuse_if_over_prune_limits(
             f"{len(leaving)} of the members would be pruned{recent}, but policy.max_prune {policy.max_prune} allows "
             f"{limit}. If the source is correct, {wait}raise policy.max_prune"
         )
-    left = len(members - frozenset(candidates) - (observation.down - frozenset(observation.views)))
+    left = len(members - frozenset(candidates) - observation.down.difference(observation.peer_lists))
     if left < policy.min_nodes:
         return (
             Reason.MIN_NODES,

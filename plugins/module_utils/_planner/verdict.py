@@ -34,7 +34,7 @@ def find_verdicts(
         return (Verdict.DISCOVERY_FAILED,)
     if not discovery or not plan:
         return ()
-    answered = bool(observation.views)
+    answered = bool(observation.peer_lists)
     is_locked_out = not answered and any(why.lacks_quorum for why in observation.unreachable.values())
     holds = {
         Verdict.NO_NODE_ANSWERS: bool(observation.unreachable) and not answered and not is_locked_out,

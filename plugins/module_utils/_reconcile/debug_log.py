@@ -15,6 +15,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Callable, Iterable, Iterator, Optional
 
+from .._model.graph import links_to_report
 from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.outcomes import Done, Outcome
@@ -109,7 +110,7 @@ def log_discovery(discovery: Discovery) -> None:
 def log_observation(observation: Observation) -> None:
     if not log.isEnabledFor(logging.DEBUG):
         return
-    for name, view in sorted(observation.views.items()):
+    for name, view in sorted(links_to_report(observation).items()):
         down = f"; down: {_join_names(view.down)}" if view.down else ""
         log.debug(
             "%s reports peers: %s%s%s",

@@ -227,7 +227,7 @@ class Reconciler:
 
         :raises RoundAborted: a name matches several members, or none that is or was in the cluster.
         """
-        if not self._policy.remove or self._has_found_named_members or not observation.views:
+        if not self._policy.remove or self._has_found_named_members or not observation.peer_lists:
             return
         known = self._state.table.source_names_by_member_id
         found = {given: find_members(given, observation, known) for given in self._policy.remove}
@@ -307,7 +307,7 @@ class Reconciler:
             self._state.run_log.departure_times(observation.responding_or_linked_nodes - discovery.names)
         )
         self.record.record_plan(discovery, observation, planned, self.driver.rules)
-        if discovery.nodes and not observation.views:
+        if discovery.nodes and not observation.peer_lists:
             raise RoundAborted(
                 f"none of the {len(discovery.nodes)} desired nodes answered, {self.record.abort_message_suffix}: "
                 + self.record.describe_unreachable_nodes()

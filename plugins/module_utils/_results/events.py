@@ -61,7 +61,7 @@ class EventCollector:
 
     def record_observation(self, desired: frozenset[str], observation: Observation, plan: Plan) -> None:
         """Record an observation of the cluster, unless no member responded."""
-        if not observation.views:
+        if not observation.peer_lists:
             return
         if self._first is None:
             self._first = plan.islands
@@ -107,12 +107,12 @@ class EventCollector:
         A member that has neither completed the prune nor responded since may still list the node, so the result is then
         False.
         """
-        staying = observation.views.keys() - self._pruned.keys()
-        own = observation.views.get(node)
+        staying = observation.peer_lists.keys() - self._pruned.keys()
+        own = observation.peer_lists.get(node)
         return (
-            self._unconfirmed_observers[node] <= observation.views.keys()
-            and not any(node in observation.views[name].peers for name in staying)
-            and (own is None or own.peers.isdisjoint(staying | self._desired))
+            self._unconfirmed_observers[node] <= observation.peer_lists.keys()
+            and not any(node in observation.peer_lists[name] for name in staying)
+            and (own is None or own.isdisjoint(staying | self._desired))
         )
 
     def build_events(self) -> list[RunEvent]:

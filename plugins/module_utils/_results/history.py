@@ -187,7 +187,7 @@ class NodeReachabilityTracker:
 
     def build_reachability_events(self, discovery: Optional[Discovery], observation: Observation) -> Iterator[RunEvent]:
         """Yield ``lost`` for each node that stopped responding, and ``back`` for each lost node that responds again."""
-        answering = frozenset(observation.views)
+        answering = frozenset(observation.peer_lists)
         if not discovery or discovery.status == FAILED or not answering:
             return
         expected = frozenset(node.name for node in discovery.nodes if node.state != TERMINATING)

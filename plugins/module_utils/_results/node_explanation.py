@@ -14,6 +14,7 @@ from typing import Any, Callable, Iterable, Iterator, List, Mapping, NamedTuple,
 from .._drivers.base import ConnectionPhase
 from .._model.addresses import normalize_host
 from .._model.endpoints import Endpoint
+from .._model.graph import links_to_report
 from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED
 from .._model.names import abbreviate_names, has_port, natural_sorted
 from .._model.nodes import ADDRESSES, COMPLETE, Discovery, Node
@@ -152,7 +153,7 @@ def _connection_phase_lines(
 ) -> Iterator[ExplanationLine]:
     """Yield a line for each step of connecting to the node, up to and including the step that failed."""
     why = observed.unreachable.get(name)
-    if name not in observed.views and not why:
+    if name not in observed.peer_lists and not why:
         is_member = observed.member_table and name in observed.member_table.by_name
         text = "the member is not responding" if is_member else "not queried, because the node is outside policy.scope"
         yield _explanation_line(phases[-1].name, text, False if is_member else None)
@@ -175,7 +176,7 @@ def _failed_connection_phase(
 
 
 def _peer_link_lines(name: str, observed: Observation) -> Iterator[ExplanationLine]:
-    others = {other: view for other, view in observed.views.items() if other != name}
+    others = {other: view for other, view in links_to_report(observed).items() if other != name}
     linked = [other for other, view in others.items() if name in view.connected_peers]
     down = [other for other, view in others.items() if name in view.down]
     lacking = set(others).difference(linked, down)

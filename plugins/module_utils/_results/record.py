@@ -403,12 +403,12 @@ class RunRecord:
         return bool(self._rules and self._rules.keeps_table)
 
     def _peer_lists_by_member(self) -> dict[str, list[str]]:
-        views = self.observation.views
+        views = self.observation.peer_lists
         chosen = sorted(views)
         if len(views) > MAX_FULL_VIEWS and not self._full:
             all_members = self.observation.members
-            chosen = [name for name in chosen if views[name].peers != all_members - {name}]
-        return {name: sorted(views[name].peers) for name in chosen}
+            chosen = [name for name in chosen if views[name] != all_members - {name}]
+        return {name: sorted(views[name]) for name in chosen}
 
     def _draw_diagram(self, observation: Observation, predicted: Optional[Plan] = None) -> list[str]:
         desired = self.discovery.names if self.discovery else frozenset()

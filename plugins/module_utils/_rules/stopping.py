@@ -76,7 +76,7 @@ class StopRules:
         entry = table.by_name.get(name) if table else None
         if entry and entry.state in (RUNS, DEAD, UNSTARTED):
             return entry.state != RUNS
-        if name in observation.views or not observation.views:
+        if name in observation.peer_lists or not observation.peer_lists:
             return False
         if table and not table.can_commit_changes:
             # The members that respond may be the minority of a partition, so their word proves nothing.
@@ -87,7 +87,7 @@ class StopRules:
     def may_stop(self, *members: str) -> StopDecision:
         """Decide whether these members may all be stopped at the same time."""
         names = frozenset(members)
-        if not self._observation.views:
+        if not self._observation.peer_lists:
             return StopDecision(
                 (ReasonToRefuse(Reason.NO_ANSWER, f"no member responds: {self._why_unresponsive(members[0])}"),)
             )
@@ -135,7 +135,7 @@ class StopRules:
         """Return why a restarted member has not recovered, or an empty string if it is running and has caught up."""
         table = self._table
         entry = table.by_name.get(name) if table else None
-        if name not in self._observation.views and not (entry and entry.state == RUNS):
+        if name not in self._observation.peer_lists and not (entry and entry.state == RUNS):
             return f"the member does not respond: {self._why_unresponsive(name)}"
         if not table:
             return self._why_not_linked(name)

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from ...module_utils._drivers.redis_cluster.shards import describe_slots
 from ...module_utils._model.member_table import RUNS, SILENT, UNSTARTED
 from ...module_utils._model.reasons import Role
-from ...module_utils._drivers.redis_cluster.shards import describe_slots
 from ...module_utils._results.diagram import STATE_WORDS
 from .markup import format_time
 from .slot_bar import shard_letter

@@ -10,8 +10,8 @@ from collections.abc import Iterator, Sequence
 from time import strptime
 from typing import NamedTuple
 
-from ...module_utils._model.reasons import VERDICTS
 from ...module_utils._drivers.redis_cluster.shards import slot_count
+from ...module_utils._model.reasons import VERDICTS
 from .slot_bar import unserved_slots
 from .topology_result import ActionRow, TopologyResult, latest_results_by_name
 

@@ -8,8 +8,8 @@ from __future__ import annotations
 from string import ascii_lowercase, ascii_uppercase
 from typing import NamedTuple
 
-from ...module_utils._model.member_table import RUNS
 from ...module_utils._drivers.redis_cluster.shards import ALL_SLOTS, SLOT_COUNT, slot_count, slot_ranges
+from ...module_utils._model.member_table import RUNS
 from .topology_result import MemberList
 
 _LETTERS = ascii_uppercase + ascii_lowercase

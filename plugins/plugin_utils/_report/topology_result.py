@@ -10,10 +10,10 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any, NamedTuple
 
+from ...module_utils._drivers.redis_cluster.shards import SLOT_COUNT, slot_set
 from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.names import abbreviate_names, natural_sorted
 from ...module_utils._model.reasons import Operation, Role
-from ...module_utils._drivers.redis_cluster.shards import SLOT_COUNT, slot_set
 from ...module_utils._results.operations import VerbForms, verb_for_action
 
 BOTH, ONE_END, NONE, UNKNOWN = "both", "one", "none", "unknown"

@@ -17,7 +17,6 @@ from ..._model.addresses import canonical_ip, normalize_host
 from ..._model.endpoints import try_parse_endpoint
 from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberDetails, MemberEntry, MemberTable
 from ..._model.nodes import Node
-from ..._model.observation import View
 
 
 class Member(NamedTuple):
@@ -78,7 +77,7 @@ class MemberReport:
         return self.cluster == other.cluster and bool(self.cluster or self.member_ids & other.member_ids)
 
     def is_foreign_to(self, main: MemberReport) -> bool:
-        """Return True if the node is not a member of the cluster of ``main``. Two clusters may use the same member id."""
+        """Return True if the node is outside the cluster of ``main``. Two clusters may use the same member id."""
         return self.blank or self.cluster != main.cluster or self.id not in main.member_ids
 
 
@@ -231,6 +230,7 @@ class ClusterSnapshot(Generic[R]):
             for name, report in self.foreign_nodes.items()
             if not report.blank
         }
+        names = self.member_names_by_id
         return MemberTable(
             system,
             entries,
@@ -239,24 +239,13 @@ class ClusterSnapshot(Generic[R]):
             frozenset(desired).difference(self.member_names_by_id.values(), foreign_nodes, self.member_names_by_alias),
             foreign_nodes,
             needs_leader,
-            details={
-                self.member_names_by_id[member.id]: self._member_details(member, leader) for member in self.main.members
+            details={names[member.id]: self._member_details(member, leader) for member in self.main.members},
+            member_lists={
+                names[report.id]: frozenset(names.get(one, one) for one in report.member_ids - {report.id})
+                for report in self.responding_reports.values()
+                if report.members
             },
         )
-
-    def peer_lists_from_member_table(self, table: MemberTable) -> dict[str, View]:
-        """Return the peer list of each responding member, as shown in the module's result. Learners count as down."""
-        learners = {entry.name for entry in table.entries if entry.awaits_vote}
-        down = frozenset(entry.name for entry in table.entries if entry.state in (DEAD, UNSTARTED)) | learners
-        views = {}
-        for report in self.responding_reports.values():
-            name = self.member_names_by_id[report.id]
-            peers = frozenset(self.member_names_by_id.get(member_id, member_id) for member_id in report.member_ids) - {
-                name
-            }
-            if report.members:
-                views[name] = View(name, peers, down=peers & down)
-        return views
 
     def _table_entry(self, member: Member, desired: AbstractSet[str]) -> MemberEntry:
         endpoints = (url.rpartition("://")[2] for url in (*member.peers, *member.clients))

@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import re
 from dataclasses import replace
-from typing import AbstractSet, Callable, Iterable, Mapping, Optional, Sequence, Union
+from typing import AbstractSet, Mapping, Optional, Sequence, Union
 
 from ..._model.errors import OptionError, UnreachableError
 from ..._model.member_table import MemberTable

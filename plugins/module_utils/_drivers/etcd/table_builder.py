@@ -59,7 +59,9 @@ def annotate_table(
         },
         faults=(*filter(None, [_describe_full_database(snapshot)]), *risks.faults()),
         note="; ".join(filter(None, notes)),
-        driver_data={name: one.urls for name, one in moves.items() if one.is_certain and layout.config["update_peer_urls"]},
+        driver_data={
+            name: one.urls for name, one in moves.items() if one.is_certain and layout.config["update_peer_urls"]
+        },
     )
 
 

@@ -8,7 +8,6 @@ The driver connects to all members as a hidden Erlang node. It uses neither the 
 
 from __future__ import annotations
 
-import asyncio
 from dataclasses import dataclass
 from functools import partial
 from typing import AbstractSet, Callable, Mapping, Sequence, Union, cast
@@ -19,19 +18,18 @@ from ..._model.observation import Observation, Unreachable
 from ..._model.options import DriverOptions, Option, Topology
 from ..._model.outcomes import Failed, Outcome, Unknown
 from ..._model.readiness import ReplicationState, ServerProcess
-from .rules import RabbitRules
 from ..base import NOT_QUERIED, max_undesired_members_to_query
 from ..common.beam.driver import BEAM_OPTIONS, check_transport_fits_strategy, warn_of_overridden_ports
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
-from ..common.beam.table_systems import RABBITMQ
 from ..common.member_lists import Member, MemberReport
-from ..table_driver import MembershipChange, BaseTableDriver
+from ..table_driver import BaseTableDriver, MembershipChange
 from .changes import MembershipChanger
 from .cluster_queries import ClusterQueries
 from .maintenance import drain_node, read_readiness, read_run_id, revive_node
 from .observe import ClusterObserver
 from .replies import RUNNING, RabbitNodeStatus
+from .rules import RabbitRules
 from .script_parts import describe_script_failure
 from .view import RabbitStatusQuery
 
@@ -56,10 +54,7 @@ class RabbitDriver(BaseTableDriver[RabbitReport]):
     def __init__(self, topology: Topology) -> None:
         policy, config = topology.policy, topology.driver_config
         rules = RabbitRules(
-            reversible=False,
-            min_tolerance=policy.min_tolerance,
-            drain=policy.drain,
-            accept_loss=policy.accept_loss
+            reversible=False, min_tolerance=policy.min_tolerance, drain=policy.drain, accept_loss=policy.accept_loss
         )
         super().__init__(rules, config["timeout"])
         self._beam = BeamMembers(config, ConnectionOpener(topology), partial(RabbitStatusQuery, config["timeout"]))

@@ -10,11 +10,11 @@ from contextlib import suppress
 from typing import Optional
 
 from ..._model.errors import ClusterError
-from .shards import describe_slots, slot_count, slot_ranges
 from .connection import CommandRefusedError, NoReplyError
 from .key_transfer import MigrationEndpoint
 from .migration import check_that_nothing_was_evicted
 from .replies import MigrationJob, parse_migration_jobs, parse_own_node_line
+from .shards import describe_slots, slot_count, slot_ranges
 
 _JOB_POLL = 0.05
 

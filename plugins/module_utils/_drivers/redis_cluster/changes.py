@@ -19,7 +19,6 @@ from ..._model.errors import UnreachableError
 from ..._model.member_table import MemberTable
 from ..._model.nodes import Node
 from ..._model.outcomes import Done, Failed, Outcome, Unknown
-from .shards import Migration, describe_slots, format_slot_ranges, slot_count, slot_list, slot_ranges
 from ..._rules.base import is_data_loss_accepted
 from ..common.polling import poll_until
 from .connection import BUS_OFFSET, Command, CommandRefusedError, NodeConnection
@@ -37,6 +36,7 @@ from .placement import (
 )
 from .replies import NodeReport
 from .rules import ShardedRules
+from .shards import Migration, describe_slots, format_slot_ranges, slot_count, slot_list, slot_ranges
 from .slot_mover import SlotMover, unfinished_step
 from .table_builder import find_unlinked_member_pairs
 

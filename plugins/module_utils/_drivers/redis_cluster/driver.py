@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import time
 from dataclasses import replace
-from typing import AbstractSet, Callable, Iterable, Mapping, Optional, Sequence, Union
+from typing import AbstractSet, Callable, Optional, Sequence, Union
 
 from ..._model.errors import OptionError
 from ..._model.member_table import DEAD, MemberTable
@@ -155,7 +155,10 @@ class RedisClusterDriver(TableDriver[NodeReport]):
     async def complete_snapshot(self, snapshot: ClusterSnapshot[NodeReport]) -> ClusterSnapshot[NodeReport]:
         everyone = [*snapshot.responding_reports.values(), *snapshot.foreign_nodes.values()]
         links = LinkReader(snapshot.responding, everyone, self.read_member, self._nodes.connection_to_node)
-        ports = {name: PortsAndHostsForMatching(node_client_port(node, self._config), None) for name, node in self.desired.items()}
+        ports = {
+            name: PortsAndHostsForMatching(node_client_port(node, self._config), None)
+            for name, node in self.desired.items()
+        }
         return replace(snapshot.with_reports(await links.complete_reports()), ports=ports)
 
     def annotate_member_table(self, table: MemberTable, snapshot: ClusterSnapshot[NodeReport]) -> MemberTable:

@@ -10,10 +10,10 @@ from typing import Callable, Iterator, Optional, Sequence
 
 from ..._model.member_table import RUNS, MemberEntry, quorum_size
 from ..._model.names import abbreviate_names
-from .shards import ShardMember, describe_slots
 from .layout import Layout
 from .replies import BEHIND, COPYING, DOWN, WRONG_PRIMARY, counted_memory
 from .server import Server, describe_missing_users, why_data_cannot_be_loaded
+from .shards import ShardMember, describe_slots
 
 FIX = "run redis-cli --cluster fix"
 

@@ -11,8 +11,8 @@ from typing import AbstractSet, Mapping, Optional
 
 from ..._model.member_table import MemberTable
 from ..._model.results import ShardResult
-from .shards import Migration, ShardMember, slot_count, slot_ranges
 from .server import MemoryLimit, Server, shard_memory_limit, why_replica_cannot_take_over
+from .shards import Migration, ShardMember, slot_count, slot_ranges
 
 
 @dataclass(frozen=True)

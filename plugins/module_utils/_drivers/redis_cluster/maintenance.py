@@ -11,11 +11,11 @@ from typing import AbstractSet, Iterator
 from ..._model.member_table import MemberTable
 from ..._model.readiness import ReplicaGroup, ReplicationState, StopRisk
 from ..._model.reasons import Reason
-from .shards import describe_slots
 from .health import describe_link_fault, describe_open_slots
 from .layout import Layout, get_layout
 from .replies import BEHIND
 from .server import describe_missing_users, describe_unread_settings
+from .shards import describe_slots
 
 
 def build_maintenance_readiness(table: MemberTable) -> ReplicationState:

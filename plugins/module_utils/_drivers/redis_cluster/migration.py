@@ -13,12 +13,12 @@ import asyncio
 from typing import Callable, Mapping, NoReturn, Optional, Sequence
 
 from ..._model.errors import ClusterError
-from .shards import describe_slots, slot_count, slot_list, slot_set, take_highest_numbered_slots
 from ..common.polling import poll_until
 from .connection import Command, CommandRefusedError, ConnectionSettings, NoReplyError, raise_first_refusal
 from .key_transfer import BYTES_PER_CALL, Key, KeyTransfer, MigrationEndpoint
 from .replies import ClusterNodesLine, info_number, parse_cluster_nodes, parse_info, parse_own_node_line
 from .server import DEFAULT_NODE_TIMEOUT, MemoryLimit, why_data_cannot_be_loaded
+from .shards import describe_slots, slot_count, slot_list, slot_set, take_highest_numbered_slots
 from .table_builder import BATCH
 
 _BYTES_PER_SECOND = 20_000_000

@@ -9,11 +9,11 @@ from collections import Counter
 from typing import Optional, Sequence
 
 from ..._model.reasons import Reason
-from .shards import slot_count
 from ..._rules.base import ReasonToRefuse
 from .layout import Layout
 from .placement import SlotMove
 from .server import describe_missing_users, why_data_cannot_be_loaded
+from .shards import slot_count
 
 
 def why_slots_may_not_move(

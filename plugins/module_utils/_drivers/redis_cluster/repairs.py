@@ -10,9 +10,9 @@ from typing import Optional, Sequence
 from ..._model.member_table import RUNS, SILENT, MemberEntry, MemberTable
 from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Operation, Reason
-from .shards import describe_slots
 from ..._rules.base import ReasonToRefuse
 from .layout import get_layout
+from .shards import describe_slots
 
 
 def plan_most_urgent_repair(table: MemberTable) -> list[Action]:

@@ -13,10 +13,10 @@ from typing import Awaitable, Callable, Iterable, Mapping, Optional
 
 from ..._model.errors import ClusterError, UnreachableError
 from ..._model.nodes import Node
-from .shards import slot_list
 from ..common.polling import poll_until
 from .connection import NodeConnection
 from .replies import BEHIND, COPYING, DOWN, UP, WRONG_PRIMARY, NodeReport, count_keys_by_database, info_number
+from .shards import slot_list
 
 _CATCH_UP = 2.0
 """Seconds for a replica to reach its primary's offset, or to connect. A replica tries to connect every second."""

@@ -13,8 +13,8 @@ from typing import Any, Mapping, NamedTuple, Optional
 from ..._io.text import make_printable
 from ..._model.endpoints import Endpoint
 from ..._model.member_table import MemberDetails
-from .shards import SLOT_COUNT, slot_count, slot_set
 from ..common.member_lists import Member, MemberReport
+from .shards import SLOT_COUNT, slot_count, slot_set
 
 _LINE = re.compile(
     r"([0-9a-f]{40}) ([A-Za-z0-9_:.-]*):([0-9]{1,5})@([0-9]{1,5})(?:,([A-Za-z0-9_.-]*)\S*)? (\S+) "

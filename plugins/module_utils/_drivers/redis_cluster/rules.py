@@ -19,7 +19,6 @@ from ..._model.nodes import COMPLETE, Discovery
 from ..._model.observation import Observation
 from ..._model.plan import CONNECT, PRUNE, REFUSE, Action
 from ..._model.reasons import Operation, Reason
-from .shards import ShardMember, describe_slots
 from ..._rules.base import ReasonToRefuse, refuse_connect, why_removal_would_lose_data
 from ..._rules.tables.voting import VotingRules
 from .health import advise_promotion
@@ -43,6 +42,7 @@ from .repairs import (
     why_only_repairs_are_allowed,
 )
 from .server import describe_missing_users, why_data_cannot_be_loaded
+from .shards import ShardMember, describe_slots
 
 FEWEST_PRIMARIES = 3
 """With fewer primaries, the others have no majority to elect a replica when one fails."""

@@ -17,16 +17,6 @@ from typing import Iterable, Iterator, Mapping, Optional, Sequence
 
 from ..._model.member_table import DEAD, RUNS, SILENT, MemberEntry, MemberTable, quorum_size
 from ..._model.nodes import Node
-from .shards import (
-    ALL_SLOTS,
-    Migration,
-    ShardMember,
-    describe_slots,
-    format_slot_ranges,
-    slot_count,
-    slot_set,
-    take_highest_numbered_slots,
-)
 from ..common.member_lists import ClusterSnapshot
 from .health import (
     FIX,
@@ -40,6 +30,16 @@ from .layout import Layout
 from .replies import UP, WRONG_PRIMARY, ClusterNodesLine, NodeReport
 from .rules import ShardedRules
 from .server import Server, why_replica_cannot_take_over
+from .shards import (
+    ALL_SLOTS,
+    Migration,
+    ShardMember,
+    describe_slots,
+    format_slot_ranges,
+    slot_count,
+    slot_set,
+    take_highest_numbered_slots,
+)
 
 BATCH = 64
 """The maximum number of slots that a run migrates at a time."""
@@ -186,7 +186,9 @@ class TableBuilder:
             cluster_id="",
             established=bool(shards.slot_counts_by_primary),
             note="; ".join(filter(None, (self._describe_unused_empty_nodes(shards), *describe_warnings(shards)))),
-            details={name: one._replace(extra={**one.extra, "link": links.get(name)}) for name, one in table.details.items()},
+            details={
+                name: one._replace(extra={**one.extra, "link": links.get(name)}) for name, one in table.details.items()
+            },
             fails_over=True,
             data_tolerance=count_tolerated_failures(shards),
             outage=f"no running primary serves {describe_slots(shards.uncovered)}" if shards.uncovered else "",

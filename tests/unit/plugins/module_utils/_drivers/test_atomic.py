@@ -17,7 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.a
     run_with_protected_final_step,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import create_driver
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.table_driver import TableDriver
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.table_driver import BaseTableDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Outcome
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
 
@@ -133,7 +133,7 @@ def test_interrupted_driver_finishes_and_reports_its_current_change_and_skips_th
         await asyncio.sleep(10)
         return Done()
 
-    monkeypatch.setattr(TableDriver, "_apply_and_verify", done)
+    monkeypatch.setattr(BaseTableDriver, "_apply_and_verify", done)
     params = {"strategy": "static", "config": {"nodes": ["kv@a"]}, "driver": driver, "driver_config": config}
     performs = create_driver(parse_topology(params)).perform
     first, second = (Action(PRUNE, name, "not_desired", "a") for name in "bc")

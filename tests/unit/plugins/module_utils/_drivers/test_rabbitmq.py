@@ -43,6 +43,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
     parse_queue_names,
     parse_replica_status,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.rules import (
+    RabbitRules,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.script_parts import unwrap_query_result
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
@@ -55,9 +58,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import find_verdicts
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.rules import (
-    RabbitRules,
-)
 
 A, B, C, D, E = (f"rabbit@{letter}" for letter in "abcde")
 SETTINGS: tuple[Any, ...] = ([], [Atom(A), Atom(B)], (b"", []), [], 1000, Atom("true"))

@@ -13,9 +13,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import placement, replies
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.driver import RedisClusterDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.layout import Layout
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.shards import (
     ALL_SLOTS,
     ShardMember,
@@ -23,6 +20,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cl
     slot_ranges,
     slot_set,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.stopping import StopRules
 from hypothesis import given

@@ -17,7 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
     quorum_size,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
@@ -84,15 +84,13 @@ class Cluster:
             "" if self.has_quorum else "no quorum",
             frozenset(desired) - self.members.keys(),
         )
-        down = frozenset(entry.name for entry in entries if entry.state in (DEAD, UNSTARTED) or entry.awaits_vote)
-        everyone = frozenset(self.members)
-        views = {
-            name: View(name, everyone - {name}, down=down - {name})
+        lists = {
+            name: frozenset(self.members) - {name}
             for name, member in self.members.items()
             if member.runs and (member.voter or member.never_votes)
         }
-        unreachable = {name: Unreachable("refused") for name in desired if name not in views}
-        return Observation(views, unreachable, table)
+        unreachable = {name: Unreachable("refused") for name in desired if name not in lists}
+        return Observation({}, unreachable, replace(table, member_lists=lists))
 
     def apply(self, action: Action, desired: list[str]) -> None:
         """Apply one change, and assert that etcd would accept it and that it comes in a safe order."""

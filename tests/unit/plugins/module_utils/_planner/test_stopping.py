@@ -26,12 +26,10 @@ def table(*states: str, learners: str = "", refusing: str = "", **options: Any) 
     """Build a table of the members a, b, c and so on. Its first running member leads, unless ``leader`` is given."""
     entries = tuple(MemberEntry(name, name, state, voter=name not in learners) for name, state in zip("abcde", states))
     names = frozenset(entry.name for entry in entries)
-    dead = frozenset(entry.name for entry in entries if entry.state == DEAD)
-    views = {one.name: View(one.name, names - {one.name}, down=dead) for one in entries if one.state == RUNS}
-    unreachable = {name: Unreachable("no reply", refused=name in refusing) for name in names - views.keys()}
-    return Observation(
-        views, unreachable, MemberTable("etcd", entries, **{"leader": min(views, default=None), **options})
-    )
+    lists = {one.name: names - {one.name} for one in entries if one.state == RUNS}
+    unreachable = {name: Unreachable("no reply", refused=name in refusing) for name in names - lists.keys()}
+    options = {"leader": min(lists, default=None), "member_lists": lists, **options}
+    return Observation({}, unreachable, MemberTable("etcd", entries, **options))
 
 
 def mesh(*links: str, alone: str = "") -> Observation:
