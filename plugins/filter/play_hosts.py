@@ -34,7 +34,7 @@ def play_hosts(variables: Any, play: str, allow: list[str] | None = None) -> lis
         results = host_results([name for name in topologies if name in within_limit], variables["hostvars"])
         failing = [one.topology for one in results if failed_task_result(one, allow)]
         # A new status page counts as a change of the host that writes it, so prefer a host that has changed.
-        changed_first = sorted(results, key=lambda one: not (one.connected or one.pruned))
+        changed_first = sorted(results, key=lambda one: not one.done)
         others = [one.topology for one in changed_first if not failed_task_result(one, allow)]
         # Ansible ends the playbook when all hosts of a play fail, so a host that does not fail prints the report.
         return [*others[:1], *failing] or ["topologies"]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The types of the modules' results."""
+"""The types of the modules' results, which runs write and reports read."""
 
 from __future__ import annotations
 
@@ -253,3 +253,13 @@ class MembershipResult(CommonModuleResultKeys):
     rounds: int
     unknown_names: List[str]
     diff: Diff
+
+
+class TaskResult(InfoResult, MembershipResult):
+    """All keys of a registered result of either module, including the optional keys and those that Ansible adds."""
+
+    story: NodeExplanation
+    failed_on: List[str]
+    failed: bool
+    unreachable: bool
+    msg: str

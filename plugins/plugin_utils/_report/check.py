@@ -28,11 +28,11 @@ def topology_exit_code(result: TopologyResult, allow: Collection[str] = ()) -> i
 
     :param allow: the verdicts that count as success, besides the healthy verdict ``whole``.
     """
-    if result.host_unreachable or not result.verdict:
+    if result.data["unreachable"] or not result.verdict:
         return UNDETERMINED
     if result.verdict in allow:
         return OK
-    if result.verdict in STATE_UNKNOWN or (result.failure and not result.failed_on):
+    if result.verdict in STATE_UNKNOWN or (result.failure and not result.data["failed_on"]):
         return UNDETERMINED
     return OK if result.verdict == Verdict.WHOLE else NOT_WHOLE
 
@@ -80,5 +80,5 @@ def _topology_entry(result: TopologyResult, code: int) -> dict[str, Any]:
         "islands": len(result.islands) if result.has_queried_members else None,
         "unreachable": dict(result.unreachable),
         "refused": len(result.refused) if result.has_queried_members else None,
-        "read": result.time or None,
+        "read": result.data["time"] or None,
     }

@@ -29,8 +29,9 @@ class Finding(NamedTuple):
 
 
 def unreachable_findings(result: TopologyResult) -> Iterator[Finding]:
+    failed = {one["node"] for one in result.data["steps"] if (one["verb"], one["state"]) == ("connect", "failed")}
     for names, cause in group_by_cause(result.unreachable):
-        tried = "" if result.failed_connects.isdisjoint(names) else " (a member also failed to connect)"
+        tried = "" if failed.isdisjoint(names) else " (a member also failed to connect)"
         yield Finding(f"no answer from {result.abbreviate_display_names(names)}: {cause}{tried}", cause)
 
 
@@ -50,7 +51,7 @@ def refusal_findings(result: TopologyResult) -> Iterator[Finding]:
         if row.reason == Reason.AWAITING_START:
             yield Finding(f"waiting for {result.abbreviate_display_names(names)} to start: {why}", why)
             continue
-        since = min((result.missing_since[name] for name in names if name in result.missing_since), default="")
+        since = min((time for name, time in result.memory["missing"].items() if name in names), default="")
         missing = f" (missing since {format_time(since)})" if since and row.action == "prune" else ""
         subject = f"further changes to {result.abbreviate_display_names(names)} are held back"
         if not is_again:
@@ -63,15 +64,17 @@ def explain_action(row: ActionRow, result: TopologyResult) -> str:
 
     If the action's own detail is missing or is shown elsewhere in the report, the code's standard description is used.
     """
-    if not row.detail or row.detail == result.paused or row.detail in result.reasons:
+    if not row.detail or row.detail == result.memory["paused"] or row.detail in result.data["reasons"]:
         return describe_reason(row.reason)
     return f"{row.reason}: {row.detail}"
 
 
 def discovery_problem_findings(result: TopologyResult) -> Iterator[Finding]:
     """Yield a message for each discovery problem, unless the run's error message already contains it."""
-    for number, reason in enumerate(one for one in result.reasons if one not in result.failure):
-        yield Finding(f"{PARTIAL_DISCOVERY}{reason}" if result.status == "partial" and not number else reason, reason)
+    for number, reason in enumerate(one for one in result.data["reasons"] if one not in result.failure):
+        yield Finding(
+            f"{PARTIAL_DISCOVERY}{reason}" if result.data["status"] == "partial" and not number else reason, reason
+        )
 
 
 def omitted_findings(result: TopologyResult, shown: str) -> Iterator[str]:

@@ -27,11 +27,12 @@ def state_lines(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
     places: dict[str, list[TopologyResult]] = {}
     for result in latest_results_by_name(results):
         if result.plan is not None:  # only an inspection returns a plan
-            places.setdefault(result.state_location.rpartition("/")[0], []).append(result)
+            location = result.memory["location"] if result.memory["lasts"] else None
+            places.setdefault((location or "").rpartition("/")[0], []).append(result)
     for place, users in places.items():
         subject = f"State of {abbreviate_names(one.topology for one in users)}" if len(places) > 1 else "State"
-        times = [one.scheduled for one in users if one.scheduled]
-        never = [one.topology for one in users if not one.scheduled]
+        times = [time for one in users if (time := one.memory["scheduled"])]
+        never = [one.topology for one in users if not one.memory["scheduled"]]
         use = f"last used by a scheduled run at {format_time(max(times))}" if times else "no scheduled run has used it"
         if times and never:
             use += f", but never for {abbreviate_names(never)}"
@@ -41,9 +42,9 @@ def state_lines(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
 def removal_lines(results: Sequence[TopologyResult], inventories: Sequence[str]) -> Iterator[TableLine]:
     """Yield, for each topology, the command that overrides the refused removals. It is never wrapped."""
     for result in latest_results_by_name(results):
-        keys = [key for key in result.removable if _PLAIN_NAME.fullmatch(key)]
+        keys = [key for key in result.data["removable"] if _PLAIN_NAME.fullmatch(key)]
         if keys:
-            names = {member.id: member.name for member in result.table.members} if result.table else {}
+            names = {member["id"]: member["name"] for member in result.table.members} if result.table else {}
             members = result.abbreviate_display_names(names.get(key, key) for key in keys)
             words = ["--limit", result.topology, "selfheal.cluster.converge", "-e", f"converge_remove={','.join(keys)}"]
             command = shlex.join(["ansible-playbook", *_inventory_arguments(inventories), *words])

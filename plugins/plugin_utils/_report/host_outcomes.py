@@ -38,7 +38,7 @@ def failed_task_result(one: TopologyResult, allow: Collection[str] | None) -> di
     """
     status = topology_status(one)
     if allow is None:
-        fails, is_unknown = bool(one.failure), one.host_unreachable
+        fails, is_unknown = bool(one.failure), one.data["unreachable"]
         message = f"topology {one.topology!r}: {'' if status == RUN_FAILED else f'{status.label}, and '}the run failed"
     else:
         fails, is_unknown = topology_exit_code(one, allow) != OK, topology_exit_code(one, allow) == UNDETERMINED
@@ -55,10 +55,10 @@ def custom_stats(results: Sequence[TopologyResult]) -> dict[str, Any]:
     topologies = {
         escape_templates(one.topology): {
             "verdict": one.verdict or "run_failed",
-            "connected": sorted({escape_templates(row.node) for row in one.connected or ()}),
-            "pruned": sorted({escape_templates(row.node) for row in one.pruned or ()}),
+            "connected": sorted({escape_templates(row["node"]) for row in one.data["connected"]}),
+            "pruned": sorted({escape_templates(row["node"]) for row in one.data["pruned"]}),
             "refused": {escape_templates(row.node): row.reason for row in one.refused},
-            "removable": [escape_templates(name) for name in one.removable],
+            "removable": [escape_templates(name) for name in one.data["removable"]],
         }
         for one in latest_results_by_name(results)
     }
@@ -70,7 +70,7 @@ def removals_for_approval(results: Sequence[TopologyResult]) -> dict[str, Any]:
 
     The task fails if there are none, because a workflow can branch only on a job's success.
     """
-    members = {one.topology: [escape_templates(key) for key in one.removable] for one in results if one.removable}
+    members = {one.topology: list(map(escape_templates, keys)) for one in results if (keys := one.data["removable"])}
     if not members:
         return {"failed": True, "msg": "No removal is waiting for approval"}
     return {"ansible_stats": {"data": {"converge_remove": members}, "per_host": False, "aggregate": False}}

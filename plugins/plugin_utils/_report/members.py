@@ -11,10 +11,11 @@ from typing import NamedTuple
 from ...module_utils._drivers.redis_cluster.shards import describe_slots
 from ...module_utils._model.member_table import RUNS, SILENT, UNSTARTED
 from ...module_utils._model.reasons import Role
+from ...module_utils._model.results import MemberResult
 from ...module_utils._results.diagram import STATE_WORDS
 from .markup import format_time
 from .slot_bar import shard_letter
-from .topology_result import Member, MemberList, TopologyResult
+from .topology_result import MemberList, TopologyResult, shard_slots
 from .words import BAD, GOOD, NOTICE, WARN, format_count
 
 NAME, ID, ROLE, STATE, ENDPOINT, TERM, INDEX, NOTE = "Name", "ID", "Role", "State", "Endpoint", "Term", "Index", "Note"
@@ -62,39 +63,39 @@ def non_empty_column_headings(rows: list[MemberRow]) -> list[str]:
     return [heading for heading in _HEADINGS if any(heading in row.cells for row in rows)]
 
 
-def _state_label(member: Member, result: TopologyResult) -> tuple[str, str]:
+def _state_label(member: MemberResult, result: TopologyResult) -> tuple[str, str]:
     """Return the label for the member's state, and its severity level."""
-    is_cut_off = member.state == SILENT and member.name in result.views
-    state = "cut off" if is_cut_off else STATE_WORDS.get(member.state, member.state)
-    if member.state == RUNS and (member.votes or member.role == Role.REPLICA):
+    is_cut_off = member["state"] == SILENT and member["name"] in result.views
+    state = "cut off" if is_cut_off else STATE_WORDS.get(member["state"], member["state"])
+    if member["state"] == RUNS and (member["voter"] or member["role"] == Role.REPLICA):
         return state, GOOD
-    return state, NOTICE if member.state in (RUNS, UNSTARTED) else BAD
+    return state, NOTICE if member["state"] in (RUNS, UNSTARTED) else BAD
 
 
-def _member_row(member: Member, result: TopologyResult, table: MemberList) -> MemberRow:
+def _member_row(member: MemberResult, result: TopologyResult, table: MemberList) -> MemberRow:
     state, level = _state_label(member, result)
     number = table.shard_index(member)
     shard = None if number is None else table.shards[number]
-    if shard and member.state == RUNS and member.name not in (shard.primary, *shard.synced_replicas):
+    if shard and member["state"] == RUNS and member["name"] not in (shard["primary"], *shard["synced_replicas"]):
         state, level = "not in sync", NOTICE
-    stop = result.ok_to_stop.get(member.name)
+    stop = result.data["ok_to_stop"].get(member["name"])
     values = (
-        member.display_name,
-        member.id[: _SHORT_ID if table.is_sharded else None] if member.id != member.name else "",
+        result.display_name(member["name"]),
+        member["id"][: _SHORT_ID if table.is_sharded else None] if member["id"] != member["name"] else "",
         None if number is None else shard_letter(number),
-        member.role if member.role != Role.MEMBER else "",
-        describe_slots(shard.slots).partition(" ")[2] if shard and shard.primary == member.name else "",
+        member["role"] if member["role"] != Role.MEMBER else "",
+        describe_slots(shard_slots(shard)).partition(" ")[2] if shard and shard["primary"] == member["name"] else "",
         state,
-        member.version,
-        member.endpoint,
-        _format_bytes(member.db_size),
+        member["version"],
+        member["endpoint"],
+        _format_bytes(member["db_size"]),
         _describe_memory(member),
-        member.link.replace("_", " "),
-        member.raft_term,
-        member.raft_index,
-        member.lag,
+        (member["link"] or "").replace("_", " "),
+        member["raft_term"],
+        member["raft_index"],
+        member["lag"],
         _describe_held_data(member),
-        stop and ("yes" if stop.ok else f"no: {stop.reason}"),
+        stop and ("yes" if stop["ok"] else f"no: {stop['reasons'][0]['reason']}" if stop["reasons"] else "no"),
         ", ".join(_member_notes(member, result)),
     )
     return MemberRow(_drop_unknown_cells(dict(zip(_HEADINGS, values))), level)
@@ -104,28 +105,29 @@ def _drop_unknown_cells(cells: dict[str, object]) -> dict[str, str]:
     return {heading: str(value) for heading, value in cells.items() if value not in (None, "")}
 
 
-def _member_notes(member: Member, result: TopologyResult) -> Iterator[str]:
-    if member.name in result.undesired_members:
-        since = result.missing_since.get(member.name)
+def _member_notes(member: MemberResult, result: TopologyResult) -> Iterator[str]:
+    name = member["name"]
+    if name in result.undesired_members:
+        since = result.memory["missing"].get(name)
         yield f"not desired since {format_time(since)}" if since else "not desired"
-    elif member.name != member.display_name and member.name in result.desired and member.name not in member.endpoint:
-        yield f"listed as {member.name}"
+    elif name != result.display_name(name) and name in result.desired and name not in (member["endpoint"] or ""):
+        yield f"listed as {name}"
 
 
-def _describe_held_data(member: Member) -> str:
-    if member.holds is None:
+def _describe_held_data(member: MemberResult) -> str:
+    if member["holds"] is None:
         return ""
     held = (
         format_count(number, kind.replace("_", " ").removesuffix("s"))
-        for kind, number in member.holds.items()
+        for kind, number in member["holds"].items()
         if number
     )
     return ", ".join(held) or "nothing"
 
 
-def _describe_memory(member: Member) -> str:
-    used = _format_bytes(member.memory_used)
-    return f"{used} of {_format_bytes(member.memory_limit)}" if used and member.memory_limit else used
+def _describe_memory(member: MemberResult) -> str:
+    used = _format_bytes(member["memory_used"])
+    return f"{used} of {_format_bytes(member['memory_limit'])}" if used and member["memory_limit"] else used
 
 
 def _format_bytes(size: int | None) -> str:

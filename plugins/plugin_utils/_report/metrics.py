@@ -13,7 +13,7 @@ from typing import NamedTuple
 from ...module_utils._drivers.redis_cluster.shards import slot_count
 from ...module_utils._model.reasons import VERDICTS
 from .slot_bar import unserved_slots
-from .topology_result import ActionRow, TopologyResult, latest_results_by_name
+from .topology_result import ActionRow, TopologyResult, latest_results_by_name, shard_slots
 
 _PREFIX = "selfheal_cluster_"
 _STATUSES = ("complete", "partial", "failed")
@@ -90,11 +90,13 @@ def _topology_samples(result: TopologyResult) -> Iterator[_Sample]:
         return _Sample(metric, (topology, *labels), value)
 
     yield build_sample("failed", int(bool(result.failure)))
-    yield build_sample("converged", int(result.converged))
+    yield build_sample("converged", int(result.data["converged"]))
     if result.verdict in VERDICTS:
         yield from (build_sample("verdict", int(result.verdict == one), ("verdict", one)) for one in VERDICTS)
-    if result.status in _STATUSES:
-        yield from (build_sample("discovery_status", int(result.status == one), ("status", one)) for one in _STATUSES)
+    if result.data["status"] in _STATUSES:
+        yield from (
+            build_sample("discovery_status", int(result.data["status"] == one), ("status", one)) for one in _STATUSES
+        )
     if result.has_desired_nodes:
         yield build_sample("desired_nodes", len(result.desired))
     if result.missing_links is not None:
@@ -103,34 +105,34 @@ def _topology_samples(result: TopologyResult) -> Iterator[_Sample]:
         yield build_sample("actual_nodes", len(result.members))
         yield build_sample("islands", len(result.islands))
         if result.table:
-            yield build_sample("tolerated_failures", result.table.tolerance)
+            yield build_sample("tolerated_failures", result.table.data["tolerance"])
         if result.table and result.table.is_sharded:
             yield build_sample("unserved_slots", slot_count(unserved_slots(result.table)))
             for shard in result.table.shards:
-                yield build_sample("shard_slots", slot_count(shard.slots), ("primary", shard.primary))
-                yield build_sample("shard_replicas", len(shard.synced_replicas), ("primary", shard.primary))
+                yield build_sample("shard_slots", slot_count(shard_slots(shard)), ("primary", shard["primary"]))
+                yield build_sample("shard_replicas", len(shard["synced_replicas"]), ("primary", shard["primary"]))
         yield build_sample("unreachable_nodes", len(result.unreachable))
         for action in ("connect", "prune"):
             if result.plan is not None:
                 yield build_sample("planned_nodes", _count_nodes(result.plan, action), ("action", action))
             yield build_sample("refused_nodes", _count_nodes(result.refused, action), ("action", action))
-        if (seconds := _parse_timestamp(result.time)) is not None:
+        if (seconds := _parse_timestamp(result.data["time"])) is not None:
             yield build_sample(_TIMESTAMP_METRIC, seconds)
-            for node, time in result.missing_since.items():
+            for node, time in result.memory["missing"].items():
                 yield build_sample(
                     _ABSENCE_METRIC, max(0, seconds - (_parse_timestamp(time) or seconds)), ("node", node)
                 )
-    for node, answer in result.ok_to_stop.items():
-        yield build_sample("ok_to_stop", int(answer.ok), ("node", node))
-        if answer.maintenance_until:
+    for node, answer in result.data["ok_to_stop"].items():
+        yield build_sample("ok_to_stop", int(answer["ok"]), ("node", node))
+        if answer["maintenance_until"]:
             yield build_sample("maintenance", 1, ("node", node))
-    if result.paused is not None:
-        yield build_sample("paused", int(bool(result.paused)))
-    if (changed := _parse_timestamp(result.changed)) is not None:
+    if "memory" in result.returned:
+        yield build_sample("paused", int(bool(result.memory["paused"])))
+    if (changed := _parse_timestamp(result.memory["changed"] or "")) is not None:
         yield build_sample("changed_timestamp_seconds", changed)
-    for metric, done in (("connected_nodes", result.connected), ("pruned_nodes", result.pruned)):
-        if done is not None:
-            yield build_sample(metric, len({line.node for line in done}))
+    for key in ("connected", "pruned"):
+        if key in result.returned:
+            yield build_sample(f"{key}_nodes", len({pair["node"] for pair in result.data[key]}))
 
 
 def _count_nodes(lines: Sequence[ActionRow], action: str) -> int:

@@ -9,10 +9,11 @@ import textwrap
 from collections.abc import Iterator, Sequence
 
 from ...module_utils._io.text import make_printable
+from ...module_utils._model.results import ExplanationLine
 from ...module_utils._results.node_explanation import unknown_node_message
 from .markup import truncate
 from .table import TableLine
-from .topology_result import ExplanationRow, TopologyResult, latest_results_by_name
+from .topology_result import TopologyResult, latest_results_by_name
 from .words import BAD, GOOD, WARN
 
 _MAX_TEXT_LENGTH = 500
@@ -29,17 +30,17 @@ def node_explanations(query: str, results: Sequence[TopologyResult], width: int 
     ordered = latest_results_by_name(results)
     lines: list[TableLine] = []
     for result in ordered:
-        if result.knows_node:
-            head, *rows = result.story
+        if result.data["story"]["nodes"]:
+            head, *rows = result.data["story"]["lines"]
             lines.append(
-                TableLine(make_printable(f"{result.topology}: {head.text}"), WARN if head.good is False else GOOD)
+                TableLine(make_printable(f"{result.topology}: {head['text']}"), WARN if head["good"] is False else GOOD)
             )
             lines += [line for row in rows for line in _wrap_line(row, width)]
-    if not lines and any(result.story for result in ordered):
+    stories = [story for result in ordered if (story := result.data["story"]["lines"])]
+    if not lines and stories:
         names = frozenset[str]().union(*(result.desired | result.members for result in ordered))
         lines.append(TableLine(make_printable(unknown_node_message(query, names)), WARN))
-        advice = next(result.story for result in ordered if result.story)[1:]
-        lines += [line for row in advice for line in _wrap_line(row, width)]
+        lines += [line for row in stories[0][1:] for line in _wrap_line(row, width)]
     return [*lines, *_missing_explanation_lines(query, ordered)]
 
 
@@ -48,7 +49,7 @@ def _missing_explanation_lines(query: str, results: Sequence[TopologyResult]) ->
     for result in results:
         if result.failure:
             yield TableLine(make_printable(f"{result.topology}: {truncate(result.failure, _MAX_TEXT_LENGTH)}"), BAD)
-        elif not result.story and query in result.desired | result.members:
+        elif not result.data["story"]["lines"] and query in result.desired | result.members:
             text = (
                 "this topology contains the node, but uses task files, which provide no per-node details. "
                 "Run with -v to see the whole cluster."
@@ -56,10 +57,10 @@ def _missing_explanation_lines(query: str, results: Sequence[TopologyResult]) ->
             yield TableLine(f"{make_printable(result.topology)}: {text}", WARN)
 
 
-def _wrap_line(row: ExplanationRow, width: int) -> Iterator[TableLine]:
-    label = f"  {row.part.ljust(_LABEL_WIDTH)}"
-    text = make_printable(truncate(row.text, _MAX_TEXT_LENGTH))
-    level = WARN if row.good is False else GOOD
+def _wrap_line(row: ExplanationLine, width: int) -> Iterator[TableLine]:
+    label = f"  {row['part'].ljust(_LABEL_WIDTH)}"
+    text = make_printable(truncate(row["text"], _MAX_TEXT_LENGTH))
+    level = WARN if row["good"] is False else GOOD
     if not width:
         yield TableLine(f"{label}{text}", level)
         return

@@ -96,7 +96,7 @@ class _NodeRemarks:
         result = self._result
         texts = []
         if name in result.undesired_members:
-            since = result.missing_since.get(name)
+            since = result.memory["missing"].get(name)
             texts.append(f"not desired since {format_time(since)}" if since else "not desired")
         if name in result.unreachable:
             texts.append(f"unreachable: {truncate(result.unreachable[name], 400)}")

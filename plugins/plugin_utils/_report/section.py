@@ -11,6 +11,7 @@ from typing import NamedTuple
 from markupsafe import Markup
 
 from ...module_utils._model.reasons import Reason
+from ...module_utils._model.results import RunEvent
 from ...module_utils._results.causes import group_by_cause
 from ...module_utils._results.operations import event_display_name
 from . import mesh_drawing as graph
@@ -21,7 +22,7 @@ from .matrix import draw_matrix
 from .members import MemberRow, member_rows, non_empty_column_headings
 from .node_list import NodeGroup, node_groups
 from .slot_bar import shard_letter, slot_ranges_by_shard
-from .topology_result import ActionRow, EventRow, MemberList, TopologyResult
+from .topology_result import ActionRow, MemberList, TopologyResult
 from .words import (
     Status,
     describe_quorum,
@@ -153,14 +154,14 @@ def _summary_statistics(result: TopologyResult) -> Iterator[SummaryStatistic]:
     if known:
         yield _numeric_summary_statistic("unreachable", len(result.unreachable), bool(result.unreachable))
         yield _numeric_summary_statistic("refused", len(result.refused), bool(result.refused))
-    if result.ok_to_stop:
-        yield _numeric_summary_statistic("may stop", sum(answer.ok for answer in result.ok_to_stop.values()))
-    if result.paused:
+    if result.data["ok_to_stop"]:
+        yield _numeric_summary_statistic("may stop", sum(answer["ok"] for answer in result.data["ok_to_stop"].values()))
+    if result.memory["paused"]:
         yield SummaryStatistic("changes", "paused", "text wrong")
-    if result.status:
-        yield SummaryStatistic("discovery", result.status, "text" if result.status == "complete" else "text wrong")
-    if result.time:
-        yield SummaryStatistic("read" if known else "tried", result.time, "text", is_time=True)
+    if status := result.data["status"]:
+        yield SummaryStatistic("discovery", status, "text" if status == "complete" else "text wrong")
+    if result.data["time"]:
+        yield SummaryStatistic("read" if known else "tried", result.data["time"], "text", is_time=True)
 
 
 def _numeric_summary_statistic(name: str, number: int, is_wrong: bool = False) -> SummaryStatistic:
@@ -184,7 +185,7 @@ def _build_member_table(result: TopologyResult, table: MemberList) -> MemberTabl
     quorum = describe_quorum(result, table)
     outlook = quorum._replace(label=quorum.label.rpartition(": ")[2])
     return MemberTableDisplayData(
-        non_empty_column_headings(rows), rows, votes, table.quorum, outlook, list(_slot_segments(result, table))
+        non_empty_column_headings(rows), rows, votes, table.data["quorum"], outlook, list(_slot_segments(result, table))
     )
 
 
@@ -194,14 +195,14 @@ def _slot_segments(result: TopologyResult, table: MemberList) -> Iterator[SlotSe
         if shard is None:
             yield SlotSegment(first, size, "unserved", "!", f"{slots}: not served")
         else:
-            owner = result.display_name(table.shards[shard].primary)
+            owner = result.display_name(table.shards[shard]["primary"])
             yield SlotSegment(first, size, f"i{shard % _COLOURS}", shard_letter(shard), f"{slots}: {owner}")
 
 
 def _titled_lists(result: TopologyResult, command: str) -> Iterator[TitledList]:
-    reasons = [reason for reason in result.reasons if reason not in result.failure]
+    reasons = [reason for reason in result.data["reasons"] if reason not in result.failure]
     yield _build_titled_list(
-        _REASON_TITLES.get(result.status, "Why the cluster is not whole"),
+        _REASON_TITLES.get(result.data["status"], "Why the cluster is not whole"),
         (ListRow(truncate(one, _MAX_REASON_LENGTH)) for one in reasons),
     )
     if result.keeps_table:
@@ -221,35 +222,39 @@ def _titled_lists(result: TopologyResult, command: str) -> Iterator[TitledList]:
             "None." if result.has_queried_members else "",
         )
         yield part._replace(command=command if planned else "")
-    if result.connected is not None or result.pruned is not None:
+    if "connected" in result.returned or "pruned" in result.returned:
         done = (
             _action_row(row, result)._replace(word=past_tense_verb(row), why="")
             if row.operation
             else _action_row(row, result)
             for row in result.done
         )
-        yield _build_titled_list("Changes made", done, "None were needed." if result.converged else "None.")
+        yield _build_titled_list("Changes made", done, "None were needed." if result.data["converged"] else "None.")
     waiting = [row for row in result.refused if row.reason == Reason.AWAITING_START]
     yield _build_titled_list("Waiting to be started", (_action_row(row, result)._replace(word="") for row in waiting))
     yield _build_titled_list(
         "Refused changes", (_action_row(row, result) for row in result.refused if row not in waiting)
     )
-    if result.paused:
-        yield _build_titled_list("Paused", [ListRow(truncate(result.paused, _MAX_REASON_LENGTH))])
-    stops = [(result.display_name(name), answer) for name, answer in result.ok_to_stop.items()]
-    in_maintenance = ((name, one.maintenance_until) for name, one in stops if one.maintenance_until)
+    if result.memory["paused"]:
+        yield _build_titled_list("Paused", [ListRow(truncate(result.memory["paused"], _MAX_REASON_LENGTH))])
+    stops = [(result.display_name(name), answer) for name, answer in result.data["ok_to_stop"].items()]
+    in_maintenance = ((name, one["maintenance_until"]) for name, one in stops if one["maintenance_until"])
     yield _build_titled_list(
         "In maintenance", (ListRow(node=name, why=f"until {format_time(until)}") for name, until in in_maintenance)
     )
-    blocked = ((name, one.detail) for name, one in stops if not one.ok)
+    blocked = ((name, why["detail"]) for name, one in stops for why in one["reasons"][:1])
     yield _build_titled_list(
         "May not stop", (ListRow(node=name, why=truncate(why, _MAX_REASON_LENGTH)) for name, why in blocked)
     )
-    if result.changing:
-        yield _build_titled_list("Change in progress", [ListRow(truncate(result.changing, _MAX_REASON_LENGTH))])
-    yield _build_titled_list("Recent changes", (_event_row(event, result) for event in reversed(result.changes)))
-    newest = reversed(result.events[-_MAX_EVENTS:])
-    yield _build_titled_list("Recent events", (_event_row(event, result) for event in newest), total=len(result.events))
+    if result.data["changing"]:
+        yield _build_titled_list("Change in progress", [ListRow(truncate(result.data["changing"], _MAX_REASON_LENGTH))])
+    yield _build_titled_list(
+        "Recent changes", (_event_row(event, result) for event in reversed(result.data["changes"]))
+    )
+    newest = reversed(result.data["events"][-_MAX_EVENTS:])
+    yield _build_titled_list(
+        "Recent events", (_event_row(event, result) for event in newest), total=len(result.data["events"])
+    )
 
 
 def _build_titled_list(title: str, rows: Iterable[ListRow], empty_text: str = "", total: int = 0) -> TitledList:
@@ -272,9 +277,9 @@ def _action_row(row: ActionRow, result: TopologyResult) -> ListRow:
     return ListRow(word=row.verb.infinitive, node=node, observer=observer, why=why, preposition=preposition)
 
 
-def _event_row(event: EventRow, result: TopologyResult) -> ListRow:
-    why = describe_reason(truncate(event.reason, _MAX_REASON_LENGTH))
-    if event.run:
-        why = f"{why}, by the run {event.run}"
-    word = event_display_name(event.event, event.operation).replace("_", " ")
-    return ListRow(word=word, node=result.display_name(event.node), time=event.time, why=why)
+def _event_row(event: RunEvent, result: TopologyResult) -> ListRow:
+    why = describe_reason(truncate(event["reason"], _MAX_REASON_LENGTH))
+    if run := event.get("run"):
+        why = f"{why}, by the run {run}"
+    word = event_display_name(event["event"], event["operation"]).replace("_", " ")
+    return ListRow(word=word, node=result.display_name(event["node"] or ""), time=str(event.get("time") or ""), why=why)

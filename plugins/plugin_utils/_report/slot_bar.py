@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from ...module_utils._drivers.redis_cluster.shards import ALL_SLOTS, SLOT_COUNT, slot_count, slot_ranges
 from ...module_utils._model.member_table import RUNS
-from .topology_result import MemberList
+from .topology_result import MemberList, shard_slots
 
 _LETTERS = ascii_uppercase + ascii_lowercase
 _UNSERVED = "!"
@@ -26,16 +26,16 @@ class SlotRange(NamedTuple):
 
 def unserved_slots(table: MemberList) -> int:
     """Return the set of slots whose primary is not running, or answers CLUSTERDOWN."""
-    running = {member.name for member in table.members if member.state == RUNS and not member.refuses_clients}
+    running = {member["name"] for member in table.members if member["state"] == RUNS and member["serving"] is not False}
     unserved = ALL_SLOTS
     for shard in table.shards:
-        unserved &= ~shard.slots if shard.primary in running else ALL_SLOTS
+        unserved &= ~shard_slots(shard) if shard["primary"] in running else ALL_SLOTS
     return unserved
 
 
 def slot_ranges_by_shard(table: MemberList) -> list[SlotRange]:
     unserved = unserved_slots(table)
-    sets = [(unserved, None), *((shard.slots & ~unserved, number) for number, shard in enumerate(table.shards))]
+    sets = [(unserved, None), *((shard_slots(shard) & ~unserved, number) for number, shard in enumerate(table.shards))]
     runs = [SlotRange(first, last - first + 1, shard) for slots, shard in sets for first, last in slot_ranges(slots)]
     return sorted(runs, key=lambda run: run.first)
 
@@ -50,11 +50,12 @@ def draw_text_bar(table: MemberList, width: int = 64) -> str:
     A character is marked as unserved if any one of its slots is unserved.
     """
     unserved, size = unserved_slots(table), SLOT_COUNT // width
+    slots = [shard_slots(shard) for shard in table.shards]
 
     def letter_for_slots(part: int) -> str:
         if unserved & part:
             return _UNSERVED
-        return shard_letter(max(range(len(table.shards)), key=lambda one: slot_count(table.shards[one].slots & part)))
+        return shard_letter(max(range(len(table.shards)), key=lambda one: slot_count(slots[one] & part)))
 
     return "".join(letter_for_slots((1 << size) - 1 << first) for first in range(0, SLOT_COUNT, size))
 

@@ -81,7 +81,7 @@ def _member_list_lines(result: TopologyResult, listed: MemberList, width: int) -
         texts = _align_columns([one.upper() for one in headings if one not in _OPTIONAL_COLUMNS[:dropped]], cells)
         if not width or max(map(len, texts)) + 2 <= width:
             break
-    yield TableLine(make_printable(f"{result.topology}: {listed.system} members"))
+    yield TableLine(make_printable(f"{result.topology}: {listed.data['system']} members"))
     yield from map(TableLine, (f"  {text}" for text in texts), (GOOD, *(row.level for row in rows)))
     if listed.shards:
         yield TableLine(f"  slots [{draw_text_bar(listed)}]")
@@ -103,11 +103,31 @@ def diagram_lines(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
         for row in result.refused:
             when = "once it is confirmed" if row.reason == Reason.UNCONFIRMED else f"is refused ({row.reason})"
             actions.append(f"{row.verb.infinitive} {result.display_name(row.node)} {when}")
-        if result.diagram:
-            nothing = ["Nothing to do."] if result.converged and result.plan is not None else []
+        if result.data["picture"]:
+            nothing = ["Nothing to do."] if result.data["converged"] and result.plan is not None else []
             stops = (f"may not stop: {text}" for text in _describe_stop_blockers(result))
-            lines = (*result.diagram, "", *result.reasons, *(actions or nothing), *stops, "")
+            lines = (*result.data["picture"], "", *result.data["reasons"], *(actions or nothing), *stops, "")
             yield from (TableLine(make_printable(line)) for line in lines)
+
+
+def summary_line(result: TopologyResult, would: bool) -> str:
+    """Return one line with the changes that a run made, or would make, and the state of the cluster."""
+    data, islands = result.data, len(result.islands)
+    if result.keeps_table:
+        # A step that several rounds repeat is shown once, with its last state.
+        steps = {f"{str(one['operation']).replace('_', ' ')} {one['node']}": one["state"] for one in data["steps"]}
+        done = ", ".join(f"would {step}" if would else f"{step} ({steps[step]})" for step in steps) or "no changes"
+    else:
+        connects, prunes = (len({one["node"] for one in pairs}) for pairs in (data["connected"], data["pruned"]))
+        done = f"would connect {connects}, prune {prunes}" if would else f"connected {connects}, pruned {prunes}"
+    done += f", refused {len(result.refused)}" if result.refused else ""
+    # If there are reasons, the nodes may be fully linked without forming a cluster.
+    joined = "one mesh" if data["reasons"] and not result.keeps_table else "one cluster"
+    largest = f"the largest of {islands} {'clusters' if result.keeps_table else 'islands'}"
+    inside, desired = node_counts(result) or (0, 0)
+    state = f"{inside} of {desired} nodes in {largest if islands > 1 else joined if islands else 'no cluster'}"
+    state += f", {len(result.unreachable)} unreachable" if result.unreachable else ""
+    return f"{state}; {done}" if would else f"{done}; now {state}"
 
 
 def node_counts(result: TopologyResult) -> tuple[int, int] | None:
@@ -134,23 +154,23 @@ def _change_and_problem_lines(result: TopologyResult, would: bool, with_quorum: 
     yield from (
         truncate(one.text, _MAX_TEXT_LENGTH) for one in findings.unreachable_findings(result) if one.fact not in failure
     )
-    if result.not_ready:
+    if result.data["not_ready"]:
         yield (
-            f"{len(result.not_ready)} of {len(result.desired)} nodes left out as not ready (see "
-            f"config.include_not_ready): {result.abbreviate_display_names(result.not_ready)}"
+            f"{len(result.data['not_ready'])} of {len(result.desired)} nodes left out as not ready (see "
+            f"config.include_not_ready): {result.abbreviate_display_names(result.data['not_ready'])}"
         )
-    if with_quorum and result.table and result.table.tolerance < 1 and len(result.table.voters) > 2:
+    if with_quorum and result.table and result.table.data["tolerance"] < 1 and len(result.table.voters) > 2:
         yield describe_quorum(result, result.table).label
-    if result.paused:
-        yield f"paused: {truncate(result.paused, _MAX_TEXT_LENGTH)}"
-    for name, answer in result.ok_to_stop.items():
-        if answer.maintenance_until:
-            yield f"{result.display_name(name)} is in maintenance until {format_time(answer.maintenance_until)}"
+    if result.memory["paused"]:
+        yield f"paused: {truncate(result.memory['paused'], _MAX_TEXT_LENGTH)}"
+    for name, answer in result.data["ok_to_stop"].items():
+        if answer["maintenance_until"]:
+            yield f"{result.display_name(name)} is in maintenance until {format_time(answer['maintenance_until'])}"
     # A member list has its own column. For a mesh that is not whole, the other lines already show the cause.
-    if not result.table and result.verdict == Verdict.WHOLE and len(result.ok_to_stop) > 1:
+    if not result.table and result.verdict == Verdict.WHOLE and len(result.data["ok_to_stop"]) > 1:
         yield from (f"may not stop: {text}" for text in _describe_stop_blockers(result))
-    if result.changing:
-        yield f"being changed by {truncate(result.changing, _MAX_TEXT_LENGTH)}"
+    if result.data["changing"]:
+        yield f"being changed by {truncate(result.data['changing'], _MAX_TEXT_LENGTH)}"
     yield from (finding.text for finding in findings.refusal_findings(result))
     reasons = [truncate(finding.text, _MAX_TEXT_LENGTH) for finding in findings.discovery_problem_findings(result)]
     yield from reasons[:_MAX_REASONS]
@@ -160,7 +180,7 @@ def _change_and_problem_lines(result: TopologyResult, would: bool, with_quorum: 
 
 def _describe_stop_blockers(result: TopologyResult) -> Iterator[str]:
     """Yield the members that are not safe to stop, grouped by reason code."""
-    blocked = {name: answer.reason for name, answer in result.ok_to_stop.items() if not answer.ok}
+    blocked = {name: why["reason"] for name, one in result.data["ok_to_stop"].items() for why in one["reasons"][:1]}
     for reason in sorted(set(blocked.values())):
         yield f"{result.abbreviate_display_names(name for name in blocked if blocked[name] == reason)} ({reason})"
 
@@ -176,7 +196,7 @@ def _topology_cells(result: TopologyResult, would: bool) -> tuple[str, ...]:
     nodes = node_counts(result)
     if nodes and result.table:
         counted = result.table.members if result.table.is_sharded else result.table.voters
-        nodes = sum(one.state == RUNS and one.name in result.desired for one in counted), nodes[1]
+        nodes = sum(one["state"] == RUNS and one["name"] in result.desired for one in counted), nodes[1]
     known = result.has_queried_members
     counts = (f"{verb} {len({row.node for row in rows})}" for verb, rows in _group_by_verb(result.done, would).items())
     return (

@@ -47,10 +47,10 @@ def topology_status(result: TopologyResult) -> Status:
 
     The severity is raised to BAD if the run failed for a reason other than the verdict.
     """
-    if result.host_unreachable:
+    if result.data["unreachable"]:
         return HOST_UNREACHABLE
     status = STATUSES.get(result.verdict, RUN_FAILED)
-    if result.failure and result.verdict not in STATE_UNKNOWN and not result.failed_on:
+    if result.failure and result.verdict not in STATE_UNKNOWN and not result.data["failed_on"]:
         return status._replace(rank=RUN_FAILED.rank, level=BAD)
     return status
 
@@ -66,7 +66,7 @@ def summarize_cluster(result: TopologyResult, with_causes: bool = True) -> str:
     if not result.has_queried_members and (
         result.failure or status in (STATUSES[Verdict.DISCOVERY_FAILED], RUN_FAILED)
     ):
-        return f"The cluster's state is unknown: {result.failure or '; '.join(result.reasons)}"
+        return f"The cluster's state is unknown: {result.failure or '; '.join(result.data['reasons'])}"
     if status == STATUSES[Verdict.NO_NODE_ANSWERS]:
         return f"No node answers ({len(result.desired)} desired). {_describe_unreachable(result, with_causes)}".rstrip()
     if status == STATUSES[Verdict.EMPTY]:
@@ -77,12 +77,12 @@ def summarize_cluster(result: TopologyResult, with_causes: bool = True) -> str:
         f"{label}: {result.abbreviate_display_names(names)}." for label, names in _describe_faults(result) if names
     )
     text = " ".join(filter(None, (f"{shape}.", *faults, _describe_unreachable(result, with_causes))))
-    return f"{text} The run failed: {result.failure}" if result.failure and not result.failed_on else text
+    return f"{text} The run failed: {result.failure}" if result.failure and not result.data["failed_on"] else text
 
 
 def describe_quorum(result: TopologyResult, table: MemberList) -> Status:
     """Return a status line on the cluster's quorum: the running voters, the leader and the failures it can tolerate."""
-    has_leader = not table.is_sharded and all(member.role != Role.MEMBER for member in table.members)
+    has_leader = not table.is_sharded and all(member["role"] != Role.MEMBER for member in table.members)
     running = (
         f"{table.running_voter_count} of {format_count(table.voters, 'voter' if has_leader else 'member')} running"
     )
@@ -92,18 +92,18 @@ def describe_quorum(result: TopologyResult, table: MemberList) -> Status:
         )
     if table.is_sharded and not table.shards:
         level, outlook = BAD, "there is no cluster yet"
-    elif table.tolerance < 0:
+    elif table.data["tolerance"] < 0:
         level, outlook = BAD, "the quorum is lost"
-    elif has_leader and not table.leader:
+    elif has_leader and not table.data["leader"]:
         level, outlook = BAD, "there is no leader"
     elif table.is_sharded and unserved_slots(table):
         level, outlook = BAD, "some slots are not served"
-    elif table.tolerance == 0:
+    elif table.data["tolerance"] == 0:
         level, outlook = WARN, "no further failure is tolerated"
     else:
-        level, outlook = GOOD, f"{format_count(table.tolerance, 'failure')} tolerated"
-    leader = f", leader {result.display_name(table.leader)}" if table.leader else ""
-    return Status(0, level, f"{running}{leader}, quorum {table.quorum}: {outlook}")
+        level, outlook = GOOD, f"{format_count(table.data['tolerance'], 'failure')} tolerated"
+    leader = f", leader {result.display_name(table.data['leader'])}" if table.data["leader"] else ""
+    return Status(0, level, f"{running}{leader}, quorum {table.data['quorum']}: {outlook}")
 
 
 def _describe_faults(result: TopologyResult) -> Iterator[tuple[str, Iterable[str]]]:
@@ -111,10 +111,13 @@ def _describe_faults(result: TopologyResult) -> Iterator[tuple[str, Iterable[str
     outsiders = set(result.desired_nodes_outside_cluster) - result.unreachable.keys()
     if result.table:
         members = result.table.members
-        stopped = {one.name for one in members if one.state not in (RUNS, UNSTARTED)} - result.unreachable.keys()
+        stopped = {one["name"] for one in members if one["state"] not in (RUNS, UNSTARTED)} - result.unreachable.keys()
         yield "Not a member", result.desired_nodes_outside_cluster
-        yield "Not started", {one.name for one in members if one.state == UNSTARTED}
-        yield "Not yet promoted", {one.name for one in members if one.state == RUNS and one.role == Role.LEARNER}
+        yield "Not started", {one["name"] for one in members if one["state"] == UNSTARTED}
+        yield (
+            "Not yet promoted",
+            {one["name"] for one in members if one["state"] == RUNS and one["role"] == Role.LEARNER},
+        )
         yield "Cut off", stopped & result.views.keys()
         yield "Not running", stopped - result.views.keys()
         yield (
@@ -125,7 +128,7 @@ def _describe_faults(result: TopologyResult) -> Iterator[tuple[str, Iterable[str
         answering = set(result.islands[0] if result.islands else ()) - result.unreachable.keys()
         yield "Outside the largest island", outsiders
         yield "Missing links between", {name for link in result.iter_missing_links(answering) for name in link}
-    yield "Left out as not ready", result.not_ready
+    yield "Left out as not ready", result.data["not_ready"]
     yield "Not desired", result.undesired_members
 
 
@@ -151,7 +154,7 @@ def _membership_summary(result: TopologyResult) -> str:
         sizes = ", ".join(str(len(island)) for island in result.islands[:8])
         more = ", …" if len(result.islands) > 8 else ""
         return f"{members} in {len(result.islands)} islands ({sizes}{more}){missing}"
-    linked = ", each linked with all others" if result.converged and not result.unreachable else ""
+    linked = ", each linked with all others" if result.data["converged"] and not result.unreachable else ""
     return f"{members} in one island{missing or linked}" if result.members else "no member"
 
 

@@ -10,6 +10,7 @@ from itertools import combinations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import natural_sorted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import TaskResult
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import words
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 from hypothesis import given
@@ -92,7 +93,7 @@ JSON = st.recursive(
     lambda inner: st.lists(inner, max_size=3) | st.dictionaries(st.text(), inner, max_size=3),
     max_leaves=8,
 )
-KEYS = st.sampled_from([*result([[]]), "unreachable", "failed", "msg", "events", "connected", "pruned"])
+KEYS = st.sampled_from(list(TaskResult.__annotations__))
 
 
 @given(JSON | st.dictionaries(KEYS, JSON))
