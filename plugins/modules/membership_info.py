@@ -62,324 +62,107 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+# The module membership describes the keys that both modules return. ansible-core 2.19 has no fragments for RETURN.
 debug_log:
-  description: The last 5,000 lines of the debug log, which shows what was discovered, what each member reported, each
-    decision with its reason, and each call with its duration. Secrets are masked.
+  description: See RV(selfheal.cluster.membership#module:debug_log).
   returned: with C(-vvv) or more, also on failure
   type: list
   elements: str
-  sample:
-    - "2026-11-22T14:03:07.412Z chat: discovery is complete and lists 3 nodes"
 status:
-  description: The status of the discovery, V(complete), V(partial) or V(failed).
+  description: See RV(selfheal.cluster.membership#module:status).
   returned: always
   type: str
-  sample: complete
 reasons:
-  description:
-    - Why RV(status) is not V(complete), and any problems that prevent the verdict V(whole) even if all links exist.
+  description: See RV(selfheal.cluster.membership#module:reasons).
   returned: always
   type: list
   elements: str
-  sample: []
 desired:
-  description: The names of the nodes that should be in the cluster.
+  description: See RV(selfheal.cluster.membership#module:desired).
   returned: always
   type: list
   elements: str
-  sample: [chat@10.0.0.1, chat@10.0.0.2]
 not_ready:
-  description: The nodes of RV(desired) that are left out of connects because the source lists them as not ready. It is
-    empty with O(config.include_not_ready=true).
+  description: See RV(selfheal.cluster.membership#module:not_ready).
   returned: always
   type: list
   elements: str
-  sample: [chat@10.0.0.3]
 members:
-  description: The names of all nodes that responded, and of all nodes that those list as peers.
+  description: See RV(selfheal.cluster.membership#module:members).
   returned: always
   type: list
   elements: str
-  sample: [chat@10.0.0.1, chat@10.0.0.2]
 views:
-  description: The peers that each member lists, keyed by member name. With more than 50 members, only the views that do
-    not list all other members are returned, unless O(full=true).
+  description: See RV(selfheal.cluster.membership#module:views).
   returned: always
   type: dict
-  sample:
-    chat@10.0.0.1: [chat@10.0.0.2]
-    chat@10.0.0.2: [chat@10.0.0.1]
 islands:
-  description: The member names in each island. An island is a group of members with no link to any other group, so more
-    than one island means that the cluster is split.
+  description: See RV(selfheal.cluster.membership#module:islands).
   returned: always
   type: list
   elements: list
-  sample:
-    - [chat@10.0.0.1, chat@10.0.0.2]
 removable:
-  description: The refused members that a run would remove if its option C(remove) named them. A member that has an ID
-    is given by that ID.
+  description: See RV(selfheal.cluster.membership#module:removable).
   returned: always
   type: list
   elements: str
-  sample: [chat@10.0.0.4]
 refusal_causes:
-  description: The explanations of RV(refused). Nodes that are refused for the same cause share one entry.
+  description: See RV(selfheal.cluster.membership#module:refusal_causes).
   returned: always
   type: list
   elements: dict
-  sample:
-    - action: prune
-      reason: prune_off
-      nodes: [chat@10.0.0.5]
-      detail: policy.prune is false
 keeps_table:
-  description: Whether the cluster keeps a member table, as etcd and RabbitMQ do, instead of links. It is V(false) if
-    the run ended before it made a plan.
+  description: See RV(selfheal.cluster.membership#module:keeps_table).
   returned: always
   type: bool
-  sample: false
 unreachable_nodes:
-  description: The reason why each unreachable node did not respond, keyed by node name.
+  description: See RV(selfheal.cluster.membership#module:unreachable_nodes).
   returned: always
   type: dict
-  sample:
-    chat@10.0.0.9: "cannot connect to epmd for chat@10.0.0.9 on 10.0.0.9:4369: Connection refused"
 verdict:
-  description:
-    - The state of the topology in one word. It is the first of the following values that applies.
-    - V(discovery_failed) - the source cannot be read.
-    - V(no_node_answers) - none of the queried nodes responded.
-    - V(empty) - the source lists no nodes.
-    - V(partitioned) - the members of one cluster disagree about its membership.
-    - V(no_quorum) - too few voters can reach each other.
-    - V(split) - the ready nodes are in more than one island.
-    - V(changing) - a membership change is still in progress.
-    - V(not_whole) - an action is outstanding or was refused, a ready node is unreachable, or the discovery is partial.
-    - V(whole) - the cluster is healthy and matches the source.
-    - It is V(none) if the run ended before it read the cluster.
+  description: See RV(selfheal.cluster.membership#module:verdict).
   returned: always
   type: str
-  sample: whole
 verdict_reasons:
-  description: Every value of RV(verdict) that applies, in the order given there.
+  description: See RV(selfheal.cluster.membership#module:verdict_reasons).
   returned: always
   type: list
   elements: str
-  sample: [whole]
 failed_on:
-  description: The values of O(fail_on) that matched and made the task fail.
+  description: See RV(selfheal.cluster.membership#module:failed_on).
   returned: when O(fail_on) made the task fail
   type: list
   elements: str
-  sample: [split]
 converged:
-  description:
-    - Whether no action is outstanding or refused, and no other membership problem was found. In a cluster with a member
-      table, it is not enough that all links exist.
+  description: See RV(selfheal.cluster.membership#module:converged).
   returned: always
   type: bool
-  sample: true
 memory:
-  description: A summary of the state that is stored for this topology (O(memory)).
+  description: See RV(selfheal.cluster.membership#module:memory).
   returned: always
   type: dict
-  contains:
-    location:
-      description: The directory or ConfigMap that holds the topology's state, or V(none) if no state is stored.
-      type: str
-    folder:
-      description: The same as RV(memory.location) if that is a directory, and otherwise V(none).
-      type: str
-    lasts:
-      description: Whether later runs will find the state. It is V(false) if the state ends with a job's container.
-      type: bool
-    scheduled:
-      description: When a scheduled run last used the state, in UTC, or V(none). In Kubernetes it may lag by 5 minutes.
-      type: str
-    missing:
-      description: The time since which each member has been missing from the source, keyed by member name.
-      type: dict
-    paused:
-      description: A description of the current pause, or V(none) if the topology is not paused.
-      type: str
-    changed:
-      description: When a run last changed the cluster, in UTC, or V(none) if unknown.
-      type: str
-  sample:
-    location: /home/ann/.ansible/selfheal.cluster/chat-0f343b0931126a20
-    folder: /home/ann/.ansible/selfheal.cluster/chat-0f343b0931126a20
-    lasts: true
-    scheduled:
-    missing:
-      chat@10.0.0.4: "2026-11-22T14:03:07Z"
-    paused:
-    changed: "2026-11-22T13:50:00Z"
 picture:
-  description: A text diagram of the cluster's links or member table, as a list of lines.
+  description: See RV(selfheal.cluster.membership#module:picture).
   returned: always
   type: list
   elements: str
-  sample:
-    - "chat: 2 desired, 2 members, 1 island"
-    - ""
-    - "  chat@10.0.0.1    ●"
-    - "  chat@10.0.0.2  ●"
 table:
-  description:
-    - The cluster's own member list, or V(none) for a cluster whose membership consists of links.
+  description: See RV(selfheal.cluster.membership#module:table).
   returned: always
   type: dict
-  contains:
-    system:
-      description: The name of the system, such as V(etcd) or V(RabbitMQ).
-      type: str
-    leader:
-      description: The name of the leader, or V(none) if there is no leader.
-      type: str
-    quorum:
-      description: How many voters must agree on a change.
-      type: int
-    tolerance:
-      description: How many more voters can fail before quorum is lost. A negative value means that quorum is lost.
-      type: int
-    shards:
-      description: The shards that have slots, in the order of their slots (Redis Cluster). Otherwise V(none).
-      type: list
-      elements: dict
-      contains:
-        primary:
-          description: The name of the member that owns the slots.
-          type: str
-        replicas:
-          description: The names of its replicas.
-          type: list
-          elements: str
-        synced_replicas:
-          description: The names of those replicas that run and have caught up with the primary.
-          type: list
-          elements: str
-        slots:
-          description: The first and the last slot of each range.
-          type: list
-          elements: list
-    members:
-      description: All members. A value that is unknown, or that the system does not have, is V(none).
-      type: list
-      elements: dict
-      contains:
-        name:
-          description: The name used in plans, steps and events. While the source lists the member, this is its name in
-            the source.
-          type: str
-        display_name:
-          description: The member's own name, which is the same whether or not the source lists it.
-          type: str
-        id:
-          description: The member ID that the system assigned.
-          type: str
-        state:
-          description: V(runs) if the member responds, V(silent) if it does not, V(dead) if a majority of voters cannot
-            reach it either, or V(unstarted) if it was added but has never run.
-          type: str
-        role:
-          description: V(leader), V(voter) or V(learner). V(member) in RabbitMQ, whose members are all equal.
-            V(primary) or V(replica) in Redis Cluster.
-          type: str
-        voter:
-          description: Whether the member votes. It is false for a learner. In Redis Cluster, primaries with slots vote.
-          type: bool
-        endpoint:
-          description: The member's client URL (etcd).
-          type: str
-        version:
-          description: The version of the server.
-          type: str
-        lag:
-          description: How many Raft log entries the member is behind the leader (etcd).
-          type: int
-        holds:
-          description: How many C(queues) and C(streams) have a replica on a running member of RabbitMQ, or how many
-            C(slots) and C(keys) a running member of Redis Cluster has.
-          type: dict
-        db_size:
-          description: The size of its database in bytes (etcd).
-          type: int
-        raft_term:
-          description: Its Raft term (etcd).
-          type: int
-        raft_index:
-          description: Its Raft index (etcd).
-          type: int
-        memory_used:
-          description: The bytes of memory that count towards its C(maxmemory) (Redis Cluster).
-          type: int
-        memory_limit:
-          description: Its C(maxmemory) in bytes, if that is set (Redis Cluster).
-          type: int
-        link:
-          description: The state of a replica's link to its primary (Redis Cluster). V(up), V(copying) during a full
-            synchronisation, V(behind) if it has not applied the primary's writes, V(down), or V(wrong_primary) if it
-            has copied another server.
-          type: str
-        serving:
-          description: Whether it reports C(cluster_state:ok). Otherwise it answers C(CLUSTERDOWN) (Redis Cluster).
-          type: bool
-        start:
-          description: The environment variables with which to start a member that was added but has never run.
-            Otherwise empty.
-          type: dict
-  sample:
-    system: etcd
-    leader: 10.0.0.1
-    quorum: 1
-    tolerance: 0
-    shards: null
-    members:
-      - name: 10.0.0.1
-        display_name: kv1
-        id: 8e9e05c52164694d
-        state: runs
-        role: leader
-        voter: true
-        endpoint: http://10.0.0.1:2379
-        version: 3.5.21
-        lag: 0
-        holds: null
-        db_size: 20480
-        raft_term: 2
-        raft_index: 9
-        memory_used: null
-        memory_limit: null
-        link: null
-        serving: null
-        start: {}
 time:
-  description: When the cluster was read, in UTC.
+  description: See RV(selfheal.cluster.membership#module:time).
   returned: always
   type: str
-  sample: "2026-11-22T14:03:07Z"
 timings:
-  description: The duration of each phase of the run, in seconds.
+  description: See RV(selfheal.cluster.membership#module:timings).
   returned: always
   type: dict
-  sample:
-    discover: 0.01
-    observe: 0.02
 refused:
-  description: The actions that are needed but were not allowed, each with a reason code. The guide
-    R(Troubleshooting,ansible_collections.selfheal.cluster.docsite.troubleshooting) explains the codes, and
-    RV(refusal_causes) has the details. For C(operation) see
-    RV(selfheal.cluster.membership#module:steps[].operation).
+  description: See RV(selfheal.cluster.membership#module:refused).
   returned: always
   type: list
   elements: dict
-  sample:
-    - node: chat@10.0.0.5
-      action: prune
-      operation: null
-      reason: max_prune
 changes:
   description: The last 20 changes of the past 30 days by runs that share the state directory (O(memory)), oldest first.
   returned: always

@@ -16,6 +16,7 @@ import yaml
 from tests.harness.ansible.command import Ansible
 from tests.harness.docs import checks
 from tests.harness.paths import ROOT
+from tests.unit.compatibility.interface import with_shared_keys
 
 PLUGINS = ROOT / "plugins"
 
@@ -72,7 +73,7 @@ def test_plugin_examples_are_valid(file: Path, ansible: Ansible) -> None:
 
 @pytest.mark.parametrize("file", [file for file in FILES if file.parent.name != "inventory"], ids=_name)
 def test_every_return_value_has_a_sample(file: Path) -> None:
-    shown = yaml.safe_load(_documentation(file)["RETURN"])
+    shown = with_shared_keys(ROOT, yaml.safe_load(_documentation(file)["RETURN"]))
     assert shown
     assert list(_without_sample(shown, "")) == []
 

@@ -34,13 +34,23 @@ def interface_of(root):
             if not parts["DOCUMENTATION"]["short_description"].startswith("Internal"):
                 name = f"{Path(kind).name} {file.stem}"
                 found[f"{name}, options"] = _options(root, parts["DOCUMENTATION"])
-                found[f"{name}, result"] = set(_paths(parts.get("RETURN")))
+                found[f"{name}, result"] = set(_paths(with_shared_keys(root, parts.get("RETURN") or {})))
     guides = root / "docs/docsite/rst"
     code = "".join(file.read_text() for file in root.glob("plugins/plugin_utils/**/*metrics.py"))
     found["metrics"] = set(re.findall(r'^(?:    |_\w+_METRIC = )"(\w+)"(?:: ["(]|$)', code, re.MULTILINE))
     words = "".join(file.read_text() for file in guides.glob("troubleshooting.rst"))
     found["reasons, verdicts and events"] = set(re.findall(r"^``(\w+)``  ", words, re.MULTILINE))
     return found
+
+
+def with_shared_keys(root, returned):
+    """Return a RETURN block in which each key that refers to the module ``membership`` has that module's entry."""
+    link = "See RV(selfheal.cluster.membership#module:{})."
+    keys = [key for key, entry in returned.items() if entry["description"] == link.format(key)]
+    shared = _constants(ast.parse((root / "plugins/modules/membership.py").read_text()))["RETURN"] if keys else {}
+    for key in keys:
+        assert all(returned[key].get(part) == shared[key].get(part) for part in ("returned", "type", "elements")), key
+    return returned | {key: shared[key] for key in keys}
 
 
 def _constants(tree):
