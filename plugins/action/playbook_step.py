@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from traceback import format_tb
 from typing import Any
 
 from ansible.plugins.action import ActionBase
@@ -89,10 +90,11 @@ class ActionModule(ActionBase):
         fleet = PlayRunner(self._task, variables, self._templar, _COMMANDS[options["step"]])
         try:
             fleet.run(self._loader.get_basedir(), options["together"], options["node"])
-        except Exception as error:  # the error's text may contain a secret
+        except Exception as error:  # the error's text may contain a secret, but its frames show only source code
             Display().warning(
                 f"Unexpected {type(error).__name__} while running all topologies in one process. "
-                "Each topology now runs as a separate Ansible task instead."
+                "Each topology now runs as a separate Ansible task instead. Please report this bug. Traceback:\n"
+                + "".join(format_tb(error.__traceback__))
             )
             return {}
         if self._task.diff:
