@@ -25,6 +25,8 @@ _DRIVERS: Mapping[str, tuple[Callable[[Topology], Driver], DriverOptions]] = {
     "redis_cluster": (redis_cluster.RedisClusterDriver, redis_cluster.OPTIONS),
 }
 NAMES = tuple(_DRIVERS)
+OPERATIONS = tuple(operation for _create, options in _DRIVERS.values() for operation in options.operations)
+COLUMNS = tuple(column for _create, options in _DRIVERS.values() for column in options.columns)
 
 
 def create_driver(topology: Topology) -> Driver:

@@ -9,9 +9,11 @@ from dataclasses import dataclass, field
 from typing import Any, Callable, Collection, Iterable, Mapping, Optional, Sequence
 
 from .errors import OptionError
+from .member_table import Column
 from .names import check_basename
 from .nodes import Node
 from .policy import Policy
+from .reasons import BaseOperation
 from .suggestions import did_you_mean
 
 Spec = Mapping[str, Mapping[str, Any]]
@@ -180,6 +182,7 @@ class DriverOptions(Options):
     they are incompatible.
     ``check_nodes``: receives ``driver_config`` and the nodes of a static list, and returns warnings or raises
     :class:`OptionError`.
+    ``operations``, ``columns``: the driver's own membership operations, and its own columns in the member list.
     """
 
     erlang_names: bool = False
@@ -191,6 +194,8 @@ class DriverOptions(Options):
     keeps_table: bool = False
     check_source: Callable[[Mapping[str, Any], str, StrategyOptions], None] = accept_any_source
     check_nodes: Callable[[Mapping[str, Any], Sequence[Node]], Sequence[str]] = accept_any_nodes
+    operations: tuple[BaseOperation, ...] = ()
+    columns: tuple[Column, ...] = ()
 
 
 def check_known_choice(option: str, value: Any, known: Collection[str]) -> None:

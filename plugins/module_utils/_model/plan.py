@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Callable, NamedTuple, Optional, Sequence, Tuple
 
-from .reasons import Operation, Reason
+from .reasons import BaseOperation, Reason
 
 CONNECT = "connect"
 PRUNE = "prune"
@@ -34,7 +34,7 @@ class Action(NamedTuple):
     refused: Optional[str] = None
     detail: str = ""
     rejoin: bool = False
-    operation: Optional[Operation] = None
+    operation: Optional[BaseOperation] = None
 
     @property
     def operation_name(self) -> Optional[str]:

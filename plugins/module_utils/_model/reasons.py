@@ -81,34 +81,40 @@ class Reason(_StringEnum):
     UNSTEADY = "unsteady"
 
 
-class Operation(_StringEnum):
-    """A membership operation, such as adding a learner, named as in the clustered system's own manual."""
+class BaseOperation(_StringEnum):
+    """The base of the enums of membership operations, which are named as in the clustered system's own manual.
 
-    ADD_LEARNER = "add_learner"
-    PROMOTE = "promote"
-    UPDATE_PEER_URL = "update_peer_url"
-    JOIN = "join"
-    ADD_REPLICA = "add_replica"
-    REMOVE = "remove"
-    FORGET = "forget"
-    MEET = "meet"
-    ADD_SLOTS = "add_slots"
-    REPLICATE = "replicate"
-    MIGRATE_SLOTS = "migrate_slots"
-    FINISH_MIGRATION = "finish_migration"
-    FAILOVER = "failover"
-    DRAIN = "drain"
+    ``infinitive``, ``past``: the operation's verb in messages, which append a node's name.
+    """
+
+    infinitive: str
+    past: str
+
+    def __new__(cls, value: str, infinitive: str, past: str) -> BaseOperation:
+        member = str.__new__(cls, value)
+        member._value_, member.infinitive, member.past = value, infinitive, past
+        return member
+
+
+class Operation(BaseOperation):
+    """The operations that any driver may use. A driver declares further operations in its ``DriverOptions``."""
+
+    ADD_LEARNER = "add_learner", "add learner", "added learner"
+    PROMOTE = "promote", "promote", "promoted"
+    JOIN = "join", "join", "joined"
+    ADD_REPLICA = "add_replica", "add replicas on", "added replicas on"
+    REMOVE = "remove", "remove", "removed"
+    FORGET = "forget", "forget", "forgot"
 
 
 class Role(_StringEnum):
-    """The role of a member in a member table. MEMBER is for systems in which all members are equal."""
+    """The roles that reports interpret. A driver may use others. MEMBER is for systems whose members are all equal."""
 
     LEADER = "leader"
     VOTER = "voter"
     LEARNER = "learner"
     NON_VOTER = "non_voter"
     MEMBER = "member"
-    PRIMARY = "primary"
     REPLICA = "replica"
 
 

@@ -110,7 +110,7 @@ class StateSummary(TypedDict):
 
 
 class MemberResult(TypedDict):
-    """One member in the result key ``table``. ``MemberDetails`` describes the remaining keys.
+    """One member in the result key ``table``. The remaining keys come from ``MemberDetails`` and its ``extra``.
 
     ``name``: the name used in steps and events.
     ``state``: runs, silent, dead or unstarted.

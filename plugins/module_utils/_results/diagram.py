@@ -12,7 +12,6 @@ from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, EmbeddedDatabas
 from .._model.names import natural_sorted
 from .._model.observation import Observation, View
 from .._model.plan import Plan
-from .operations import verb_for_action
 
 MAX_MATRIX_SIZE = 40
 """The maximum number of members in a link matrix. A larger mesh is summarised by island."""
@@ -47,12 +46,13 @@ def draw_table_diagram(topology: str, desired: frozenset[str], observation: Obse
     :param predicted: the actions that check mode predicts.
     """
     table = observation.member_table
-    planned = {action.node: action for action in (*predicted.prunes, *predicted.connects)}
+    changes = (*predicted.prunes, *predicted.connects)
+    planned = {one.node: one.operation.infinitive if one.operation else one.kind for one in changes}
     rows = []
     for name in natural_sorted({*desired, *(table.by_name if table else ())}):
         remarks = list(_describe_member_problems(name, desired, observation))
         if name in planned:
-            remarks.append(f"would {verb_for_action(planned[name].kind, planned[name].operation).infinitive} {name}")
+            remarks.append(f"would {planned[name]} {name}")
         rows.append((_display_name(name, table), ", ".join(remarks)))
     width = max((len(name) for name, _remarks in rows), default=0)
     members = f"{len(table.entries)} members, quorum {table.quorum}" if table else "no member list"

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import NamedTuple, Optional
 
+from .._drivers.registry import OPERATIONS
 from .._model.plan import CONNECT, PRUNE
 from .._model.reasons import Operation
 
@@ -21,20 +22,7 @@ class VerbForms(NamedTuple):
 _VERBS: dict[str, VerbForms] = {
     CONNECT: VerbForms("connect", "connected"),
     PRUNE: VerbForms("prune", "pruned"),
-    Operation.ADD_LEARNER: VerbForms("add learner", "added learner"),
-    Operation.PROMOTE: VerbForms("promote", "promoted"),
-    Operation.UPDATE_PEER_URL: VerbForms("update the peer URL of", "updated the peer URL of"),
-    Operation.JOIN: VerbForms("join", "joined"),
-    Operation.ADD_REPLICA: VerbForms("add replicas on", "added replicas on"),
-    Operation.REMOVE: VerbForms("remove", "removed"),
-    Operation.FORGET: VerbForms("forget", "forgot"),
-    Operation.MEET: VerbForms("meet", "met"),
-    Operation.ADD_SLOTS: VerbForms("assign slots via", "assigned slots via"),
-    Operation.REPLICATE: VerbForms("attach replica", "attached replica"),
-    Operation.MIGRATE_SLOTS: VerbForms("migrate slots to", "migrated slots to"),
-    Operation.FINISH_MIGRATION: VerbForms("finish the migration from", "finished the migration from"),
-    Operation.FAILOVER: VerbForms("fail over to", "failed over to"),
-    Operation.DRAIN: VerbForms("drain and forget", "drained and forgot"),
+    **{one: VerbForms(one.infinitive, one.past) for one in (*Operation, *OPERATIONS)},
 }
 
 

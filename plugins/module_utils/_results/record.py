@@ -10,7 +10,7 @@ import time
 from collections import deque
 from contextlib import contextmanager
 from dataclasses import replace
-from typing import Iterator, Mapping, NamedTuple, Optional, Sequence, Union
+from typing import Iterator, Mapping, NamedTuple, Optional, Sequence, Union, cast
 
 from .._model.machines import Identity
 from .._model.member_table import MemberDetails, MemberEntry, MemberTable
@@ -487,6 +487,7 @@ def _member_table_to_dict(table: Optional[MemberTable]) -> Optional[MemberTableR
 def _member_to_dict(entry: MemberEntry, table: MemberTable) -> MemberResult:
     details = table.details.get(entry.name, MemberDetails())
     return {
+        **cast(MemberResult, {key: details.extra.get(key) for key in MemberResult.__annotations__}),
         "name": entry.name,
         "id": entry.id,
         "state": entry.state,
@@ -498,13 +499,7 @@ def _member_to_dict(entry: MemberEntry, table: MemberTable) -> MemberResult:
         "version": details.version,
         "lag": details.lag,
         "holds": None if details.holds is None else dict(details.holds),
-        "db_size": details.extra.get("db_size"),
-        "raft_term": details.extra.get("raft_term"),
         "raft_index": details.raft_index,
-        "memory_used": details.extra.get("memory_used"),
-        "memory_limit": details.extra.get("memory_limit"),
-        "link": details.extra.get("link"),
-        "serving": details.extra.get("serving"),
     }
 
 

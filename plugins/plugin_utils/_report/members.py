@@ -8,38 +8,25 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from ...module_utils._drivers.redis_cluster.shards import describe_slots
+from ...module_utils._drivers.registry import COLUMNS
 from ...module_utils._model.member_table import RUNS, SILENT, UNSTARTED
 from ...module_utils._model.reasons import Role
 from ...module_utils._model.results import MemberResult
 from ...module_utils._results.diagram import STATE_WORDS
 from .markup import format_time
-from .slot_bar import shard_letter
-from .topology_result import MemberList, TopologyResult, shard_slots
+from .slot_bar import describe_shard_slots, shard_letter
+from .topology_result import MemberList, TopologyResult
 from .words import BAD, GOOD, NOTICE, WARN, format_count
 
-NAME, ID, ROLE, STATE, ENDPOINT, TERM, INDEX, NOTE = "Name", "ID", "Role", "State", "Endpoint", "Term", "Index", "Note"
+OPTIONAL_COLUMNS = (*(column.heading for column in COLUMNS if column.is_optional), "Index", "Endpoint")
+"""The columns to drop, in this order, if the terminal is too narrow."""
 _HEADINGS = (
-    NAME,
-    ID,
-    "Shard",
-    ROLE,
-    "Slots",
-    STATE,
-    "Version",
-    ENDPOINT,
-    "DB size",
-    "Memory",
-    "Link",
-    TERM,
-    INDEX,
-    "Lag",
-    "Holds",
-    "May stop",
-    NOTE,
+    *("Name", "ID", "Shard", "Role", "Slots", "State", "Version", "Endpoint"),
+    *(column.heading for column in COLUMNS),
+    *("Index", "Lag", "Holds", "May stop", "Note"),
 )
 _SHORT_ID = 8
-"""The number of digits shown of a Redis node ID, which has 40."""
+"""The number of digits shown of a member ID in a sharded cluster."""
 
 
 class MemberRow(NamedTuple):
@@ -54,7 +41,7 @@ def member_rows(result: TopologyResult, table: MemberList) -> list[MemberRow]:
     rows = [_member_row(member, result, table) for member in table.members]
     for name in result.desired_nodes_outside_cluster:
         note = "unreachable" if name in result.unreachable else ""
-        rows.append(MemberRow(_drop_unknown_cells({NAME: name, STATE: "not a member", NOTE: note}), WARN))
+        rows.append(MemberRow(_drop_unknown_cells({"Name": name, "State": "not a member", "Note": note}), WARN))
     return rows
 
 
@@ -67,7 +54,7 @@ def _state_label(member: MemberResult, result: TopologyResult) -> tuple[str, str
     """Return the label for the member's state, and its severity level."""
     is_cut_off = member["state"] == SILENT and member["name"] in result.views
     state = "cut off" if is_cut_off else STATE_WORDS.get(member["state"], member["state"])
-    if member["state"] == RUNS and (member["voter"] or member["role"] == Role.REPLICA):
+    if member["state"] == RUNS and (member["voter"] or member["role"] in (Role.REPLICA, Role.NON_VOTER)):
         return state, GOOD
     return state, NOTICE if member["state"] in (RUNS, UNSTARTED) else BAD
 
@@ -84,14 +71,11 @@ def _member_row(member: MemberResult, result: TopologyResult, table: MemberList)
         member["id"][: _SHORT_ID if table.is_sharded else None] if member["id"] != member["name"] else "",
         None if number is None else shard_letter(number),
         member["role"] if member["role"] != Role.MEMBER else "",
-        describe_slots(shard_slots(shard)).partition(" ")[2] if shard and shard["primary"] == member["name"] else "",
+        describe_shard_slots(shard) if shard and shard["primary"] == member["name"] else "",
         state,
         member["version"],
         member["endpoint"],
-        _format_bytes(member["db_size"]),
-        _describe_memory(member),
-        (member["link"] or "").replace("_", " "),
-        member["raft_term"],
+        *(column.cell(member) for column in COLUMNS),
         member["raft_index"],
         member["lag"],
         _describe_held_data(member),
@@ -123,16 +107,3 @@ def _describe_held_data(member: MemberResult) -> str:
         if number
     )
     return ", ".join(held) or "nothing"
-
-
-def _describe_memory(member: MemberResult) -> str:
-    used = _format_bytes(member["memory_used"])
-    return f"{used} of {_format_bytes(member['memory_limit'])}" if used and member["memory_limit"] else used
-
-
-def _format_bytes(size: int | None) -> str:
-    """Format bytes in decimal units, as etcdctl does."""
-    if size is None:
-        return ""
-    unit, factor = next((pair for pair in (("GB", 10**9), ("MB", 10**6), ("kB", 10**3)) if size >= pair[1]), ("B", 1))
-    return f"{size / factor:.{1 if factor > 1 and size < 10 * factor else 0}f} {unit}"

@@ -10,10 +10,9 @@ from collections.abc import Iterator, Sequence
 from time import strptime
 from typing import NamedTuple
 
-from ...module_utils._drivers.redis_cluster.shards import slot_count
 from ...module_utils._model.reasons import VERDICTS
-from .slot_bar import unserved_slots
-from .topology_result import ActionRow, TopologyResult, latest_results_by_name, shard_slots
+from .slot_bar import shard_slots, unserved_slots
+from .topology_result import ActionRow, TopologyResult, latest_results_by_name
 
 _PREFIX = "selfheal_cluster_"
 _STATUSES = ("complete", "partial", "failed")
@@ -107,9 +106,9 @@ def _topology_samples(result: TopologyResult) -> Iterator[_Sample]:
         if result.table:
             yield build_sample("tolerated_failures", result.table.data["tolerance"])
         if result.table and result.table.is_sharded:
-            yield build_sample("unserved_slots", slot_count(unserved_slots(result.table)))
+            yield build_sample("unserved_slots", unserved_slots(result.table).bit_count())
             for shard in result.table.shards:
-                yield build_sample("shard_slots", slot_count(shard_slots(shard)), ("primary", shard["primary"]))
+                yield build_sample("shard_slots", shard_slots(shard).bit_count(), ("primary", shard["primary"]))
                 yield build_sample("shard_replicas", len(shard["synced_replicas"]), ("primary", shard["primary"]))
         yield build_sample("unreachable_nodes", len(result.unreachable))
         for action in ("connect", "prune"):

@@ -8,9 +8,17 @@ from __future__ import annotations
 from string import ascii_lowercase, ascii_uppercase
 from typing import NamedTuple
 
-from ...module_utils._drivers.redis_cluster.shards import ALL_SLOTS, SLOT_COUNT, slot_count, slot_ranges
+from ...module_utils._drivers.redis_cluster.shards import (
+    ALL_SLOTS,
+    SLOT_COUNT,
+    describe_slots,
+    slot_count,
+    slot_ranges,
+    slot_set,
+)
 from ...module_utils._model.member_table import RUNS
-from .topology_result import MemberList, shard_slots
+from ...module_utils._model.results import ShardResult
+from .topology_result import MemberList
 
 _LETTERS = ascii_uppercase + ascii_lowercase
 _UNSERVED = "!"
@@ -22,6 +30,15 @@ class SlotRange(NamedTuple):
     first: int
     size: int
     shard: int | None
+
+
+def shard_slots(shard: ShardResult) -> int:
+    """Return the shard's hash slots as a bit mask."""
+    return slot_set((one[0], one[1]) for one in shard["slots"] if len(one) == 2 and 0 <= one[0] <= one[1] < SLOT_COUNT)
+
+
+def describe_shard_slots(shard: ShardResult) -> str:
+    return describe_slots(shard_slots(shard)).partition(" ")[2]
 
 
 def unserved_slots(table: MemberList) -> int:

@@ -27,8 +27,6 @@ _MAX_TEXT_LENGTH = 700
 """The maximum length of a failure, cause or reason. A refusal is never truncated, because it may contain a command."""
 _LARGE_FLEET = 10
 """Above this number of topologies, whole clusters get no member list."""
-_OPTIONAL_COLUMNS = (members.TERM, members.INDEX, members.ENDPOINT)
-"""The member list columns to drop, in this order, if the terminal is too narrow."""
 
 
 class TableLine(NamedTuple):
@@ -77,8 +75,10 @@ def _member_list_lines(result: TopologyResult, listed: MemberList, width: int) -
     rows = members.member_rows(result, listed)
     cells = [{heading.upper(): make_printable(text) for heading, text in row.cells.items()} for row in rows]
     headings = members.non_empty_column_headings(rows)
-    for dropped in range(len(_OPTIONAL_COLUMNS) + 1):
-        texts = _align_columns([one.upper() for one in headings if one not in _OPTIONAL_COLUMNS[:dropped]], cells)
+    for dropped in range(len(members.OPTIONAL_COLUMNS) + 1):
+        texts = _align_columns(
+            [one.upper() for one in headings if one not in members.OPTIONAL_COLUMNS[:dropped]], cells
+        )
         if not width or max(map(len, texts)) + 2 <= width:
             break
     yield TableLine(make_printable(f"{result.topology}: {listed.data['system']} members"))

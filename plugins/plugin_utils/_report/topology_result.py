@@ -9,11 +9,10 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Any, NamedTuple
 
-from ...module_utils._drivers.redis_cluster.shards import SLOT_COUNT, slot_set
 from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.names import abbreviate_names, natural_sorted
-from ...module_utils._model.reasons import Operation, Role
-from ...module_utils._model.results import MemberResult, MemberTableResult, ShardResult, TaskResult
+from ...module_utils._model.reasons import Operation
+from ...module_utils._model.results import MemberResult, MemberTableResult, TaskResult
 from ...module_utils._results.operations import VerbForms, verb_for_action
 from .coercion import coercer
 
@@ -53,7 +52,7 @@ class MemberList:
         self.members = sorted(data["members"], key=lambda one: (self._shard_order(one), place[names[one["name"]]]))
         self.voters = [one for one in self.members if one["voter"]]
         self.running_voter_count = sum(one["state"] == RUNS for one in self.voters)
-        self.is_sharded = any(one["role"] in (Role.PRIMARY, Role.REPLICA) for one in self.members)
+        self.is_sharded = data["shards"] is not None
 
     def shard_index(self, member: MemberResult) -> int | None:
         """Return the index in ``shards`` of the member's shard, or None if no listed shard contains the member."""
@@ -64,11 +63,6 @@ class MemberList:
         """Return a sort key by which each primary is followed by its replicas."""
         index = self.shard_index(member)
         return (len(self.shards), False) if index is None else (index, member["name"] != self.shards[index]["primary"])
-
-
-def shard_slots(shard: ShardResult) -> int:
-    """Return the shard's hash slots as a bit mask."""
-    return slot_set((one[0], one[1]) for one in shard["slots"] if len(one) == 2 and 0 <= one[0] <= one[1] < SLOT_COUNT)
 
 
 class TopologyResult:

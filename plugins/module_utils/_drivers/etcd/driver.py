@@ -11,7 +11,7 @@ from dataclasses import replace
 from typing import AbstractSet, Mapping, Optional, Sequence, Union
 
 from ..._model.errors import OptionError, UnreachableError
-from ..._model.member_table import MemberTable
+from ..._model.member_table import Column, MemberTable, format_bytes
 from ..._model.nodes import Node
 from ..._model.observation import Observation
 from ..._model.options import DriverOptions, Option, Topology, duration_option, port_option, positive_int_option
@@ -34,7 +34,7 @@ from .members import EtcdMembers, MemberEndpoint
 from .ports import check_nodes, check_peer_addresses
 from .replies import MemberStatus, Snapshot
 from .risks import SettingsRisks
-from .rules import EtcdRules, new_peer_urls
+from .rules import EtcdOperation, EtcdRules, new_peer_urls
 from .settings import choose_inherited_variables
 from .table_builder import annotate_table
 
@@ -73,6 +73,11 @@ OPTIONS = DriverOptions(
     policy=("drain", "min_tolerance"),
     keeps_table=True,
     check_nodes=check_nodes,
+    operations=tuple(EtcdOperation),
+    columns=(
+        Column("DB size", lambda member: format_bytes(member["db_size"])),
+        Column("Term", lambda member: member["raft_term"], is_optional=True),
+    ),
 )
 
 
@@ -116,7 +121,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
             wait = 0.0 if step.member.id in self._awaited_learners else _CATCH_UP_SECONDS
             self._awaited_learners.add(step.member.id)
             return await promote_learner(self._etcd, step, step.member, wait)
-        if step.action.operation == Operation.UPDATE_PEER_URL:
+        if step.action.operation == EtcdOperation.UPDATE_PEER_URL:
             urls = new_peer_urls(self.table, step.action.node)
             if not urls:
                 return Pending("the member's peer URLs or state have changed since the update was planned")

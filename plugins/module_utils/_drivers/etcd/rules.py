@@ -10,9 +10,13 @@ from typing import Optional
 from ..._model.member_table import MemberEntry, MemberTable
 from ..._model.observation import Observation
 from ..._model.plan import CONNECT, Action
-from ..._model.reasons import Operation, Reason
+from ..._model.reasons import BaseOperation, Reason
 from ..._rules.base import ReasonToRefuse, refuse_connect
 from ..._rules.tables.voting import VotingRules, choose_request_target
+
+
+class EtcdOperation(BaseOperation):
+    UPDATE_PEER_URL = "update_peer_url", "update the peer URL of", "updated the peer URL of"
 
 
 def new_peer_urls(table: Optional[MemberTable], name: str) -> tuple[str, ...]:
@@ -33,13 +37,13 @@ class EtcdRules(VotingRules):
         detail = f"its peer URL becomes {','.join(urls)}"
         return Action(CONNECT, name, Reason.PEER_URL, choose_request_target(table, name), detail=detail)
 
-    def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
+    def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> BaseOperation:
         entry = table.by_name.get(node) if table else None
         if verb == CONNECT and entry and entry.voter and entry.peer_problem:
-            return Operation.UPDATE_PEER_URL
+            return EtcdOperation.UPDATE_PEER_URL
         return super().next_operation_for_node(verb, node, table)
 
     def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Optional[ReasonToRefuse]:
-        if action.operation == Operation.UPDATE_PEER_URL:
+        if action.operation == EtcdOperation.UPDATE_PEER_URL:
             return self.why_all_removals_are_blocked(observation)
         return super()._why_action_must_be_cancelled(action, observation)

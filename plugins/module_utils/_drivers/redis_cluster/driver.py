@@ -11,14 +11,15 @@ from dataclasses import replace
 from typing import AbstractSet, Callable, Optional, Sequence, Union
 
 from ..._model.errors import OptionError
-from ..._model.member_table import DEAD, MemberTable
+from ..._model.member_table import DEAD, Column, MemberTable, format_bytes
 from ..._model.nodes import Node
 from ..._model.observation import Observation
 from ..._model.options import DriverOptions, Option, Topology, duration_option, port_option
 from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from ..._model.plan import PRUNE, Action, Stage
 from ..._model.readiness import ReplicationState, ServerProcess
-from ..._model.reasons import Operation, Reason
+from ..._model.reasons import Reason
+from ..._model.results import MemberResult
 from ..._rules.base import ReasonToRefuse
 from ..base import ConnectionPhase, OutcomeCallback
 from ..common.member_lists import ClusterSnapshot, Member, PortsAndHostsForMatching
@@ -30,6 +31,7 @@ from .connection import ANSWER, CONNECTION, CommandRefusedError, NotConnectedErr
 from .layout import get_layout
 from .maintenance import build_maintenance_readiness
 from .nodes import NodeEndpoint, RedisNodes, check_nodes, node_client_port
+from .repairs import RedisOperation
 from .replication import LinkReader
 from .replies import NodeReport
 from .rules import FEWEST_PRIMARIES, ShardedRules
@@ -54,6 +56,11 @@ def _check_primary_count(option: str, value: int) -> None:
         raise OptionError(option, f"{value!r} is less than 1")
 
 
+def _describe_memory(member: MemberResult) -> str:
+    used = format_bytes(member["memory_used"])
+    return f"{used} of {format_bytes(member['memory_limit'])}" if used and member["memory_limit"] else used
+
+
 OPTIONS = DriverOptions(
     {
         "accept_eviction": Option("bool", default=False),
@@ -70,6 +77,8 @@ OPTIONS = DriverOptions(
     policy=("accept_loss", "allow_new_cluster", "drain", "min_tolerance"),
     keeps_table=True,
     check_nodes=check_nodes,
+    operations=tuple(RedisOperation),
+    columns=(Column("Memory", _describe_memory), Column("Link", lambda one: (one["link"] or "").replace("_", " "))),
 )
 
 
@@ -269,17 +278,17 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         changes, name, interrupted = self._create_cluster_changer(table), action.node, get_layout(table).interrupted
         if action.kind == PRUNE:
             return await changes.remove_member(name)
-        if action.operation == Operation.MEET:
+        if action.operation == RedisOperation.MEET:
             return await (
                 changes.reconnect_members() if action.reason == Reason.REPAIR else changes.join_empty_node(name)
             )
-        if action.operation == Operation.FAILOVER and action.reason != Reason.REPAIR:
+        if action.operation == RedisOperation.FAILOVER and action.reason != Reason.REPAIR:
             return await changes.fail_over(name)
-        if action.operation == Operation.FAILOVER:
+        if action.operation == RedisOperation.FAILOVER:
             return await changes.fail_over(name, "FORCE" if table.can_commit_changes else "TAKEOVER")
-        if action.operation == Operation.REPLICATE:
+        if action.operation == RedisOperation.REPLICATE:
             return await changes.make_replica(name, str(action.observer))
-        if action.operation == Operation.ADD_SLOTS:
+        if action.operation == RedisOperation.ADD_SLOTS:
             return await changes.add_slots()
         return await (changes.finish_migration(interrupted) if interrupted else changes.rebalance_slots(name))
 

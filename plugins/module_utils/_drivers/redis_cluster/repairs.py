@@ -9,10 +9,20 @@ from typing import Optional, Sequence
 
 from ..._model.member_table import RUNS, SILENT, MemberEntry, MemberTable
 from ..._model.plan import CONNECT, Action
-from ..._model.reasons import Operation, Reason
+from ..._model.reasons import BaseOperation, Reason
 from ..._rules.base import ReasonToRefuse
 from .layout import get_layout
 from .shards import describe_slots
+
+
+class RedisOperation(BaseOperation):
+    MEET = "meet", "meet", "met"
+    ADD_SLOTS = "add_slots", "assign slots via", "assigned slots via"
+    REPLICATE = "replicate", "attach replica", "attached replica"
+    MIGRATE_SLOTS = "migrate_slots", "migrate slots to", "migrated slots to"
+    FINISH_MIGRATION = "finish_migration", "finish the migration from", "finished the migration from"
+    FAILOVER = "failover", "fail over to", "failed over to"
+    DRAIN = "drain", "drain and forget", "drained and forgot"
 
 
 def plan_most_urgent_repair(table: MemberTable) -> list[Action]:
@@ -25,7 +35,9 @@ def plan_most_urgent_repair(table: MemberTable) -> list[Action]:
     if cut_off:
         detail = f"some members cannot reach {', '.join(cut_off)}"
         return [
-            connect_action(Operation.MEET, cut_off[0], choose_member_to_call(table, cut_off[0]), detail, Reason.REPAIR)
+            connect_action(
+                RedisOperation.MEET, cut_off[0], choose_member_to_call(table, cut_off[0]), detail, Reason.REPAIR
+            )
         ]
     if table.blocker:
         return []
@@ -33,7 +45,7 @@ def plan_most_urgent_repair(table: MemberTable) -> list[Action]:
     heirs = {shards.members[one.name].heir: one for one in table.voters if one.lost and not one.may_be}
     failovers = [
         connect_action(
-            Operation.FAILOVER,
+            RedisOperation.FAILOVER,
             heir,
             choose_member_to_call(table, heir),
             f"its primary {one.name} lost its data",
@@ -47,7 +59,9 @@ def plan_most_urgent_repair(table: MemberTable) -> list[Action]:
     source, _target, slots = shards.interrupted
     detail = f"an interrupted run left {describe_slots(slots)} open"
     return [
-        connect_action(Operation.FINISH_MIGRATION, source, choose_member_to_call(table, source), detail, Reason.REPAIR)
+        connect_action(
+            RedisOperation.FINISH_MIGRATION, source, choose_member_to_call(table, source), detail, Reason.REPAIR
+        )
     ]
 
 
@@ -95,6 +109,6 @@ def choose_member_to_call(table: MemberTable, node: str) -> str:
 
 
 def connect_action(
-    operation: Operation, node: str, observer: str, detail: str, reason: Reason = Reason.MISSING
+    operation: RedisOperation, node: str, observer: str, detail: str, reason: Reason = Reason.MISSING
 ) -> Action:
     return Action(CONNECT, node, reason, observer, detail=detail, operation=operation)

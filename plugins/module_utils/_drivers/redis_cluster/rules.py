@@ -18,7 +18,7 @@ from ..._model.member_table import DEAD, SILENT, MemberEntry, MemberTable, quoru
 from ..._model.nodes import COMPLETE, Discovery
 from ..._model.observation import Observation
 from ..._model.plan import CONNECT, PRUNE, REFUSE, Action
-from ..._model.reasons import Operation, Reason
+from ..._model.reasons import BaseOperation, Operation, Reason
 from ..._rules.base import ReasonToRefuse, refuse_connect, why_removal_would_lose_data
 from ..._rules.tables.voting import VotingRules
 from .health import advise_promotion
@@ -33,6 +33,7 @@ from .placement import (
     plan_successions,
 )
 from .repairs import (
+    RedisOperation,
     choose_member_to_call,
     connect_action,
     plan_most_urgent_repair,
@@ -57,7 +58,7 @@ class ShardedRules(VotingRules):
     """
 
     guarded: ClassVar[bool] = False  # the driver calls why_step_is_unsafe itself, under its lock in the cluster
-    rejoin_operations = (Operation.MEET, Operation.REPLICATE)
+    rejoin_operations = (RedisOperation.MEET, RedisOperation.REPLICATE)
 
     accept_loss: tuple[str, ...] = ()
     replicas: Optional[int] = None
@@ -76,11 +77,11 @@ class ShardedRules(VotingRules):
             called_member in (one.id, one.name) and one.state == SILENT for one in table.entries
         )
 
-    def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
+    def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> BaseOperation:
         if verb == CONNECT:
-            return Operation.MEET
+            return RedisOperation.MEET
         has_slots = table and node in table.running_member_names and node in get_layout(table).slot_counts_by_primary
-        return Operation.DRAIN if has_slots else Operation.FORGET
+        return RedisOperation.DRAIN if has_slots else Operation.FORGET
 
     def is_action_outdated(self, action: Action, table: Optional[MemberTable]) -> bool:
         return False  # a node has several steps in one plan, and why_step_is_unsafe checks each
@@ -99,10 +100,10 @@ class ShardedRules(VotingRules):
         if action.reason == Reason.REPAIR:
             is_planned = any((one.node, one.operation) == (name, operation) for one in plan_most_urgent_repair(table))
             return None if is_planned else refusal_because_shard_changed(name)
-        if operation == Operation.MEET:
+        if operation == RedisOperation.MEET:
             return why_changes_are_blocked(table) if name in table.joinable else refusal_because_shard_changed(name)
         shards = get_layout(table)
-        if operation == Operation.ADD_SLOTS:
+        if operation == RedisOperation.ADD_SLOTS:
             return (
                 why_changes_are_blocked(table)
                 if shards.is_cluster_being_created and table.running_member_names == shards.desired
@@ -111,19 +112,19 @@ class ShardedRules(VotingRules):
         obstacle = why_changes_are_blocked(table) or refusal_if_slots_are_unserved(table)
         if obstacle:
             return obstacle
-        if operation == Operation.FAILOVER:
+        if operation == RedisOperation.FAILOVER:
             leaving = str(action.observer)
             is_heir = _is_running_owner(leaving, table) and shards.members[leaving].heir == name
             return None if is_heir else refusal_because_shard_changed(name)
-        primary = str(action.observer) if operation == Operation.REPLICATE else name
+        primary = str(action.observer) if operation == RedisOperation.REPLICATE else name
         if not table.running_member_names >= {name, primary} or shards.members[primary].primary:
             return refusal_because_shard_changed(name)
         has_role = name in shards.slot_counts_by_primary or shards.replicas_of_primary(name)
-        if operation == Operation.REPLICATE and (
+        if operation == RedisOperation.REPLICATE and (
             has_role or not (primary in shards.slot_counts_by_primary or self.rebalance)
         ):
             return refusal_because_shard_changed(name)
-        if operation == Operation.MIGRATE_SLOTS:
+        if operation == RedisOperation.MIGRATE_SLOTS:
             return why_slots_may_not_move(shards, all_rebalancing_moves(shards, name, empty_primaries(table)))
         return None
 
@@ -152,14 +153,16 @@ class ShardedRules(VotingRules):
             return
         for node in joining:
             yield connect_action(
-                Operation.MEET, node, choose_member_to_call(table, node), "the node is empty and is not a member"
+                RedisOperation.MEET, node, choose_member_to_call(table, node), "the node is empty and is not a member"
             )
         members = {**shards.members, **{node: shards.newcomers[node] for node in joining}}
         available = wanted & table.running_member_names.union(joining)
         if is_new:
             primaries = choose_initial_primaries(members, self.replicas or 0)
             detail = f"the slots are divided among {len(primaries)} primaries"
-            yield connect_action(Operation.ADD_SLOTS, primaries[0], choose_member_to_call(table, primaries[0]), detail)
+            yield connect_action(
+                RedisOperation.ADD_SLOTS, primaries[0], choose_member_to_call(table, primaries[0]), detail
+            )
             free = [name for name in sorted(available) if name not in primaries and not members[name].primary]
             pairs = assign_replicas_to_primaries(
                 members, {name: shards.replicas_of_primary(name) for name in primaries}, free, math.inf
@@ -286,9 +289,9 @@ class ShardedRules(VotingRules):
             obstacle = why_slots_may_not_move(shards, all_rebalancing_moves(shards, name, list(replicas)), new_replicas)
             detail = f"the primary has {count} slots, which is less than its share"
             yield (
-                refuse_connect(name, *obstacle)._replace(operation=Operation.MIGRATE_SLOTS)
+                refuse_connect(name, *obstacle)._replace(operation=RedisOperation.MIGRATE_SLOTS)
                 if obstacle
-                else connect_action(Operation.MIGRATE_SLOTS, name, choose_member_to_call(table, name), detail)
+                else connect_action(RedisOperation.MIGRATE_SLOTS, name, choose_member_to_call(table, name), detail)
             )
 
     # Removals.
@@ -341,7 +344,7 @@ class ShardedRules(VotingRules):
                 if not obstacle:
                     heir = str(get_layout(table).members[name].heir)
                     why = f"the source does not list its primary {name}"
-                    yield connect_action(Operation.FAILOVER, heir, name, why, Reason.NOT_DESIRED)
+                    yield connect_action(RedisOperation.FAILOVER, heir, name, why, Reason.NOT_DESIRED)
                     obstacle = ReasonToRefuse(Reason.CHANGING, f"this primary is removed after {heir} has taken over")
         if obstacle:
             yield Action(REFUSE, name, obstacle.reason, refused=PRUNE, detail=obstacle.detail)
@@ -501,11 +504,11 @@ def _advise_on_other_copies(primary: str, table: MemberTable) -> str:
 
 
 def _replicate_action(node: str, primary: str) -> Action:
-    return connect_action(Operation.REPLICATE, node, primary, f"the node becomes a replica of {primary}")
+    return connect_action(RedisOperation.REPLICATE, node, primary, f"the node becomes a replica of {primary}")
 
 
 def _replicate_or_refuse(node: str, primary: str, shards: Layout) -> Action:
     obstacle = why_data_cannot_be_loaded(shards.servers[node], shards.servers[primary])
     if obstacle:
-        return refuse_connect(node, *obstacle)._replace(operation=Operation.REPLICATE)
+        return refuse_connect(node, *obstacle)._replace(operation=RedisOperation.REPLICATE)
     return _replicate_action(node, primary)

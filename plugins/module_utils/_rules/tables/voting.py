@@ -17,7 +17,7 @@ from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberEntry, M
 from ..._model.nodes import Discovery
 from ..._model.observation import Observation
 from ..._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Stage
-from ..._model.reasons import Operation, Reason
+from ..._model.reasons import BaseOperation, Operation, Reason
 from ..base import ReasonToRefuse, Rules, refuse_connect
 
 _NO_REQUEST_IN_FLIGHT = frozenset({RUNS, DEAD})
@@ -199,7 +199,7 @@ class VotingRules(Rules):
                     operation=self.next_operation_for_node(verb, action.node, observation.member_table)
                 )
 
-    def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
+    def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> BaseOperation:
         """Return the next member table operation needed to add or remove this node. ``verb`` is connect or prune."""
         if verb == PRUNE:
             return Operation.REMOVE

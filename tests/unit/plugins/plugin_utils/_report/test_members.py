@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Operation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import BaseOperation
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.operations import verb_for_action
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import format_check_line
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import detail_lines, format_report_table
@@ -57,6 +57,12 @@ def test_member_table_drops_the_least_important_columns_on_a_narrow_terminal() -
     assert headings.split() == ["NAME", "ID", "ROLE", "STATE", "VERSION", "DB", "SIZE", "LAG"]
 
 
+def test_roles_of_a_driver_are_shown_and_do_not_make_the_cluster_sharded() -> None:
+    shown = lines(parse_result("db", table_result([member(1, role="primary"), member(2, role="secondary")])))
+    assert [line.split()[2] for line in shown[2:4]] == ["primary", "secondary"]
+    assert shown[4].startswith("  2 of 2 voters running")
+
+
 def test_queues_and_streams_of_a_member_are_counted() -> None:
     shown = lines(
         parse_result("mq", table_result([member(1, holds={"quorum_queues": 2, "streams": 1, "classic_queues": 0})]))
@@ -103,6 +109,6 @@ def test_report_says_that_a_partly_applied_change_is_waiting_instead_of_refused(
     assert rest.startswith(expected)
 
 
-@pytest.mark.parametrize("operation", Operation)
+@pytest.mark.parametrize("operation", [one for enum in BaseOperation.__subclasses__() for one in enum])
 def test_report_has_a_specific_verb_for_every_membership_operation(operation) -> None:
     assert not verb_for_action("connect", operation.value).past.startswith("ran ")
