@@ -81,6 +81,8 @@ class Ansible:
 
     def __init__(self, home: Path, **environment: str) -> None:
         self.home = home
+        if home.is_dir():  # by default, a waiting playbook wakes up a thousand times a second
+            (home / ".ansible.cfg").write_text("[defaults]\ninternal_poll_interval = 0.01\n")
         self.environment = {
             "PATH": f"{_BIN}{os.pathsep}{os.environ['PATH']}",
             "HOME": str(home),

@@ -3,9 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs Ansible commands about three times faster by forking them from a preloaded server process.
 
-The server imports the common modules and parses the common files once per test run, and compiled collection code is
-cached on disk. It imports nothing that reads Ansible's configuration, so each command sees its own environment,
-directory and arguments. The only difference is that ``cmdline`` and ``environ`` in /proc are the server's.
+The server imports the common modules and the collection's core, and parses the common files, once per test run. Other
+collection code is compiled once and cached on disk. The server imports nothing that reads Ansible's configuration, so
+each command sees its own environment, directory and arguments. ``cmdline`` and ``environ`` in /proc are the server's.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ import sys
 import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from types import CodeType
+from types import CodeType, ModuleType
 from typing import Any, NoReturn
 
 _LOCALE = {"LANG": "C.UTF-8"}
@@ -71,6 +71,8 @@ _PRELOADED_MODULES = (
 )
 
 _CODE_CACHE = Path(__file__).parents[3] / ".build" / "compiled"
+_COLLECTIONS = str(_CODE_CACHE.with_name("collections"))
+_CORE = "ansible_collections.selfheal.cluster.plugins.module_utils."
 
 
 def can_fork(environment: Mapping[str, str]) -> bool:
@@ -124,15 +126,32 @@ def _serve() -> None:
     for name in _PRELOADED_MODULES:
         importlib.import_module(name)
     _parse_ahead()
+    core = _import_core()
     if "ansible.constants" in sys.modules:
         raise RuntimeError("the configuration was read before the fork")
     gc.freeze()
+    gc.set_threshold(200_000)
+    atexit.register(gc.freeze)  # a command that exits need not search its objects for cycles
     for line in sys.stdin:
         command, environment, directory, stdout, stderr, timeout = json.loads(line)
         child = os.fork()
         if not child:
+            if environment.get("ANSIBLE_COLLECTIONS_PATH", "").split(os.pathsep)[0] == _COLLECTIONS:
+                sys.modules.update(core)
             _run_in_child(command, environment, directory, stdout, stderr)
         print(json.dumps(_wait(child, timeout)), flush=True)
+
+
+def _import_core() -> dict[str, ModuleType]:
+    """Import the checkout's ``module_utils``, and hide them again, because a command may use another installation."""
+    sys.path.append(_COLLECTIONS)
+    for name in ("_drivers.registry", "_reconcile.reconciler"):
+        importlib.import_module(_CORE + name)
+    sys.path.pop()
+    for path in [path for path in sys.path_importer_cache if path.startswith(_COLLECTIONS)]:
+        del sys.path_importer_cache[path]
+    modules = {name: sys.modules.pop(name) for name in list(sys.modules) if name.startswith("ansible_collections")}
+    return {name: module for name, module in modules.items() if name.startswith(_CORE)}
 
 
 def _parse_ahead() -> None:
