@@ -17,6 +17,7 @@ from __future__ import annotations
 import http.client
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -140,7 +141,7 @@ class Member:
 
     def is_connected_to(self, member_id: str) -> bool:
         """Return True if this member's metrics list the other member as an active peer."""
-        return f'Remote="{member_id}"}} 1\n'.encode() in self._request("/metrics", 10)
+        return bool(re.search(f'active_peers{{.*Remote="{member_id}"}} 1\n', self._request("/metrics", 10).decode()))
 
     def _request(self, path: str, timeout: float, content: bytes | None = None) -> bytes:
         """Return the reply's body. urllib would load the system's certificates for each request, even without TLS."""
