@@ -5,6 +5,7 @@
 requires_ansible: ">=2.19.0"
 action_groups:
   cluster:
+    - external_check
     - maintenance
     - membership
     - membership_info

@@ -19,7 +19,8 @@ options:
       - V(rabbitmq) manages the members of a RabbitMQ cluster, over the Erlang distribution protocol.
       - V(redis_cluster) manages the nodes, replicas and slots of a Redis or Valkey cluster. It requires the Python
         library redis 5 or newer.
-      - V(exec) manages any other system. It runs the commands in O(list_nodes), O(connect) and O(disconnect) on the
+      - V(external) manages any other system with a quorum, through the program in O(driver_config.argv).
+      - V(exec) manages any other mesh. It runs the commands in O(list_nodes), O(connect) and O(disconnect) on the
         host where the module runs.
     type: str
     default: erlang
@@ -34,6 +35,8 @@ options:
         C(peer_addresses), C(peer_port), C(timeout), C(tls), C(update_peer_urls) and C(username).
       - V(exec) takes C(down_path), C(format), C(parallel), C(path), C(reversible), C(timeout), C(transitive) and
         C(unsettled_path).
+      - V(external) takes C(argv), C(change_timeout), C(directory), C(lost), C(max_lag), C(options), C(parallel),
+        C(port), C(secrets) and C(timeout).
       - V(rabbitmq) takes C(cookie), C(cookie_file), C(epmd_port), C(grow), C(node_name), C(parallel), C(port),
         C(timeout), C(tls) and C(transport).
       - V(redis_cluster) takes C(accept_eviction), C(create), C(min_primaries), C(password), C(port), C(rebalance),
@@ -47,6 +50,11 @@ options:
             C(maxmemory) makes it evict keys. Set it only for a pure cache.
           - The default is V(false).
         type: bool
+      argv:
+        description:
+          - For V(external). Required. The program and its arguments, as a list. It runs without a shell, on the host
+            where the module runs. Put secrets into O(driver_config.secrets), because other users can see arguments.
+        type: raw
       backup:
         description:
           - For V(etcd). A directory for snapshots, on the host where the module runs. Before the first change of a run,
@@ -59,6 +67,11 @@ options:
       backup_timeout:
         description:
           - For V(etcd). The timeout for saving a snapshot. The default is V(10m).
+        type: str
+      change_timeout:
+        description:
+          - For V(external). The time after which the program is killed in any operation but C(read). The outcome is
+            then unknown. The default is V(60s).
         type: str
       client_port:
         description:
@@ -85,6 +98,11 @@ options:
             cluster, O(policy.allow_new_cluster) is needed too.
           - The default is V(false).
         type: bool
+      directory:
+        description:
+          - For V(external). The working directory of the program. On the controller, the default is the directory of
+            the cluster file, or else of the playbook.
+        type: path
       down_path:
         description:
           - For V(exec). A JMESPath expression like O(driver_config.path) that selects the members that the cluster
@@ -108,13 +126,18 @@ options:
         type: bool
       lost:
         description:
-          - For V(etcd). The IDs of members that have lost their data, as shown by C(etcdctl member list). The driver
-            does not verify that the data is lost.
+          - For V(etcd) and V(external). The IDs of members that have lost their data, as shown by the playbook
+            C(status) or by C(etcdctl member list). The driver does not verify that the data is lost.
           - If such a member is dead, it is removed even though the source lists its server, and the server is added
             again as a new member. Afterwards, delete the ID from this list.
           - A member that another tool added and that has never started is removed too if its ID is in this list.
         type: list
         elements: str
+      max_lag:
+        description:
+          - For V(external). The time within which a member must reach the leader's position to count as caught up. The
+            default is V(3s).
+        type: str
       mesh_only:
         description:
           - For V(erlang). Whether to manage links even if the nodes also keep a member table, as RabbitMQ and a shared
@@ -137,11 +160,15 @@ options:
           - By default each member assigns the driver a dynamic name. This adds no atom, and any number of runs can
             connect at once.
         type: str
+      options:
+        description:
+          - For V(external). The program's own settings, which it gets with each request.
+        type: dict
       parallel:
         description:
-          - For V(erlang), V(ejabberd), V(exec) and V(rabbitmq). The maximum number of members to contact, or commands
-            to run, at the same time.
-          - The default is V(16) with V(exec), otherwise V(64).
+          - For V(erlang), V(ejabberd), V(exec), V(external) and V(rabbitmq). The maximum number of members to contact,
+            or commands to run, at the same time.
+          - The default is V(16) with V(exec) and V(external), otherwise V(64).
         type: int
       path:
         description:
@@ -170,9 +197,10 @@ options:
         type: int
       port:
         description:
-          - For V(erlang), V(ejabberd), V(rabbitmq) and V(redis_cluster). With Erlang nodes it is the distribution port,
-            if all members listen on the same fixed port. The port mapper is then not queried. It overrides the ports of
-            the nodes.
+          - For V(erlang), V(ejabberd), V(external), V(rabbitmq) and V(redis_cluster). With Erlang nodes it is the
+            distribution port, if all members listen on the same fixed port. The port mapper is then not queried. It
+            overrides the ports of the nodes.
+          - With V(external) it is the port that the program gets for a node that has no port of its own.
           - With V(redis_cluster) it is the client port of the nodes that have no port of their own, V(6379) by default.
         type: int
       preset:
@@ -197,10 +225,15 @@ options:
             may be pruned, unless O(policy.prune_live) is false.
           - The default is V(false).
         type: bool
+      secrets:
+        description:
+          - For V(external). Strings that the program gets on standard input with each request, by name. They are masked
+            in all output.
+        type: dict
       timeout:
         description:
-          - For V(erlang), V(ejabberd), V(etcd), V(exec), V(rabbitmq) and V(redis_cluster). With V(exec) it is the
-            timeout for each command, V(10s) by default.
+          - For V(erlang), V(ejabberd), V(etcd), V(exec), V(external), V(rabbitmq) and V(redis_cluster). With V(exec) it
+            is the timeout for each command, and with V(external) for each C(read), V(10s) by default.
           - With the other drivers it is the timeout for connecting and authenticating to a member, and separately for
             each call, V(5s) by default. A call that connects members gets 8 more seconds.
         type: str
@@ -306,7 +339,7 @@ options:
         on this host that runs the topology, or else C(selfheal.cluster) in Ansible's home directory (C($ANSIBLE_HOME)
         or C(~/.ansible)). V(false) turns stored state off.
       - If the directory cannot be used, the run warns and continues without stored state. It then removes no member of
-        etcd, RabbitMQ or Redis Cluster. If the API cannot be used, the run warns and only connects meshes.
+        a cluster with a member table. If the API cannot be used, the run warns and only connects meshes.
     type: str
   paused_until:
     description:
@@ -339,7 +372,7 @@ options:
           - The time adds up across all runs that share the state directory (O(memory)), including read-only runs.
             Without a state directory it counts within one run only, so a value above a few seconds requires a loop
             (C(duration)).
-          - The default is 600 seconds for etcd, RabbitMQ and Redis Cluster. With other drivers it is 300 seconds
+          - The default is 600 seconds for a cluster with a member table. With other drivers it is 300 seconds
             for live members under O(strategy=dns), O(strategy=dns_srv), O(strategy=kubernetes_dns) and
             O(strategy=kubernetes_dns_srv), because a DNS answer may omit running members. In all other cases it is 0.
           - V(0) declares that every answer of the source lists all nodes.
@@ -351,7 +384,7 @@ options:
         default: false
       allow_new_cluster:
         description:
-          - With O(driver=rabbitmq) and O(driver=redis_cluster), whether a run may create or adopt a cluster in place of
+          - With V(external), V(rabbitmq) and V(redis_cluster), whether a run may create or adopt a cluster in place of
             the cluster that the state directory knows. Otherwise such a run changes nothing, and its verdict is not
             V(whole).
           - Set it for one run after the old cluster is lost, or permanently if the cluster's data is disposable. The
@@ -370,7 +403,7 @@ options:
         default: 2
       drain:
         description:
-          - With O(driver=etcd) and O(driver=rabbitmq), whether a running member may be removed. O(policy.prune_live)
+          - With V(etcd), V(external) and V(rabbitmq), whether a running member may be removed. O(policy.prune_live)
             must allow it too. The member first transfers any leadership. It is removed last, and
             only if the remaining members have a quorum.
           - With O(driver=redis_cluster), whether a running primary may fail over, or have its slots moved, so that it
@@ -402,7 +435,7 @@ options:
         default: 1
       min_tolerance:
         description:
-          - With O(driver=etcd) and O(driver=rabbitmq), how many voter failures the cluster must still tolerate after a
+          - With V(etcd), V(external) and V(rabbitmq), how many voter failures the cluster must still tolerate after a
             running member is removed, from 0 to 1000. Even with 0, no removal may cost the cluster its quorum.
           - A cluster that already tolerates fewer may lose a member if it then tolerates as many as before. So four
             voters may shrink to three, because both tolerate one failure.
@@ -444,7 +477,7 @@ options:
         description:
           - Patterns for the names of members that may be pruned. They are case-sensitive and may use C(*), C(?) and
             C([...]).
-          - For etcd, RabbitMQ and Redis Cluster the default is all members. Otherwise it is C(<node_basename>@*),
+          - For a cluster with a member table the default is all members. Otherwise it is C(<node_basename>@*),
             for each discovered basename if O(config.node_basename_label) is set. If there is no basename, nothing is
             pruned until you set a scope.
         type: list

@@ -428,6 +428,9 @@ table:
         db_size:
           description: The size of its database in bytes (etcd).
           type: int
+        caught_up:
+          description: With O(driver=external), whether the member holds all data up to the leader's position.
+          type: bool
         raft_term:
           description: Its Raft term (etcd).
           type: int

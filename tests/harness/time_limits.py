@@ -21,6 +21,7 @@ _LIMITS = {
     "erlang.pruner": ("_SYNC_TIMEOUT", "_DISCONNECT_TIMEOUT"),
     "etcd.members": ("_COMMIT",),
     "exec.changes": ("_CONNECT_TIMEOUT", "_REMOVAL_TIMEOUT"),
+    "external.driver": ("_CONFIRM_TIMEOUT", "_CATCH_UP_TIMEOUT"),
     "rabbitmq.changes": ("_REPLICAS",),
     "redis_cluster.driver": ("GOSSIP", "_SYNC"),
     "table_driver": ("_PROPAGATION_TIMEOUT", "_RETRY_TIMEOUT"),

@@ -53,6 +53,7 @@ _CORE_FILES = (
     "test_etcd",
     "test_exec.py",
     "test_exec_",
+    "test_external",
     "test_fence",
     "test_gossip",
     "test_hosts",

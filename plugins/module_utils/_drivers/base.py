@@ -113,6 +113,13 @@ class Driver:
         """
         raise NotImplementedError
 
+    async def settle_change(self, called_member: str) -> None:
+        """Keep an unanswered change request from taking effect later. The rules decide whether this is called.
+
+        :raises ClusterError: the request may still take effect.
+        """
+        raise NotImplementedError
+
     async def read_readiness(self, observation: Observation) -> ReplicationState:
         """Read the facts needed to decide whether a member may be stopped, such as which replicas have caught up.
 

@@ -13,6 +13,7 @@ from .ejabberd import driver as ejabberd
 from .erlang import driver as erlang
 from .etcd import driver as etcd
 from .exec import driver as exec_driver
+from .external import driver as external
 from .rabbitmq import driver as rabbitmq
 from .redis_cluster import driver as redis_cluster
 
@@ -21,6 +22,7 @@ _DRIVERS: Mapping[str, tuple[Callable[[Topology], Driver], DriverOptions]] = {
     "ejabberd": (ejabberd.EjabberdDriver, ejabberd.OPTIONS),
     "etcd": (etcd.EtcdDriver, etcd.OPTIONS),
     "exec": (exec_driver.ExecDriver, exec_driver.OPTIONS),
+    "external": (external.ExternalDriver, external.OPTIONS),
     "rabbitmq": (rabbitmq.RabbitDriver, rabbitmq.OPTIONS),
     "redis_cluster": (redis_cluster.RedisClusterDriver, redis_cluster.OPTIONS),
 }

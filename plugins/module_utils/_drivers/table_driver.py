@@ -261,7 +261,7 @@ class BaseTableDriver(Driver, Generic[R]):
         )
         outcome = await self._apply_with_retry(step)
         if isinstance(outcome, Done) or (isinstance(outcome, Pending) and outcome.is_change and action.kind != PRUNE):
-            return await self._verify_change(step) or outcome
+            return await self.verify_change(step) or outcome
         return outcome
 
     async def _apply_with_retry(self, step: MembershipChange) -> Outcome:
@@ -278,7 +278,7 @@ class BaseTableDriver(Driver, Generic[R]):
                 return Failed(problem.reason)
             await asyncio.sleep(_RETRY_POLL)
 
-    async def _verify_change(self, step: MembershipChange) -> Optional[Unknown]:
+    async def verify_change(self, step: MembershipChange) -> Optional[Outcome]:
         """Wait until all remaining members that respond show the change. Return ``Unknown`` if they do not."""
         name, is_removal = step.action.node, step.action.kind == PRUNE
         if step.member:
@@ -421,6 +421,8 @@ def _why_no_trusted_member_list(reports: Mapping[str, R]) -> str:
     """Explain why none of the reported member lists can be taken as correct."""
     if all(report.blank for report in reports.values()):
         return "the node is empty, and no node that belongs to a cluster responds"
+    if not any(report.id for report in reports.values()):
+        return "the node is not a member of a cluster, and no member responds"
     if len({report.cluster for report in reports.values()}) > 1 or any(one.members for one in reports.values()):
         return "the discovered nodes are in different clusters of the same size: list the members of one cluster only"
     return "the node is a learner, and no voting member responds"

@@ -61,8 +61,9 @@ async def run_to_exit(
     directory: Optional[str] = None,
     environment: Optional[Mapping[str, str]] = None,
     max_output: int = MAX_OUTPUT_BYTES,
+    stdin: bytes = b"",
 ) -> FinishedCommand:
-    """Run a command in a new process group, without input, and return its output whatever the exit code.
+    """Run a command in a new process group, and return its output whatever the exit code.
 
     On a timeout or a cancellation, the whole group is killed.
 
@@ -74,7 +75,7 @@ async def run_to_exit(
     with contextlib.ExitStack() as stack:
         try:
             guard = stack.enter_context(contextlib.closing(_OrphanKiller()))
-            command = await _start_command(_RunningCommand(guard, max_output), argv, directory, environment)
+            command = await _start_command(_RunningCommand(guard, max_output, stdin), argv, directory, environment)
         except (OSError, ValueError) as error:
             reason = error.strerror if isinstance(error, OSError) and error.strerror else str(error)
             raise UnreachableError(f"{label} could not be started: {reason}") from None
@@ -120,8 +121,9 @@ class _RunningCommand(asyncio.SubprocessProtocol):
     The future ``ended`` resolves when the command has exited and closed its pipes, or has exceeded the output limit.
     """
 
-    def __init__(self, guard: _OrphanKiller, max_output: int) -> None:
+    def __init__(self, guard: _OrphanKiller, max_output: int, stdin: bytes) -> None:
         loop = asyncio.get_running_loop()
+        self.stdin = stdin
         self._guard = guard
         self._max_output = max_output
         self.ended: asyncio.Future[None] = loop.create_future()
@@ -134,6 +136,10 @@ class _RunningCommand(asyncio.SubprocessProtocol):
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.SubprocessTransport, transport)
         self._guard.register_process_group(self._transport.get_pid())
+        if self.stdin:
+            pipe = cast(asyncio.WriteTransport, self._transport.get_pipe_transport(0))
+            pipe.write(self.stdin)
+            pipe.write_eof()
 
     def pipe_data_received(self, fd: int, data: bytes) -> None:
         if fd == 2:
@@ -197,7 +203,7 @@ async def _start_command(
             *argv,
             cwd=directory,
             env=environment,
-            stdin=subprocess.DEVNULL,
+            stdin=subprocess.PIPE if command.stdin else subprocess.DEVNULL,
             stderr=subprocess.PIPE,
             start_new_session=True,
         )

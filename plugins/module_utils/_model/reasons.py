@@ -79,6 +79,7 @@ class Reason(_StringEnum):
     UNSEEN = "unseen"
     UNSTARTED = "unstarted"
     UNSTEADY = "unsteady"
+    UNSUPPORTED = "unsupported"
 
 
 class BaseOperation(_StringEnum):

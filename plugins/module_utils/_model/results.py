@@ -131,6 +131,7 @@ class MemberResult(TypedDict):
     lag: Optional[int]
     holds: Optional[Dict[str, int]]
     db_size: Optional[int]
+    caught_up: Optional[bool]
     raft_term: Optional[int]
     raft_index: Optional[int]
     memory_used: Optional[int]

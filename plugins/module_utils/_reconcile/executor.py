@@ -11,6 +11,7 @@ from typing import AbstractSet, Awaitable, Callable, Mapping, Sequence
 
 from .._drivers.base import Driver
 from .._io.request_guard import RequestBlockedError, guard_requests
+from .._model.errors import ClusterError
 from .._model.nodes import Node
 from .._model.observation import Observation
 from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
@@ -38,6 +39,28 @@ class PlanExecutor:
     def trim_connect_history(self, nodes: AbstractSet[str]) -> None:
         """Keep the history of recent connects only for ``nodes``, the nodes that still have unresolved actions."""
         self._connects = [(at, node) for at, node in self._connects if node in nodes]
+
+    async def settle_pending_change(self, observation: Observation, record: RunRecord, check_mode: bool) -> bool:
+        """Have the driver end an earlier change with an unknown outcome. Return True if the cluster was written to."""
+        state, table = self._state, observation.member_table
+        called = state.table.called_member
+        if not called or not self._driver.rules.may_settle_change(called, observation):
+            return False
+        if state.pause.pause_message() or state.store.is_out_of_reach or state.cluster.describe_mismatch(table):
+            return False
+        if check_mode:
+            state.table.override_pending_change(for_later_runs=False)
+            record.warn("an earlier change has an unknown outcome, which a real run settles first")
+            return False
+        try:
+            with guard_requests(state.lock.check_still_held):
+                await self._driver.settle_change(called)
+        except (ClusterError, RequestBlockedError) as error:
+            record.warn(f"an earlier change with an unknown outcome could not be settled: {error}")
+            return False
+        state.table.clear_finished_change(lambda _member: True, table)
+        record.warn("an earlier change had an unknown outcome. It is settled, and can have no further effect")
+        return True
 
     async def apply_plan(
         self, plan: Plan, desired: Sequence[Node], record: RunRecord, observe: Callable[[], Awaitable[Observation]]

@@ -139,6 +139,7 @@ class Reconciler:
 
         :raises RoundAborted: the discovery failed, or no desired node responded.
         """
+        may_settle = True
         while True:
             discovery = await self._discover()
             observation = await self._observe(discovery)
@@ -158,9 +159,16 @@ class Reconciler:
             may_change = mode is RunMode.APPLY and bool(draft.plan.stages or self._state.table.has_pending_change)
             if may_change and not await self._acquire_lock():
                 return False
-            if not (may_change and self._state.lock.was_contended):
+            if may_change and self._state.lock.was_contended:
+                log.debug("another run may have changed the cluster, so it is read again under the lock")
+                continue
+            may_settle = may_settle and (may_change or mode is RunMode.CHECK)
+            if not (
+                may_settle
+                and await self._executor.settle_pending_change(draft.observation, self.record, not may_change)
+            ):
                 break
-            log.debug("another run may have changed the cluster, so it is read again under the lock")
+            may_settle = False  # the cluster is read again, because the earlier change may just have taken effect
 
         # The final plan has the inputs that other runs change, so it is made under the lock.
         if may_change:

@@ -99,6 +99,10 @@ class Rules:
         """Return True if an unanswered membership change request to ``called_member`` can no longer take effect."""
         return True
 
+    def may_settle_change(self, called_member: str, observation: Observation) -> bool:
+        """Return True if the driver's ``settle_change`` can now end such a request, which does not end by itself."""
+        return False
+
     def plan_additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:

@@ -40,6 +40,12 @@ class MembershipChangeState:
     def has_pending_change(self) -> bool:
         return self._store.state.intent is not None
 
+    @property
+    def called_member(self) -> Optional[str]:
+        """The ID or name of the member that received the request for the pending change, if there is one."""
+        intent = self._store.state.intent
+        return intent.asked_id or intent.asked if intent else None
+
     def record_member_names(self, table: MemberTable, desired: AbstractSet[str]) -> None:
         """Store each member's name in the discovery source, for use after the source stops listing the member.
 
@@ -100,8 +106,8 @@ class MembershipChangeState:
         return (
             f"the request to {intent.verb} {intent.node}, sent to {intent.asked} at "
             f"{format_utc(self._store.clock().to_unix_time(intent.at))}, may still take effect. No other change is "
-            f"made until {intent.asked} responds or is known to be dead. If you have checked the outcome yourself, "
-            f"run the module membership once with memory_settle: true"
+            f"made until {intent.asked} responds or is known to be dead, and a converge run can settle the request. If "
+            "you have checked the outcome yourself, run the module membership once with memory_settle: true"
         )
 
     def clear_finished_change(self, is_request_over: IsRequestOver, table: Optional[MemberTable]) -> None:

@@ -7,37 +7,22 @@ from __future__ import annotations
 
 import json
 import os
-import shutil
 from typing import Any, Mapping, NoReturn, Union
 
 from .._io.process import MAX_OUTPUT_BYTES
+from .._io.programs import ARGV, find_program, sanitize_program_message
 from .._model.errors import DiscoveryError, OptionError
 from .._model.nodes import Discovery
 from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions, duration_option
 from .common.listed_nodes import discovery_from_node_entries
-from .common.programs import resolve_config_path, run_program, sanitize_program_message
+from .common.programs import run_program
 
-_LIST_EXAMPLE = "[./nodes.sh, --json]"
 _JSON, _JSON_LINES, _LINES = "json", "json_lines", "lines"
-
-
-def _check_argv(option: str, argv: Any) -> None:
-    """Check the command's argument list. Error messages never quote an argument, since it may be a secret."""
-    if not isinstance(argv, list):
-        raise OptionError(option, f"must be a list of arguments such as {_LIST_EXAMPLE}, because no shell is used")
-    for index, argument in enumerate(argv):
-        if not isinstance(argument, str):
-            raise OptionError(f"{option}[{index}]", "is not a string: quote it")
-        if "\0" in argument:
-            raise OptionError(f"{option}[{index}]", "cannot contain a NUL character")
-    if not argv[0].strip():
-        raise OptionError(f"{option}[0]", "is empty: set it to the name or the path of a program")
 
 
 OPTIONS = StrategyOptions(
     {
-        # The type is raw because the entries of a list option are split at commas.
-        "argv": Option("raw", required=True, check=_check_argv),
+        "argv": ARGV,
         "directory": Option("path"),
         "format": Option(default=_JSON, choices=(_JSON, _JSON_LINES, _LINES)),
         **BASENAME_OPTIONS,
@@ -55,7 +40,10 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises DiscoveryError: the command is missing, fails, times out, or does not print a list in ``config.format``.
     """
     program, *arguments = config["argv"]
-    path = _find_program(config, program)
+    try:
+        path = find_program("config.argv[0]", program, config["directory"])
+    except OptionError as error:
+        raise DiscoveryError(str(error)) from None
     label = f"the command {os.path.basename(path)}"
     done = run_program(label, [path, *arguments], config["timeout"], config["directory"], MAX_OUTPUT_BYTES)
     message = sanitize_program_message(done.stderr.decode(errors="replace"))
@@ -72,23 +60,6 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
         "command from writing to standard error"
     )
     return discovery_from_node_entries(entries, config, [doubt] if done.stderr.strip() else [])
-
-
-def _find_program(config: Mapping[str, Any], program: str) -> str:
-    """Return the absolute path of the program. As in a shell, a name without a slash is searched on PATH only."""
-    local = resolve_config_path(config, program)
-    found = shutil.which(local if "/" in program else program)
-    if found:
-        return os.path.abspath(found)
-    if any(map(str.isspace, program)) and not os.path.exists(local):
-        problem = f"is not a program. Write each argument as a separate entry, as in {_LIST_EXAMPLE}"
-    elif "/" not in program:
-        problem = f"{program} is not on PATH. Give its path" + (f", ./{program}" if os.path.isfile(local) else "")
-    elif os.path.isfile(local):
-        problem = f"{local} is not executable. Run: chmod +x {local}"
-    else:
-        problem = f"the file {local} does not exist"
-    raise DiscoveryError(f"config.argv[0]: {problem}")
 
 
 def _parse_json_list(label: str, output: bytes) -> list[tuple[str, Any]]:

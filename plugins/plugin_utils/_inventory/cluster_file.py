@@ -67,8 +67,7 @@ _TEMPLATE = re.compile(r"\{[{%#]")
 _TOPOLOGY_NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*")
 # The path and the name are variables, not literals in the template, so that they are never evaluated.
 _READ_FROM_FILE = (
-    "{{ lookup('ansible.builtin.file', topology_file)"
-    " | selfheal.cluster.value_in_text(inventory_hostname, '%s', '%s') }}"
+    "lookup('ansible.builtin.file', topology_file) | selfheal.cluster.value_in_text(inventory_hostname, '%s', '%s')"
 )
 _LOCAL_CONNECTION: dict[str, Any] = {
     "ansible_connection": trust_as_template("local"),
@@ -228,9 +227,18 @@ def host_vars(
     """
     set_options = {key: value for key, value in options.items() if value is not None}
     variables = {**_LOCAL_CONNECTION, "topology_directory": os.path.dirname(os.path.abspath(path))}
-    for (option, key), value in find_secret_options(TOPOLOGY_SPEC, set_options):
+    for (option, key, *entry), value in find_secret_options(TOPOLOGY_SPEC, options):
         if isinstance(value, (str, int, float)) and not is_template(value):
-            set_options[option] = {**set_options[option], key: trust_as_template(_READ_FROM_FILE % (option, key))}
+            read = _READ_FROM_FILE % (option, key)
+            hidden: Any = trust_as_template(f"{{{{ {read} }}}}")
+            if entry:  # of a dictionary of secrets. The position keeps the user's key out of the template
+                hidden = {
+                    name: trust_as_template(f"{{{{ (({read}) | dict2items)[{n}].value }}}}")
+                    if [str(name)] == entry
+                    else one
+                    for n, (name, one) in enumerate(set_options[option][key].items())
+                }
+            set_options[option] = {**set_options[option], key: hidden}
             variables["topology_file"] = path
     policy = options.get("policy")
     if is_template(policy) or (isinstance(policy, Mapping) and policy.keys() & {"protect", "prune"}):

@@ -1,17 +1,19 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Adds controller-side defaults, such as paths and Vault IDs, to the strategies ``inventory`` and ``command``."""
+"""Adds controller-side defaults, such as paths and Vault IDs, to the strategies and drivers that run programs."""
 
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
+from contextlib import suppress
 from typing import Any
 
 from ansible import context
 from ansible.module_utils.common.validation import check_type_dict
 
+from ...module_utils._drivers import registry as drivers
 from ...module_utils._strategies import registry as strategies
 
 
@@ -21,17 +23,19 @@ def with_controller_paths(params: Mapping[str, Any], directory: str) -> dict[str
     The defaults are needed because a module runs in the playbook's directory. From there, ``ansible-inventory`` would
     not find the current ``ansible.cfg`` or any files given by relative paths.
 
-    :param params: ``strategy`` and ``config`` with their templates resolved. Invalid values are left for validation.
+    :param params: the options with their templates resolved. Invalid values are left for validation.
     :param directory: where the topology's relative paths start, such as the directory of its cluster file.
     """
-    strategy = params.get("strategy")
-    names = strategies.get_declared_options(strategy).names if strategy in strategies.NAMES else frozenset()
-    if "directory" not in names:
-        return dict(params)
-    try:
-        config = dict(check_type_dict(params.get("config")))
-    except TypeError:
-        return dict(params)
+    completed = dict(params)
+    for kind, key, registry in (("strategy", "config", strategies), ("driver", "driver_config", drivers)):
+        names = registry.get_declared_options(params[kind]).names if params.get(kind) in registry.NAMES else ()
+        if "directory" in names:
+            with suppress(TypeError):
+                completed[key] = _with_paths(dict(check_type_dict(params.get(key))), names, directory)
+    return completed
+
+
+def _with_paths(config: dict[str, Any], names: Collection[str], directory: str) -> dict[str, Any]:
     base = os.path.abspath(directory)
     for option, default in (("directory", base), ("ansible_directory", os.getcwd())):
         given = config.get(option)
@@ -41,7 +45,7 @@ def with_controller_paths(params: Mapping[str, Any], directory: str) -> dict[str
             config[option] = os.path.join(base, os.path.expanduser(os.path.expandvars(given)))
     if "vault_ids" in names and config.get("vault_ids") is None:
         config["vault_ids"] = _vault_ids()
-    return {**params, "config": config}
+    return config
 
 
 def _vault_ids() -> list[str]:

@@ -95,7 +95,7 @@ def resolve_secrets(options: Mapping[str, Any], resolve: Callable[[Any], Any] = 
     :param options: the topology's options, or the variables of its host, which have the prefix ``topology_``.
     :param resolve: resolves the templates in a value.
     """
-    secrets = set()
+    secrets: set[str] = set()
     for option, spec in TOPOLOGY_SPEC.items():
         for name in (option, f"topology_{option}") if "options" in spec else ():
             # The task that needs the value reports why it cannot be resolved.
@@ -104,7 +104,8 @@ def resolve_secrets(options: Mapping[str, Any], resolve: Callable[[Any], Any] = 
                 values = given if isinstance(given, Mapping) else resolve(given) or {}
                 for _path, value in find_secret_options(spec["options"], values):
                     with suppress(Exception):
-                        secrets.add(str(resolve(value) or ""))
+                        found = resolve(value) or ""
+                        secrets.update(map(str, found.values() if isinstance(found, Mapping) else [found]))
     return secrets - {""}
 
 
@@ -134,7 +135,9 @@ def find_secret_options(
     """Yield the path and value of each option that the spec marks as ``no_log``."""
     for key, option in spec.items():
         value = params.get(key)
-        if value is not None and option.get("no_log"):
+        if isinstance(value, Mapping) and option.get("no_log") and option["type"] == "dict":
+            yield from (((*path, key, str(name)), one) for name, one in value.items() if one is not None)
+        elif value is not None and option.get("no_log"):
             yield (*path, key), value
         elif isinstance(value, Mapping) and "options" in option:
             yield from find_secret_options(option["options"], value, (*path, key))

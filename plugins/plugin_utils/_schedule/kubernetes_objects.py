@@ -201,12 +201,11 @@ def _check_secrets(subject: str, options: Mapping[str, Any]) -> None:
                 " schedule_secrets and read it from there, for example with"
                 " \"{{ lookup('ansible.builtin.file', lookup('ansible.builtin.env', 'CHAT_COOKIE_FILE')) }}\""
             )
-    config = options.get("config")
     commands = {option: options.get(option) for option in ("connect", "disconnect", "list_nodes")}
-    for option, argv in {
-        **commands,
-        "config.argv": config.get("argv") if isinstance(config, Mapping) else None,
-    }.items():
+    for key in ("config", "driver_config"):
+        if isinstance(options.get(key), Mapping):
+            commands[f"{key}.argv"] = options[key].get("argv")
+    for option, argv in commands.items():
         if isinstance(argv, list) and (index := find_secret_argument(argv)) is not None:
             raise PluginError(
                 f"{subject}: {option}[{index}]: looks like a plain-text secret and would be stored in a ConfigMap. Pass"

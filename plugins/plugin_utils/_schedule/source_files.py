@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds the files that a schedule must install for the discovery strategies ``inventory`` and ``command``.
+"""Finds the files that a schedule must install for ``inventory``, ``command`` and ``external``.
 
 A schedule keeps its cluster files in one flat directory, without execute permission: systemd credentials and ConfigMaps
 allow nothing else. A needed file in the same directory as a cluster file is installed along with it. Any other relative
@@ -48,9 +48,9 @@ def source_files(cluster_files: Mapping[str, str], secret_names: Collection[str]
     found = SourceFiles({}, [])
     taken = {*secret_names, *map(os.path.basename, cluster_files)}
     for path, text in cluster_files.items():
-        for topology, strategy, config in _topologies_that_read_files(text):
+        for topology, key, reader, config in _topologies_that_read_files(text):
             try:
-                for option, file in _needed_files(Path(path).parent, strategy, config):
+                for option, file in _needed_files(Path(path).parent, key, reader, config):
                     if not isinstance(file, Path):
                         found.expected.append(file)
                     elif file.name in taken or not file.samefile(found.copied.setdefault(file.name, str(file))):
@@ -63,17 +63,20 @@ def source_files(cluster_files: Mapping[str, str], secret_names: Collection[str]
     return found._replace(expected=sorted(set(found.expected)))
 
 
-def _topologies_that_read_files(text: str) -> Iterator[tuple[str, str, Mapping[str, Any]]]:
-    """Yield the name, strategy and config of each topology that reads files. Topologies are not validated here."""
+def _topologies_that_read_files(text: str) -> Iterator[tuple[str, str, str, Mapping[str, Any]]]:
+    """Yield the topology, config key, name and config of each strategy or driver that reads files, unvalidated."""
     content = parse_inventory_text(text)
     topologies = content.get("topologies") if isinstance(content, Mapping) else None
     for name, options in topologies.items() if isinstance(topologies, Mapping) else ():
-        if isinstance(options, Mapping) and options.get("strategy") in ("inventory", "command"):
-            config = options.get("config")
-            yield name, options["strategy"], config if isinstance(config, Mapping) else {"directory": config}
+        for kind, key in (("strategy", "config"), ("driver", "driver_config")):
+            if isinstance(options, Mapping) and options.get(kind) in ("inventory", "command", "external"):
+                config = options.get(key)
+                yield name, key, options[kind], config if isinstance(config, Mapping) else {"directory": config}
 
 
-def _needed_files(directory: Path, strategy: str, config: Mapping[str, Any]) -> Iterator[tuple[str, Path | str]]:
+def _needed_files(
+    directory: Path, key: str, reader: str, config: Mapping[str, Any]
+) -> Iterator[tuple[str, Path | str]]:
     """Yield ``(option name, file)`` for each file that a topology reads.
 
     The file is a ``Path`` if it must be installed, or a string if it must already exist on the target host.
@@ -81,16 +84,16 @@ def _needed_files(directory: Path, strategy: str, config: Mapping[str, Any]) -> 
     base = config.get("directory")
     if base is not None and not str(base).startswith("/"):
         raise PluginError(
-            "config: the role cannot determine which files this topology reads. Write config as a dictionary. If you "
-            "set config.directory, use an absolute path"
+            f"{key}: the role cannot determine which files this topology reads. Write {key} as a dictionary. If you "
+            f"set {key}.directory, use an absolute path"
         )
-    given = config.get("sources" if strategy == "inventory" else "argv") or []
+    given = config.get("sources" if reader == "inventory" else "argv") or []
     words = given if isinstance(given, list) else [given]
-    if strategy == "inventory" and not any(map(_is_template, words)):
+    if reader == "inventory" and not any(map(_is_template, words)):
         words = split_list_items(words, at_blanks=False)
     for index, word in enumerate(words):
-        option = f"config.{'sources' if strategy == 'inventory' else 'argv'}[{index}]"
-        is_path = strategy == "inventory" or (index == 0 and "/" in str(word))
+        option = f"{key}.{'sources' if reader == 'inventory' else 'argv'}[{index}]"
+        is_path = reader == "inventory" or (index == 0 and "/" in str(word))
         if not isinstance(word, str):
             continue
         if base or word.startswith("/"):
@@ -98,7 +101,7 @@ def _needed_files(directory: Path, strategy: str, config: Mapping[str, Any]) -> 
             if is_path and not _is_template(path):
                 yield option, path
         elif is_path:
-            yield option, _resolve_file_to_install(option, directory, word, is_program=strategy == "command")
+            yield option, _resolve_file_to_install(option, directory, word, is_program=reader != "inventory")
             if variables := [name for name in ("group_vars", "host_vars") if (directory / name).is_dir()]:
                 raise PluginError(
                     f"{option}: the inventory {word} would lose its variables, because the role does not copy the "

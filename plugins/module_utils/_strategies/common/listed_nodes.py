@@ -11,12 +11,12 @@ from __future__ import annotations
 
 from typing import Any, Iterable, Mapping, Optional, Sequence
 
+from ..._io.programs import sanitize_program_message
 from ..._model.addresses import canonical_ip, parse_ip, why_address_is_unusable
 from ..._model.errors import OptionError
 from ..._model.names import why_host_is_invalid
 from ..._model.nodes import Discovery, Node
 from .node_entries import name_comparison_key, parse_node
-from .programs import sanitize_program_message
 
 _MAX_REASONS = 10
 

@@ -7,11 +7,9 @@ from __future__ import annotations
 
 import asyncio
 import os
-import re
 from typing import Any, Mapping, Optional, Sequence
 
 from ..._io import process
-from ..._io.text import MAX_LINE_LENGTH, mask_credentials, truncate_to_one_line
 from ..._model.errors import DiscoveryError, UnreachableError
 
 NESTED_VARIABLE = "SELFHEAL_CLUSTER_IN_DISCOVERY"
@@ -20,7 +18,6 @@ NESTED_PROBLEM = (
     "a cluster file cannot be a source of nodes, because reading it would start the discovery again. Remove it from "
     "config.sources, or move it out of the directory that is listed there"
 )
-_SECRET_VARIABLE = re.compile(r"secret|token|passw|cookie|_key$", re.IGNORECASE)
 
 
 def run_program(
@@ -56,16 +53,3 @@ def run_program(
 def resolve_config_path(config: Mapping[str, Any], path: str) -> str:
     """Return the absolute form of a path that may be relative to ``config.directory``."""
     return os.path.abspath(os.path.join(config["directory"] or "", os.path.expanduser(path)))
-
-
-def sanitize_program_message(text: str) -> str:
-    """Shorten a program's message to one line, and mask credentials and the values of secret environment variables."""
-    secrets = [value for name, value in os.environ.items() if _SECRET_VARIABLE.search(name)]
-    # A long path looks like a key to ``masked``, but users need to see which file is meant.
-    words = [word for word in re.findall(r"/[\w./-]*\w", text[:4096]) if os.path.exists(word)]
-    for index, word in enumerate(words):
-        text = text.replace(word, f"\0{index}\0", 1) if not any(one and one in word for one in secrets) else text
-    text = mask_credentials(text[:4096], secrets)
-    line = truncate_to_one_line(re.sub(r"\0(\d+)\0", lambda found: "".join(words[int(found[1]) :][:1]), text))
-    # The topology's secrets are masked later, which would miss one that is cut in two.
-    return line if len(line) < MAX_LINE_LENGTH else f"{line[:-4].rpartition(' ')[0]} ..."

@@ -15,8 +15,9 @@ import shlex
 from functools import cached_property
 from typing import Callable, Iterator, Optional, Sequence
 
+from ..._io.programs import sanitize_program_message
 from ..._io.secrets import MASK
-from ..common.programs import NESTED_PROBLEM, sanitize_program_message
+from ..common.programs import NESTED_PROBLEM
 
 PROGRAM = "ansible-inventory"
 MAX_SCANNED_BYTES = 1 << 20

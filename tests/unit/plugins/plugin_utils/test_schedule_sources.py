@@ -155,3 +155,18 @@ def test_kubernetes_schedule_accepts_a_command_that_only_refers_to_secrets(direc
         *("-c", 'list --password "$(cat $PASSWORD_FILE)" token=$TOKEN use_token=true'),
     ]
     assert schedule_kubernetes([*cluster_file(directory, {"argv": argv})], "selfheal", "ops", 60)["topologies"] == 1
+
+
+def test_program_of_the_driver_external_is_installed_and_its_plain_secrets_are_refused(directory: Path) -> None:
+    def write(secret: str) -> Path:
+        config = {"argv": ["sh", "nodes.sh"], "secrets": {"a": "{{ a }}", "b": secret}}
+        topology = {"strategy": "static", "config": {"nodes": ["db"]}, "driver": "external", "driver_config": config}
+        file = directory / "db.cluster.yml"
+        file.write_text(json.dumps({"plugin": "selfheal.cluster.nodes", "topologies": {"db": topology}}))
+        return file
+
+    file = write("{{ b }}")
+    assert list(schedule_sources({str(file): file.read_text()}, "selfheal")["copied"]) == ["nodes.sh"]
+    assert schedule_kubernetes([str(file)], "selfheal", "ops", 60)["topologies"] == 1
+    with pytest.raises(AnsibleFilterError, match=r"driver_config\.secrets\.b: is a plain-text secret"):
+        schedule_kubernetes([str(write("hunter22"))], "selfheal", "ops", 60)

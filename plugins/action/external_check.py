@@ -1,0 +1,14 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The action plugin that runs the module ``external_check`` inside the controller process when possible."""
+
+from __future__ import annotations
+
+from ..modules.external_check import COMMAND
+from ..plugin_utils._execution.module_action import ModuleAction
+
+
+class ActionModule(ModuleAction):
+    module = "selfheal.cluster.external_check"
+    command = COMMAND

@@ -1,0 +1,237 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The external driver, which manages any quorum system through a program of the user's."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import replace
+from typing import AbstractSet, Any, Callable, Hashable, Optional, Union
+
+from ..._io.programs import ARGV
+from ..._model.errors import ClusterError, OptionError, UnreachableError
+from ..._model.member_table import RUNS, UNSTARTED, Column, MemberEntry, MemberTable
+from ..._model.nodes import Node
+from ..._model.observation import Observation
+from ..._model.options import DriverOptions, Option, Topology, duration_option, port_option, positive_int_option
+from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
+from ..._model.plan import PRUNE
+from ..._model.readiness import ReplicationState, ServerProcess
+from ..._rules.tables.voting import choose_request_target
+from ..base import ConnectionPhase
+from ..common.member_lists import PortsAndHostsForMatching, node_host
+from ..common.polling import poll_until
+from ..table_driver import MembershipChange, RetryableRefusal, TableDriver
+from .program import PROGRAM_PHASE, Program
+from .protocol import ADD, DONE, FAILED, HAND_OVER, PROMOTE, READ, REMOVE, RETRY, SETTLE, Json
+from .rules import ExternalRules
+from .table_builder import (
+    Report,
+    Snapshot,
+    annotate_table,
+    choose_report,
+    current_voters,
+    describe_contradiction,
+    facts_of,
+    find_lagging_reports,
+    parse_report,
+    position_to_reach,
+    with_shared_facts,
+)
+
+_POLL_SECONDS = 0.5
+_CONFIRM_TIMEOUT = 20.0
+"""Seconds for a change to appear in a confirmed member list."""
+_CATCH_UP_TIMEOUT = 30.0
+"""Seconds for which a run waits for a new member to catch up."""
+
+
+def _check_secrets(option: str, secrets: Json) -> None:
+    for name, value in secrets.items():
+        if not isinstance(value, str):
+            raise OptionError(f"{option}.{name}", "is not a string: quote it")
+
+
+OPTIONS = DriverOptions(
+    {
+        "argv": ARGV,
+        "change_timeout": duration_option(60.0),
+        "directory": Option("path"),
+        "lost": Option("list", elements="str", may_be_empty=True),
+        "max_lag": duration_option(3.0),
+        "options": Option("dict"),
+        "parallel": positive_int_option(16),
+        "port": port_option(),
+        "secrets": Option("dict", no_log=True, check=_check_secrets),
+        "timeout": duration_option(10.0),
+    },
+    policy=("allow_new_cluster", "drain", "min_tolerance"),
+    keeps_table=True,
+    columns=(Column("Caught up", lambda member: {True: "yes", False: "no", None: None}[member["caught_up"]]),),
+)
+
+
+class _NotDoneError(ClusterError):
+    """The program reports an outcome other than ``done``."""
+
+    def __init__(self, outcome: str, message: str) -> None:
+        super().__init__(message)
+        self.outcome = outcome
+
+
+class ExternalDriver(TableDriver[Report]):
+    system = "external"
+    phases = (
+        ConnectionPhase(PROGRAM_PHASE, "check the program with selfheal.cluster.external_check", "extending.rst"),
+        ConnectionPhase("answer", "check that the server runs, and that the program can log in to it", "extending.rst"),
+    )
+
+    _rules: ExternalRules
+
+    def __init__(self, topology: Topology) -> None:
+        policy, config = topology.policy, topology.driver_config
+        rules = ExternalRules(reversible=False, min_tolerance=policy.min_tolerance, drain=policy.drain)
+        super().__init__(rules, config["timeout"], frozenset(config["lost"] or ()), choose_report)
+        self._program = Program(config)
+        self._max_lag, self._port = config["max_lag"], config["port"]
+
+    async def read_member(self, node: Node) -> Report:
+        reply = await self._program.call(READ, node)
+        if "error" in reply:
+            error = UnreachableError(reply["error"] or "the program reports an error without a message")
+            error.refused = reply.get("refused", False)
+            raise error
+        return parse_report(reply)
+
+    def node_connection_id(self, node: Node) -> Hashable:
+        return node_host(node), self._program.describe_node(node)["port"]
+
+    async def complete_snapshot(self, snapshot: Snapshot) -> Snapshot:
+        """Read each member that seems to be behind again, because the members were not read at the same instant."""
+        ports = {
+            name: PortsAndHostsForMatching(one.client or self._port, one.peer) for name, one in snapshot.ports.items()
+        }
+        snapshot = replace(with_shared_facts(snapshot), ports=ports)
+        target = position_to_reach(snapshot)
+        if target is None or describe_contradiction(snapshot):
+            return snapshot
+        lagging = [one for one in find_lagging_reports(snapshot) if one.proven and one.position is not None]
+        reached = await asyncio.gather(*(self._reaches(target, snapshot.endpoints[one.id], one) for one in lagging))
+        return snapshot.with_reports(
+            {one.id: replace(one, position=target) for one, has in zip(lagging, reached) if has}
+        )
+
+    async def _reaches(self, target: int, node: Node, earlier: Report) -> bool:
+        async def has_reached() -> bool:
+            now = await self._read_node(node)
+            if not isinstance(now, Report) or (now.cluster, now.id) != (earlier.cluster, earlier.id):
+                return False
+            return now.position is not None and now.position >= target
+
+        return await poll_until(has_reached, self._max_lag, _POLL_SECONDS)
+
+    def annotate_member_table(self, table: MemberTable, snapshot: Snapshot) -> MemberTable:
+        return annotate_table(table, snapshot)
+
+    async def apply_change(self, step: MembershipChange) -> Outcome:
+        name = step.action.node
+        if not step.member:
+            own_id = self._responding[name][1].reply.get("id") if name in self._responding else None
+            await self._request(ADD, step.via, {**self._program.describe_node(step.node), "id": own_id})
+        elif step.action.kind != PRUNE:
+            await self._request(PROMOTE, step.via, self._describe_member(name))
+        elif self.table and self.table.leader == name:
+            await self.hand_over(name, {one for one in self.table.by_name if one not in self.desired})
+            if not await self._wait_for(lambda table: table.leader != name, _CONFIRM_TIMEOUT):
+                return Failed("the member stays, because no other member has taken over as the leader. Run again")
+            return Pending("the next round removes the member", "it has handed over its leadership", is_change=True)
+        else:
+            await self._request(REMOVE, step.via, self._describe_member(name))
+        return Done()
+
+    def classify_change_error(self, error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
+        outcome = error.outcome if isinstance(error, _NotDoneError) else None
+        if outcome == RETRY:
+            return RetryableRefusal(str(error))
+        return Failed(str(error)) if outcome == FAILED else Unknown(str(error))
+
+    async def verify_change(self, step: MembershipChange) -> Optional[Outcome]:
+        """Wait until a confirmed member list shows the change, and until a new member has caught up."""
+        before = {one.id for one in step.members}
+
+        def find_entry(table: MemberTable) -> Optional[MemberEntry]:
+            found = (
+                one for one in table.entries if (one.id == step.member.id if step.member else one.id not in before)
+            )
+            return next(found, None)
+
+        def shows_change(table: MemberTable) -> bool:
+            entry = find_entry(table)
+            return not entry if step.action.kind == PRUNE else bool(entry and (entry.voter or not step.member))
+
+        def is_wait_over(table: MemberTable) -> bool:
+            entry = find_entry(table)
+            waiting = facts_of(table).behind.union(table.unjoinable)
+            return not entry or entry.state == UNSTARTED or (entry.state == RUNS and entry.name not in waiting)
+
+        if not await self._wait_for(shows_change, _CONFIRM_TIMEOUT):
+            return Unknown("the program reports the change as done, but no confirmed member list shows it")
+        if step.member:
+            return None
+        if not (self.table and is_wait_over(self.table)):
+            await self._wait_for(is_wait_over, _CATCH_UP_TIMEOUT)
+        added = find_entry(self.table) if self.table else None
+        if added and not added.awaits_vote and added.state == RUNS:
+            return None
+        return Pending("the new member must run and catch up", "the node is in the member list", is_change=True)
+
+    async def settle_change(self, called_member: str) -> None:
+        entries = self.table.entries if self.table else ()
+        called = next((one.name for one in entries if called_member in (one.id, one.name)), None)
+        via = self._responding[str(choose_request_target(self.table, ""))][0]
+        await self._request(
+            SETTLE, via, self._describe_member(called) if called and called in self._responding else None
+        )
+
+    async def read_readiness(self, observation: Observation) -> ReplicationState:
+        table = observation.member_table
+        return self._rules.build_readiness(table) if table else ReplicationState()
+
+    async def read_process(self, member: str) -> ServerProcess:
+        reply = self._responding[member][1].reply if member in self._responding else {}
+        return ServerProcess(reply.get("run_id"), reply.get("version"))
+
+    async def hand_over(self, member: str, stopping: AbstractSet[str]) -> None:
+        others = current_voters(self.table) - {member} if self.table else frozenset()
+        if others and member in self._responding:
+            successor = min(others, key=lambda name: (name in stopping, name))
+            await self._request(HAND_OVER, self._responding[member][0], self._describe_member(successor))
+
+    def _describe_member(self, name: str) -> Json:
+        member = next(one for one in self._members if self.table and one.id == self.table.by_name[name].id)
+        node = self.last_responding_endpoint(name) or self.endpoints_from_member_list(member, ())[0]
+        return {**self._program.describe_node(node), "id": member.id}
+
+    async def _request(self, operation: str, via: Node, member: Optional[Json]) -> None:
+        """Have the program perform an operation on the member list that was last read.
+
+        :raises ClusterError: the operation is not known to be done.
+        """
+        table = self.table
+        basis: dict[str, Any] = (
+            {"cluster": table.cluster_id, "list_version": facts_of(table).list_version} if table else {}
+        )
+        reply = await self._program.call(operation, via, member=member, **basis)
+        if reply["outcome"] != DONE:
+            message = reply.get("message") or reply["outcome"]
+            raise _NotDoneError(reply["outcome"], f"{self._program.label} ({operation}): {message}")
+
+    async def _wait_for(self, holds: Callable[[MemberTable], bool], seconds: float) -> bool:
+        """Observe the cluster until a confirmed member table meets the condition. Return False on a timeout."""
+
+        async def is_met() -> bool:
+            table = (await self.observe(tuple(self.desired.values()), lambda _name: True)).member_table
+            return table is not None and not table.blocker and holds(table)
+
+        return await poll_until(is_met, seconds, _POLL_SECONDS)

@@ -1,0 +1,242 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Turns the program's replies into member reports, and adds their facts to the member table. No I/O."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+from statistics import multimode
+from typing import Iterable, Iterator, NamedTuple, Optional
+
+from ..._model.member_table import RUNS, UNSTARTED, MemberDetails, MemberEntry, MemberTable
+from ..._model.reasons import Reason
+from ..common.member_lists import ClusterSnapshot, Member, MemberReport, choose_trusted_report
+from .protocol import PROMOTE, Json
+
+
+@dataclass(frozen=True)
+class Report(MemberReport):
+    """A node's report, with the ``reply`` that it was parsed from."""
+
+    position: Optional[int] = None
+    reply: Json = field(default_factory=dict)
+
+
+Snapshot = ClusterSnapshot[Report]
+
+
+class Facts(NamedTuple):
+    """The ``driver_data`` of the member table.
+
+    ``current``: the running members that hold all data up to the leader's position.
+    ``behind``: the other running members, except those that are not meant to hold current data.
+    """
+
+    operations: frozenset[str]
+    list_version: Optional[str]
+    current: frozenset[str]
+    behind: frozenset[str]
+
+
+def facts_of(table: MemberTable) -> Facts:
+    facts: Facts = table.driver_data
+    return facts
+
+
+def current_voters(table: MemberTable) -> frozenset[str]:
+    return facts_of(table).current.intersection(entry.name for entry in table.voters)
+
+
+def parse_report(reply: Json) -> Report:
+    """Build a report from a valid reply to ``read``."""
+    if "cluster" not in reply or "id" not in reply:
+        return Report("", (), cluster=reply.get("cluster", ""), blank=reply.get("empty", False), reply=reply)
+    members = tuple(
+        Member(
+            one["id"],
+            one.get("name", one["address"]),
+            peers=(one["address"],),
+            clients=(one["address"],),
+            voter=one["voter"],
+            started=one.get("started", True),
+            awaits_vote=one.get("learner", False),
+        )
+        for one in reply["members"]
+    )
+    knows_peers = members and "unreachable" in reply
+    return Report(
+        reply["id"],
+        members,
+        reply["confirmed"],
+        reply["cluster"],
+        reply.get("leader"),
+        {one.id for one in members}.difference(reply["unreachable"]) if knows_peers else None,
+        details=MemberDetails(version=reply.get("version")),
+        position=reply.get("position"),
+        reply=reply,
+    )
+
+
+def choose_report(reports: Iterable[Report]) -> Optional[Report]:
+    """Return the trusted report of the cluster that most listed nodes are in, however large the other clusters are."""
+    members = [one for one in reports if one.id]
+    largest = multimode(cluster for cluster, _id in {(one.cluster, one.id) for one in members})
+    return choose_trusted_report(one for one in members if [one.cluster] == largest)
+
+
+def leading_report(snapshot: Snapshot) -> Report:
+    """Return the report that speaks for the cluster: a confirmed one, and the leader's if possible."""
+    reports = snapshot.responding_reports.values()
+    return max(
+        reports, key=lambda one: (one.reply["confirmed"], one.id == one.leader, bool(one.members), bool(one.leader))
+    )
+
+
+def describe_contradiction(snapshot: Snapshot) -> str:
+    """Return why the reports cannot all describe one cluster at one moment, or an empty string."""
+    lead, names = leading_report(snapshot), snapshot.member_names_by_id
+    votes = {member.id: member.voter for member in lead.members}
+    named = [*snapshot.reports.items(), *((names[key], one) for key, one in snapshot.others.items())]
+    for name, report in named:
+        if report.reply.get("run_id") != snapshot.responding_reports[report.id].reply.get("run_id"):
+            return f"{name} and another server both report the id {report.id}. Stop the server that is a copy"
+        if report.members and {member.id: member.voter for member in report.members} != votes:
+            return f"{name} and {names[lead.id]} list different members or votes. This clears when they agree"
+        if report.reply["confirmed"] and report.reply.get("leader") not in (None, lead.leader):
+            return f"{name} and {names[lead.id]} report different leaders. This clears when they agree"
+    return ""
+
+
+def with_shared_facts(snapshot: Snapshot) -> Snapshot:
+    """Count each follower of the confirmed leader as part of the quorum, and let former members rejoin."""
+    lead = leading_report(snapshot)
+
+    def follow(report: Report) -> Report:
+        follows = report.proven or (lead.proven and lead.leader and report.leader == lead.leader)
+        return replace(report, proven=True, leader=lead.leader) if follows else report
+
+    return replace(
+        snapshot,
+        reports={name: follow(one) for name, one in snapshot.reports.items()},
+        others={key: follow(one) for key, one in snapshot.others.items()},
+        foreign_nodes={
+            name: replace(one, blank=True) if one.reply.get("may_rejoin") and one.cluster == lead.cluster else one
+            for name, one in snapshot.foreign_nodes.items()
+        },
+    )
+
+
+def position_to_reach(snapshot: Snapshot) -> Optional[int]:
+    """Return the leader's position or, in a system without a leader, the highest position that was first read."""
+    lead = leading_report(snapshot)
+    reports = [one for one in snapshot.responding_reports.values() if one.proven and lead.leader in (None, one.id)]
+    return max((one.reply["position"] for one in reports if "position" in one.reply), default=None)
+
+
+def find_lagging_reports(snapshot: Snapshot) -> list[Report]:
+    """Return the reports that do not prove that a member which should hold current data does."""
+    target, without_data = position_to_reach(snapshot), _ids_without_data(snapshot)
+    return [
+        one
+        for one in snapshot.responding_reports.values()
+        if one.id not in without_data
+        and (not one.proven or target is None or one.position is None or one.position < target)
+    ]
+
+
+def _ids_without_data(snapshot: Snapshot) -> set[str]:
+    return {one["id"] for one in leading_report(snapshot).reply["members"] if not one.get("holds_data", True)}
+
+
+def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
+    """Add who has caught up, what the program can do, and what stands in the way of each change."""
+    lead, names = leading_report(snapshot), snapshot.member_names_by_id
+    behind = table.running_member_names.intersection(names[one.id] for one in find_lagging_reports(snapshot))
+    current = table.running_member_names - behind - {names.get(key) for key in _ids_without_data(snapshot)}
+    table = replace(
+        table,
+        system=lead.reply.get("system") or table.system,
+        entries=tuple(_annotate_entry(entry, snapshot) for entry in table.entries),
+        needs_leader=bool(lead.leader or not lead.proven),
+        blocker=table.blocker or describe_contradiction(snapshot),
+        cluster_id=lead.cluster,
+        established=lead.proven and not table.foreign_nodes,
+        foreign_nodes={
+            name: _describe_foreign_node(snapshot.foreign_nodes[name], lead) for name in table.foreign_nodes
+        },
+        unremovable={
+            names[one["id"]]: (Reason.LAST_COPY, f"the cluster needs {names[one['id']]}: {one['needed']}")
+            for one in lead.reply["members"]
+            if one.get("needed") and one["id"] in names
+        },
+        details={name: one._replace(extra={"caught_up": name in current}) for name, one in table.details.items()},
+        driver_data=Facts(frozenset(lead.reply.get("operations", ())), lead.reply.get("list_version"), current, behind),
+    )
+    unjoinable = dict(_find_unjoinable_nodes(table, snapshot))
+    waiting = (f"{name}: {why}" for name, (reason, why) in unjoinable.items() if reason == Reason.CHANGING)
+    return replace(
+        table,
+        unjoinable=unjoinable,
+        in_progress=next(waiting, ""),
+        faults=tuple(_describe_faults(table, snapshot)),
+        data_tolerance=max(0, len(current_voters(table)) - table.quorum) if lead.proven else None,
+    )
+
+
+def _annotate_entry(entry: MemberEntry, snapshot: Snapshot) -> MemberEntry:
+    report = snapshot.responding_reports.get(entry.id)
+    advice = f'If its data is gone for good, add "{entry.id}" to driver_config.lost'
+    if report and entry.peer_problem and not report.proven:
+        entry = entry._replace(
+            peer_problem="the member responds, but does not report the confirmed leader. Read its log"
+        )
+    return entry._replace(
+        to_remove="" if report or entry.lost else advice,
+        start_instructions="start the server, and run again" if entry.state == UNSTARTED else "",
+        why="the program does not list it as unreachable for a majority of the voters",
+    )
+
+
+def _describe_foreign_node(report: Report, lead: Report) -> str:
+    if report.cluster == lead.cluster:
+        fact = "was removed from this cluster, and still has its data"
+    else:
+        fact = f"belongs to another cluster ({report.cluster})" if report.cluster else "is not known to be empty"
+    advice = "Remove it from the source, or save any data that you need and start the node empty"
+    return ". ".join((f"the node {fact}, so it is not added", *report.reply.get("problems", ()), advice))
+
+
+def _find_unjoinable_nodes(table: MemberTable, snapshot: Snapshot) -> Iterator[tuple[str, tuple[Reason, str]]]:
+    facts, adds_first = facts_of(table), leading_report(snapshot).reply.get("add_before_start")
+    for name in sorted(table.missing):
+        report = snapshot.foreign_nodes.get(name)
+        if report and report.reply.get("problems"):
+            yield name, (Reason.UNSUPPORTED, "; ".join(report.reply["problems"]))
+        elif not report and not (adds_first and name in snapshot.refusing):
+            yield name, (Reason.NO_ANSWER, "the node is not added until it responds and reports that it is empty")
+    for entry in table.entries:
+        if entry.awaits_vote and entry.state == RUNS and not table.blocker:
+            if entry.name in facts.behind:
+                yield entry.name, (Reason.CHANGING, "the learner gets its vote once it has caught up")
+            elif PROMOTE not in facts.operations:
+                yield (
+                    entry.name,
+                    (Reason.CHANGING, "the program cannot promote the learner, so the cluster or you must"),
+                )
+
+
+def _describe_faults(table: MemberTable, snapshot: Snapshot) -> Iterator[str]:
+    facts = facts_of(table)
+    for entry in table.entries:
+        report = snapshot.responding_reports.get(entry.id)
+        yield from (f"{entry.name}: {problem}" for problem in (report.reply.get("problems", ()) if report else ()))
+        if entry.name in snapshot.foreign_nodes and snapshot.foreign_nodes[entry.name].blank:
+            yield f"{entry.name} is in the member list, but its server has not joined. Read its log. {entry.to_remove}"
+        elif table.blocker or entry.state != RUNS or entry.awaits_vote:
+            continue
+        elif entry.name in facts.behind:
+            why = "it reports no position" if report and report.position is None else "see driver_config.max_lag"
+            yield f"{entry.name} has not caught up ({why}), so it does not count as a copy of the data"
+        elif entry.voter and entry.name not in facts.current:
+            yield f"{entry.name} votes but holds no current data, so the cluster is weaker than its size suggests"

@@ -1,0 +1,290 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The driver ``external`` against a simulated program, for replies and faults that real servers rarely give."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external import program, protocol
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.check import check_program
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.driver import ExternalDriver
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.process import CommandTimeoutError, FinishedCommand
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
+from jsonschema import Draft202012Validator
+
+from tests.harness.simulation import virtual_time
+from tests.harness.simulation.runs import refusals
+
+DEFINITIONS = json.loads((Path(__file__).parents[5] / "docs" / "external-protocol.schema.json").read_text())["$defs"]
+SCHEMAS = {name: Draft202012Validator({"$defs": DEFINITIONS, **one}) for name, one in DEFINITIONS.items()}
+ABSENT = object()
+
+
+def present(fields):
+    return {key: value for key, value in fields.items() if value is not ABSENT}
+
+
+def entry(number, **fields):
+    return present({"id": number, "name": f"n{number}", "address": f"127.0.0.{number}:70", "voter": True, **fields})
+
+
+def nodes(numbers):
+    return [Node(f"n{number}", f"127.0.0.{number}") for number in numbers]
+
+
+class Cluster:
+    """The members 1 to 3, led by 1. ``says`` replaces fields of a node's replies, and ``instead`` an operation."""
+
+    def __init__(self, memory):
+        self.memory = str(memory)
+        self.members = {number: entry(number) for number in "123"}
+        self.leader, self.version, self.dead = "1", 1, set()
+        self.operations = list(protocol.OPERATIONS)
+        self.says, self.instead, self.requests = {}, {}, []
+
+    def read(self, number):
+        if number in self.dead:
+            return {"protocol": 1, "error": "connection refused", "refused": True}
+        reply = {"cluster": None, "empty": True}
+        if number in self.members:
+            reply = {"cluster": "c", "id": number, "members": list(self.members.values()), "leader": self.leader}
+            reply.update(confirmed=number == self.leader, position=9, list_version=str(self.version), run_id=number)
+            reply.update(unreachable=sorted(self.dead & self.members.keys()), operations=self.operations)
+        return present({"protocol": 1, **reply, **self.says.get(number, {})})
+
+    def change(self, request):
+        SCHEMAS["request"].validate(request)
+        operation, number = request["operation"], request["member"]["host"][-1]
+        assert (request["node"]["host"][-1], request["list_version"]) == (self.leader, str(self.version))
+        self.requests.append(f"{operation} {number}")
+        if operation in self.instead:
+            return self.instead.pop(operation)
+        self.version += 1
+        if operation == "hand_over":
+            self.leader = number
+        elif operation == "remove":
+            del self.members[number]
+        elif operation != "settle":
+            learner = operation == "add" and "promote" in self.operations
+            self.members[number] = entry(number, voter=not learner, learner=learner)
+        return {"protocol": 1, "outcome": "done"}
+
+    async def run_to_exit(self, *_arguments, stdin):
+        request = json.loads(stdin)
+        reply = self.read(request["node"]["host"][-1]) if request["operation"] == "read" else self.change(request)
+        if isinstance(reply, Exception):
+            raise reply
+        return reply if isinstance(reply, tuple) else FinishedCommand(json.dumps(reply).encode(), b"", None, False)
+
+    def topology(self, lost=(), paused_until=None, **policy):
+        policy = {"absent_for": 0, "prune_live": True, "drain": True, "max_prune": "100%", **policy}
+        source = {"topology": "db", "strategy": "static", "config": {"nodes": []}, "paused_until": paused_until}
+        config = {"argv": ["sh"], "lost": list(lost)}
+        return parse_topology({**source, "driver": "external", "driver_config": config, "policy": policy})
+
+    def _run(self, numbers, work, check, options):
+        async def poll(_attempt, _delay):
+            return Discovery.complete(nodes(numbers))
+
+        topology, record = self.topology(**options), RunRecord("db", False, check)
+        state = open_state(topology, self.memory)
+        virtual_time.run(work(Reconciler(topology, ExternalDriver(topology), record, poll, state)))
+        return record
+
+    def converge(self, numbers, check=False, **options):
+        return self._run(numbers, lambda one: one.converge(check, 5), check, options).membership_result()
+
+    def may_stop(self, numbers="123", **options):
+        decisions = self._run(numbers, Reconciler.inspect, False, options).info_result()["ok_to_stop"]
+        return "".join(name[1] for name, one in decisions.items() if one["ok"])
+
+
+@pytest.fixture
+def cluster(tmp_path, monkeypatch):
+    simulated = Cluster(tmp_path / "state")
+    monkeypatch.setattr(program, "run_to_exit", simulated.run_to_exit)
+    return simulated
+
+
+def test_leader_is_replaced_last_and_hands_over_first(cluster):
+    assert cluster.converge("234")["verdict"] == "whole"
+    assert cluster.requests == ["add 4", "promote 4", "hand_over 2", "remove 1"]
+
+
+def test_program_that_only_reads_gets_a_verdict_and_the_gate(cluster):
+    cluster.operations = ABSENT
+    assert (cluster.converge("123")["verdict"], cluster.may_stop()) == ("whole", "123")
+    cluster.dead.add("3")
+    assert refusals(cluster.converge("124")) == {"n3": "unsupported", "n4": "unsupported"}
+    assert (cluster.may_stop(), cluster.requests) == ("3", [])
+
+
+def test_cluster_without_a_leader_is_whole_if_each_voter_confirms(cluster):
+    cluster.says = {number: {"leader": None, "confirmed": True} for number in "123"}
+    assert (cluster.converge("123")["verdict"], cluster.may_stop()) == ("whole", "123")
+    cluster.says["3"]["confirmed"] = False
+    assert cluster.may_stop() == "3"
+
+
+@pytest.mark.parametrize("says", [{"position": 8}, {"position": ABSENT}, {"leader": None}, {"confirmed": ABSENT}])
+def test_voter_counts_only_if_it_proves_that_it_is_current(cluster, says):
+    cluster.says["3"] = says
+    result = cluster.converge("123")
+    assert (result["verdict"], result["table"]["tolerance"], cluster.may_stop()) == ("not_whole", 0, "3")
+    assert (refusals(cluster.converge("13"))["n2"], cluster.requests) == ("no_quorum", [])
+
+
+def test_min_tolerance_counts_only_current_voters(cluster):
+    cluster.members.update({"4": entry("4"), "5": entry("5", holds_data=False)})
+    assert (cluster.may_stop("12345"), cluster.may_stop("12345", min_tolerance=1)) == ("12345", "5")
+    assert refusals(cluster.converge("1235", min_tolerance=1)) == {"n4": "min_tolerance"}
+
+
+@pytest.mark.parametrize(
+    ("says", "reason"),
+    [
+        ({"2": {"unreachable": ABSENT}}, "no_answer"),
+        ({"1": {"confirmed": False}}, "no_quorum"),
+        ({"1": {"position": ABSENT}}, "no_quorum"),
+        ({"2": {"confirmed": True, "leader": "2"}}, "no_quorum"),
+        ({"2": {"members": [entry("1"), entry("2"), entry("3", voter=False, learner=False)]}}, "no_quorum"),
+    ],
+)
+def test_dead_member_stays_while_there_is_a_doubt(cluster, says, reason):
+    cluster.dead, cluster.says = {"3"}, says
+    assert (refusals(cluster.converge("12")), cluster.requests) == ({"n3": reason}, [])
+    cluster.says = {}
+    assert (cluster.converge("12")["verdict"], cluster.requests) == ("whole", ["remove 3"])
+
+
+@pytest.mark.parametrize(
+    "says",
+    [
+        {"empty": ABSENT},
+        {"empty": "true"},
+        {"problems": ["it has another version"]},
+        {"empty": False, "cluster": "c", "id": None},
+        {"empty": False, "cluster": "other", "id": None, "may_rejoin": True},
+        {"empty": ABSENT, "cluster": ABSENT, "error": "down", "refused": True},
+    ],
+)
+def test_node_that_is_not_known_to_be_empty_replaces_no_member(cluster, says):
+    cluster.says["4"] = says
+    assert (refusals(cluster.converge("124")).keys(), cluster.requests) == ({"n3", "n4"}, [])
+
+
+def test_one_listed_node_of_a_larger_cluster_gains_no_members(cluster):
+    members = [entry(number) for number in "5678"]
+    for number in "5678":
+        cluster.says[number] = {
+            **cluster.read("1"),
+            "cluster": "x",
+            "id": number,
+            "leader": "5",
+            "members": members,
+            "empty": False,
+        }
+    assert refusals(cluster.converge("12345")) == {"n5": "other_cluster"}
+    assert cluster.requests == ["add 4", "promote 4"]
+    assert cluster.converge("1234")["verdict"] == "whole"
+    assert refusals(cluster.converge("56789")) == {"n9": "new_cluster"}
+
+
+def test_learner_gets_its_vote_only_after_it_has_caught_up(cluster):
+    cluster.says["4"] = {"position": 1}
+    assert (cluster.converge("12345")["verdict"], cluster.requests) == ("changing", ["add 4"])
+    cluster.says = {}
+    assert cluster.converge("12345")["verdict"] == "whole"
+    assert cluster.requests == ["add 4", "promote 4", "add 5", "promote 5"]
+
+
+def test_second_voter_is_not_added_while_the_first_has_no_data(cluster):
+    cluster.operations.remove("promote")
+    cluster.says["4"] = {"position": 1}
+    assert (refusals(cluster.converge("12345")), cluster.requests) == ({"n5": "changing"}, ["add 4"])
+
+
+def test_wiped_member_is_replaced_only_if_it_is_declared_lost(cluster):
+    cluster.members["old"] = {**cluster.members.pop("3"), "id": "old"}
+    cluster.dead.add("old")
+    assert (cluster.converge("123")["verdict"], cluster.requests) == ("not_whole", [])
+    assert cluster.converge("123", check=True, lost=["old"])["pruned"]
+
+
+@pytest.mark.parametrize(
+    "reply",
+    [
+        CommandTimeoutError("too slow"),
+        FinishedCommand(b'{"protocol": 1, "outcome": "failed"}', b"", "failed with exit code 1", False),
+        FinishedCommand(b"ok", b"", None, False),
+        {"protocol": 1},
+        {"protocol": 1, "outcome": "unknown"},
+        {"protocol": 1, "outcome": "done"},
+    ],
+)
+def test_unknown_outcome_blocks_changes_and_stops_until_it_is_settled(cluster, reply):
+    cluster.instead = {"remove": reply, "settle": {"protocol": 1, "outcome": "failed"}}
+    assert [step["state"] for step in cluster.converge("12")["steps"]] == ["unknown"]
+    assert cluster.converge("1234", check=True)["changed"]
+    cluster.converge("1234", paused_until="2099-01-01")
+    assert (cluster.may_stop(), cluster.requests) == ("", ["remove 3"])
+    assert refusals(cluster.converge("1234")) == {"n4": "unknown"}
+    assert cluster.converge("1234")["verdict"] == "whole"
+    assert cluster.requests == ["remove 3", "settle 1", "settle 1", "add 4", "promote 4"]
+
+
+@pytest.mark.parametrize(("outcome", "state"), [("failed", "failed"), ("retry", "done")])
+def test_refused_change_needs_no_settling(cluster, outcome, state):
+    cluster.instead["remove"] = {"protocol": 1, "outcome": outcome}
+    assert [step["state"] for step in cluster.converge("12")["steps"]] == [state]
+    assert (cluster.converge("12")["verdict"], cluster.requests) == ("whole", ["remove 3"] * 2)
+
+
+@pytest.mark.parametrize(
+    ("says", "fact"),
+    [
+        ({"1": {"confirmed": False}}, "confirmed is false for every node"),
+        ({"2": {"id": "3"}}, "member 2 at its address 127.0.0.2:70 gives the id 3"),
+        ({"2": {"cluster": "d"}}, "n2: the node belongs to another cluster"),
+        ({"2": {"leader": "127.0.0.1"}}, "n2: the member responds, but does not report the confirmed leader"),
+        ({"2": {"unreachable": ABSENT}}, "n2: unreachable or members is missing"),
+        ({"2": {"postion": 9}}, "did you mean position?"),
+        ({"2": {"members": [entry("1"), entry("1")]}}, "members has the same id twice"),
+        ({"2": {"empty": True}}, "empty is true, but cluster is not null"),
+        ({"2": {"operations": ["remove"]}}, "operations lacks settle"),
+    ],
+)
+def test_check_names_what_is_missing_or_inconsistent(cluster, says, fact):
+    assert virtual_time.run(check_program(cluster.topology(), nodes("1234")))[1:] == ([], [])
+    cluster.says = says
+    assert fact in "\n".join(virtual_time.run(check_program(cluster.topology(), nodes("123"))).problems)
+    assert not cluster.requests
+
+
+@pytest.mark.parametrize("kind", ["report", "member", "error", "outcome"])
+def test_schema_and_driver_accept_the_same_values_and_the_driver_names_a_bad_field(kind, monkeypatch):
+    monkeypatch.setattr(protocol, "_check_consistency", lambda _report: None)  # the schema does not express these
+    report = {"protocol": 1, "cluster": "c", "id": "1", "members": [], "confirmed": False, "leader": None}
+    valid = {"report": report, "member": entry("1", voter=False, learner=False)}.get(
+        kind, {"protocol": 1, kind: "done"}
+    )
+    fields = getattr(protocol, f"{kind.upper()}_FIELDS")
+    assert fields.keys() == DEFINITIONS[kind]["properties"].keys()
+    for field in (*fields, "other"):
+        for value in (ABSENT, None, True, False, 1, 2, 0.5, "", "a", "a b", [], ["add"], [1], {}):
+            message, problem = present({**valid, field: value}), ""
+            try:
+                reply = {**report, "members": [message]} if kind == "member" else message
+                protocol.check_reply("add" if kind == "outcome" else "read", reply)
+            except protocol.BadReplyError as error:
+                problem = str(error)
+            assert SCHEMAS[kind].is_valid(message) == (not problem), message
+            assert not problem or field in problem or (field, value) == ("error", ABSENT)
