@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-all long khepri redis ansible kubernetes extended faults soak systemd guides releases bench fuzz molecule integration gates \
+.PHONY: help demo test test-all long khepri redis mongodb ansible kubernetes extended faults soak systemd guides releases bench fuzz molecule integration gates \
 	build docs lint unit system setup constraints clean
 
 # Tests in one file share their servers. They mostly wait, so three workers run per core.
@@ -59,6 +59,10 @@ redis: ## Test the redis_cluster driver with Redis 8 and Valkey 9 (from conda-fo
 	@scripts/setup test
 	@for server in redis-server=8 valkey-server=9; do CORES=$${CORES:-newest} scripts/with-conda $$server scripts/test \
 		--numprocesses $$((3 * $$(nproc))) tests/faults/test_redis_cluster.py tests/system/redis_cluster || exit; done
+
+mongodb: ## Test the driver external and its example program with MongoDB 8.0 (from conda-forge)
+	@scripts/setup test
+	@CORES=$${CORES:-newest} scripts/with-conda mongodb=8.0 scripts/test --numprocesses $$(nproc) tests/mongodb
 
 ansible: ## Run the main system tests that use Ansible, with each ansible-core
 	@scripts/setup test

@@ -5,7 +5,8 @@
 release_summary: >-
   The first release, with a stable interface. It reads which nodes belong in a cluster from Kubernetes, DNS, Ansible
   inventories and other sources, and keeps the members of Erlang, Elixir, RabbitMQ, etcd, Redis, Valkey and ejabberd
-  clusters in step with them. It runs from a laptop, systemd, cron, Kubernetes, AWX or Event-Driven Ansible, with one
+  clusters in step with them. A program of yours adds any other quorum system, and one for MongoDB is included.
+  It runs from a laptop, systemd, cron, Kubernetes, AWX or Event-Driven Ansible, with one
   shared state. It also restarts members without losing the quorum. A failed or doubtful discovery never removes a
   member.
 breaking_changes:

@@ -29,6 +29,7 @@ sections:
       - elixir
       - rabbitmq
       - redis_cluster
+      - mongodb
       - etcd
       - ejabberd
       - exec

@@ -14,6 +14,7 @@ from __future__ import annotations
 import argparse
 import importlib
 import os
+import shutil
 import subprocess
 import sys
 
@@ -45,6 +46,9 @@ def main() -> int:
     if arguments.rows == ["state"] and "TEST_KUBECONFIG" not in os.environ:
         command = [ROOT / "scripts" / "with-kubernetes", sys.executable, "-m", "tests.benchmarks", *sys.argv[1:]]
         return subprocess.run(command, check=False).returncode
+    if arguments.rows == ["external"] and not shutil.which("mongod"):
+        command = [ROOT / "scripts" / "with-conda", "mongodb=8.0", sys.executable, "-m", "tests.benchmarks"]
+        return subprocess.run([*command, *sys.argv[1:]], check=False).returncode
     if len(arguments.rows) == 1:
         return 0 if measure(arguments.rows[0], arguments.quick) or arguments.quick else 1
     options = ["--quick"] if arguments.quick else []

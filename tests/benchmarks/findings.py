@@ -34,6 +34,7 @@ ROWS = (
     "fleet_loop",
     "state",
     "etcd",
+    "external",
     "rabbitmq",
     "rolling",
     "redis_cluster",

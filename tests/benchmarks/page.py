@@ -52,6 +52,7 @@ _BASELINES = {
     "Watch a fleet: idle CPU": None,
     "Read etcd's members": "as many bare requests, side by side",
     "Replace a dead member of etcd": "etcdctl: remove, add, start, promote",
+    "Read MongoDB through the driver external": "the programs alone, side by side",
     "Restart etcd: longest gap between writes": "serial: 1 and wait_for",
     "Restart etcd: time in the gate for one member": None,
     "Read the nodes of a Redis Cluster": "as many bare commands, side by side",

@@ -19,7 +19,7 @@ def strings_used_by(where: str) -> set[str]:
     :raises AssertionError: there is no such test, or it is always skipped.
     """
     file, _colons, name = where.partition("::")
-    (path,) = (*ROOT.glob(f"tests/system/*/{file}"), *ROOT.glob(f"tests/guides/{file}"))
+    (path,) = (one for suite in ("system/*", "guides", "mongodb") for one in ROOT.glob(f"tests/{suite}/{file}"))
     test = _definitions(path).get(name)
     assert isinstance(test, ast.FunctionDef | ast.ClassDef), f"{where}: no such test"
     marks = {ast.unparse(decorator) for decorator in test.decorator_list}

@@ -51,6 +51,7 @@ RUN_BY = {
     "eda": "test_execution_environment.py::test_systemd_accepts_the_example_eda_unit",
     "extending": "test_docs_changes.py::test_example_strategy_discovers_nodes",
     "image": "test_image.py::test_image_is_built_and_heals_a_cluster",
+    "mongodb": "test_mongodb.py::test_example_is_checked_and_restarted_with_the_primary_last",
     "nagios": "test_check.py::test_nagios_plugin_converts_the_check_exit_code_to_a_nagios_status",
     "postgresql": "test_recipes.py::test_postgresql_recipe_converges_and_prunes_nothing_if_the_query_fails",
     "prometheus": "test_prometheus.py::test_example_alerts_are_valid_and_pass_their_unit_tests",
@@ -65,6 +66,7 @@ RUN_BY_PAGE = {
     ("rolling.rst", "text"): "test_rolling.py::test_documented_rolling_playbook_restarts_etcd_without_losing_a_write",
     ("redis_cluster.rst", "shell"): "test_docs_redis_cluster.py::test_guide_creates_grows_and_shrinks_a_cluster",
     ("redis_cluster.rst", "text"): "test_docs_redis_cluster.py::test_guide_creates_grows_and_shrinks_a_cluster",
+    ("extending.rst", "json"): "test_external.py::test_documented_messages_follow_the_protocol",
     ("awx.rst", "text"): "test_awx_jobs.py::test_workflow_removes_only_what_its_preview_showed",
     **dict.fromkeys(
         (("kubernetes_tutorial.rst", language) for language in ("text", "yaml", "yaml+jinja")),

@@ -5,13 +5,11 @@
 
 from __future__ import annotations
 
-import json
 import os
 import shlex
 import subprocess
 import sys
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -69,53 +67,6 @@ def test_example_strategy_discovers_nodes(checkout: Path, tmp_path: Path) -> Non
     assert "is truncated" in ansible.run("ansible", *arguments).text
     documented = ansible.run("ansible-doc", "selfheal.cluster.nodes_info").ok()
     assert "lines_file" in documented.output
-
-
-@pytest.mark.extended
-def test_example_driver_connects_prunes_and_reports_unreachable_nodes(checkout: Path, tmp_path: Path) -> None:
-    make, heal = _apply_example(checkout, "driver.patch")
-    members = tmp_path / "members"
-    _run(checkout, "sh", "-c", make.replace("/tmp/members", str(members)))
-    ansible = Ansible(tmp_path, ANSIBLE_COLLECTIONS_PATH=str(checkout / ".build" / "collections"))
-
-    def converge(command: str) -> dict[str, Any]:
-        arguments = shlex.split(command.replace("/tmp/members", str(members)))[1:]
-        return dict(ansible.run("ansible", *arguments).ok().results[-1]["result"])
-
-    first, again = converge(heal), converge(heal)
-    assert (first["changed"], first["converged"], len(first["connected"])) == (True, True, 3)
-    assert (again["changed"], again["converged"]) == (False, True)
-
-    pruned = converge(heal.replace("'a','b','c'", "'a','b'"))
-    assert {link["node"] for link in pruned["pruned"]} == {"c"}
-    assert {path.name: [link.name for link in path.iterdir()] for path in members.iterdir()} == {
-        "a": ["b"],
-        "b": ["a"],
-        "c": [],
-    }
-    missing = converge(heal.replace("'c'", "'d'"))
-    assert missing["unreachable_nodes"] == {"d": "No such file or directory: check driver_config.folder"}
-    assert "driver_config" in ansible.run("ansible-doc", "selfheal.cluster.membership").ok().output
-
-
-@pytest.mark.extended
-def test_example_table_driver_adds_blank_nodes_and_removes_dead_member(checkout: Path, tmp_path: Path) -> None:
-    roster = tmp_path / "roster"
-    *setup, heal = (line.replace("/tmp/roster", str(roster)) for line in _apply_example(checkout, "table_driver.patch"))
-    _run(checkout, "sh", "-ec", "\n".join(setup))
-    ansible = Ansible(tmp_path, ANSIBLE_COLLECTIONS_PATH=str(checkout / ".build" / "collections"))
-
-    def converge(command: str) -> tuple[str, list[tuple[str, str, str]]]:
-        *arguments, options = shlex.split(command)[1:]
-        result = ansible.run("ansible", *arguments, f"{options} memory={tmp_path / 'state'}").ok().results[-1]["result"]
-        return result["verdict"], [(step["operation"], step["node"], step["state"]) for step in result["steps"]]
-
-    assert converge(heal) == ("whole", [("join", "127.0.0.2", "done"), ("join", "127.0.0.3", "done")])
-    assert converge(heal) == ("whole", [])
-    (roster / "127.0.0.3").unlink()
-    (roster / "127.0.0.4").write_text('{"id": "x", "members": {"x": "127.0.0.4"}}')
-    assert converge(heal.replace("127.0.0.3", "127.0.0.4")) == ("not_whole", [("remove", "127.0.0.3", "done")])
-    assert json.loads((roster / "127.0.0.2").read_text())["members"] == {"a": "127.0.0.1", "n2": "127.0.0.2"}
 
 
 def _apply_example(checkout: Path, patch: str) -> list[str]:

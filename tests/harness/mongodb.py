@@ -1,0 +1,148 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Real MongoDB replica sets on loopback addresses, and runs of the driver ``external`` on them."""
+
+from __future__ import annotations
+
+import signal
+import socket
+import subprocess
+import sys
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager, suppress
+from pathlib import Path
+from typing import Any
+
+from pymongo import MongoClient
+from pymongo.errors import PyMongoError
+
+from tests.harness import etcd_runs
+from tests.harness.loopback import loopback_addresses
+from tests.harness.paths import ROOT
+from tests.harness.rolling import Writer
+from tests.harness.waiting import wait_frozen, wait_until
+
+PROGRAM = ROOT / "docs" / "examples" / "mongodb" / "mongodb.py"
+KEY = "aKeyOfTheTests"
+_LIGHT = ("--wiredTigerCacheSizeGB=0.25", "--nounixsocket", "--setParameter=diagnosticDataCollectionEnabled=false")
+
+
+class Mongod:
+    """One server. ``node`` is its entry in a static source."""
+
+    def __init__(self, name: str, address: str, home: Path, key_file: Path | None) -> None:
+        self.name, self.address, self.host = name, address, f"{address}:27017"
+        self.node = {"name": name, "address": address}
+        self.directory = home / name
+        self.directory.mkdir()
+        self._arguments = [f"--keyFile={key_file}"] if key_file else []
+        self._login = {"username": "__system", "password": KEY, "authSource": "local"} if key_file else {}
+        self.process: subprocess.Popen[bytes] | None = None
+
+    def start(self, replica_set: str | None = "rs") -> None:
+        command = ["mongod", f"--dbpath={self.directory}", f"--bind_ip={self.address}", *_LIGHT, *self._arguments]
+        command += [f"--replSet={replica_set}", "--oplogSize=50"] if replica_set else []
+        with self.directory.with_suffix(".log").open("ab") as log:
+            self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], stdout=log, stderr=log)
+
+    def listens(self) -> bool:
+        with socket.socket() as probe:
+            return not probe.connect_ex((self.address, 27017))
+
+    def kill(self) -> None:
+        if self.process:
+            self.process.kill()
+            self.process.wait()
+
+    @contextmanager
+    def frozen(self) -> Iterator[None]:
+        self.process.send_signal(signal.SIGSTOP)
+        wait_frozen(self.process.pid)
+        try:
+            yield
+        finally:
+            self.process.send_signal(signal.SIGCONT)
+
+    def client(self) -> MongoClient:
+        return MongoClient(self.host, directConnection=True, serverSelectionTimeoutMS=120_000, **self._login)
+
+    def command(self, *arguments: Any, **options: Any) -> dict[str, Any]:
+        with self.client() as client:
+            return client.admin.command(*arguments, **options)
+
+    def states(self) -> list[str]:
+        with suppress(PyMongoError):
+            return [one["stateStr"] for one in self.command("replSetGetStatus")["members"]]
+        return ["STARTUP"]
+
+    def leads(self) -> bool:
+        return self.command("hello")["isWritablePrimary"]
+
+    def config(self) -> dict[str, Any]:
+        return self.command("replSetGetConfig")["config"]
+
+    def votes(self) -> dict[str, int]:
+        return {one["host"]: one["votes"] for one in self.config()["members"]}
+
+
+@contextmanager
+def mongods(home: Path, count: int, with_key: bool = False) -> Iterator[list[Mongod]]:
+    """Yield running servers that are in no replica set."""
+    key_file = home / "key" if with_key else None
+    if key_file:
+        key_file.write_text(f"{KEY}\n")
+        key_file.chmod(0o600)
+    with ExitStack() as stack:
+        servers = [Mongod(f"db{n}", address, home, key_file) for n, address in enumerate(loopback_addresses(count), 1)]
+        for server in servers:
+            stack.callback(server.kill)
+            server.start()
+        wait_until(lambda: all(one.listens() for one in servers), 120, "the servers to listen")
+        yield servers
+
+
+def initiate(servers: Sequence[Mongod], **own_settings: dict[str, Any]) -> None:
+    """Form a replica set whose primary is the first server. Keywords are the settings of members, by name."""
+    members = [{"_id": n, "host": one.host, **own_settings.get(one.name, {})} for n, one in enumerate(servers)]
+    settings = {"heartbeatIntervalMillis": 500, "chainingAllowed": False}
+    servers[0].command("replSetInitiate", {"_id": "rs", "members": members, "settings": settings})
+
+    def is_formed() -> bool:
+        if not servers[0].leads():
+            with suppress(PyMongoError):
+                servers[0].command("replSetStepUp")
+            return False
+        views = [one.states() for one in servers]
+        return all(first == "PRIMARY" and set(others) <= {"SECONDARY", "ARBITER"} for first, *others in views)
+
+    wait_until(is_formed, 120, "the replica set")
+
+
+def wait_until_missed(observers: Sequence[Mongod]) -> None:
+    wait_until(lambda: all("(not reachable/healthy)" in one.states() for one in observers), 60, "failed heartbeats")
+
+
+@contextmanager
+def majority_writes(servers: Sequence[Mongod]) -> Iterator[None]:
+    """Write with majority concern until the context ends, and assert that no acknowledged write is lost."""
+    with MongoClient([one.host for one in servers], replicaSet="rs", w="majority", timeoutMS=30_000) as client:
+        numbers = client.shop.numbers
+        with Writer(1, lambda _server, number: numbers.insert_one({"_id": number}), 0.2) as writer:
+            yield
+        assert writer.acknowledged.keys() <= {one["_id"] for one in numbers.find()}
+
+
+def driver(**config: Any) -> dict[str, Any]:
+    """Return the options of a topology that uses the example program."""
+    return {"driver": "external", "driver_config": {"argv": [sys.executable, str(PROGRAM)], "timeout": 30, **config}}
+
+
+def heal(servers: Sequence[Mongod], check: bool = False, **config: Any) -> dict[str, Any]:
+    """Run ``membership`` once, with a policy that removes any unlisted member at once."""
+    policy = {**etcd_runs.LIVE, "max_prune": "100%"}
+    return etcd_runs.heal(servers, check=check, policy=policy, **driver(**config))
+
+
+def may_stop(servers: Sequence[Mongod], **config: Any) -> list[str]:
+    return [name for name, one in etcd_runs.may_stop(servers, **driver(**config)).items() if one["ok"]]

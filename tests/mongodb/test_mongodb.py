@@ -1,0 +1,162 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The driver ``external`` with the example program, on real replica sets. Run with ``make mongodb``."""
+
+from __future__ import annotations
+
+import json
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+from functools import partial
+
+from tests.harness.ansible.command import Ansible, result_of
+from tests.harness.docs.code_blocks import files, guide
+from tests.harness.etcd_runs import refusals, warnings
+from tests.harness.mongodb import KEY, PROGRAM, heal, initiate, majority_writes, may_stop, mongods, wait_until_missed
+from tests.harness.rolling import column, service_hosts
+from tests.harness.time_limits import longer_time_limits  # noqa: F401
+
+
+def steps(result):
+    return [(one["operation"], one["node"]) for one in result["steps"]]
+
+
+def test_set_grows_and_replaces_a_dead_member_and_then_its_primary(tmp_path):
+    with mongods(tmp_path, 4) as (a, b, c, d):
+        initiate([a, b])
+        with majority_writes([a, b]):
+            assert heal([a, b, c], check=True)["changed"]
+            assert len(a.votes()) == 2
+            grown = heal([a, b, c])
+            assert steps(grown) == [("add_learner", "db3"), ("promote", "db3")], warnings(grown)
+            old_ids = {one["_id"] for one in a.config()["members"]}
+
+            c.kill()
+            wait_until_missed([a, b])
+            assert may_stop([a, b, c]) == ["db3"]
+            replaced = heal([a, b, d])
+            assert steps(replaced) == [("remove", c.host), ("add_learner", "db4"), ("promote", "db4")], warnings(
+                replaced
+            )
+            new = a.config()["members"][-1]
+            assert (new["_id"] in old_ids, new["votes"], new["priority"], new["tags"]) == (False, 1, 1, {})
+
+            shrunk = heal([b, d])
+            assert (shrunk["verdict"], b.votes()) == ("whole", {b.host: 1, d.host: 1}), warnings(shrunk)
+            back = heal([a, b, d])
+            assert (back["verdict"], b.votes()[a.host]) == ("whole", 1), warnings(back)
+            assert not heal([a, b, d])["changed"]
+
+
+def test_example_is_checked_and_restarted_with_the_primary_last(tmp_path):
+    ansible = Ansible(tmp_path)
+    with mongods(tmp_path, 3) as servers:
+        initiate(servers)
+        shutil.copy(PROGRAM, tmp_path)
+        text = files(guide("mongodb"))["db.cluster.yml"].replace("mongodb.py]", "mongodb.py], timeout: 30")
+        (tmp_path / "db.cluster.yml").write_text(
+            re.sub(r"10\.0\.4\.(\d)", lambda n: servers[int(n[1]) - 1].address, text)
+        )
+        (tmp_path / "restart.yml").write_text(files(guide("rolling"))["restart.yml"])
+        (check,) = (shlex.split(block.text) for block in guide("extending") if "external_check" in block.text)
+        checked = result_of(ansible.run(*check).ok())
+        assert (checked["problems"], checked["notes"]) == ([], [])
+
+        def restart(server):
+            assert not server.leads()
+            assert sorted(server.states()) == ["PRIMARY", "SECONDARY", "SECONDARY"]
+            server.kill()
+            server.start()
+
+        hosts = {f"db.{one.address}": partial(restart, one) for one in (*servers[1:], servers[0])}
+        with service_hosts(tmp_path, hosts) as restarted, majority_writes(servers):
+            arguments = "-i", "db.cluster.yml", "--limit", "db", "-e", "rolling_tasks=restart.yml"
+            run = ansible.playbook("selfheal.cluster.rolling", *arguments).ok()
+        assert restarted == list(hosts)
+        assert list(column(run.output, "RESTARTED").values()) == ["yes"] * 3
+
+
+def test_nothing_changes_or_stops_unless_a_majority_can_take_writes(tmp_path):
+    with mongods(tmp_path, 3) as (a, b, c):
+        initiate([a, b, c])
+        with majority_writes([a, b, c]):
+            c.command("fsync", lock=True)
+            assert refusals(heal([a, c])) == {b.host: "no_quorum"}
+            assert may_stop([a, b, c]) == ["db3"]
+            c.command("fsyncUnlock")
+        a.command("setDefaultRWConcern", defaultWriteConcern={"w": 3})
+        assert refusals(heal([a, c])) == {b.host: "last_copy"}
+
+        c.kill()
+        with b.frozen():  # the primary keeps its role for another ten seconds
+            result = heal([a, b], timeout=15)
+        assert (result["verdict"], refusals(result)) == ("no_quorum", {c.host: "no_quorum"})
+        assert len(a.votes()) == 3
+
+
+def test_nodes_with_other_data_are_refused_and_a_server_is_not_added_twice(tmp_path):
+    with mongods(tmp_path, 4) as (a, b, standalone, other):
+        standalone.kill()
+        shutil.rmtree(standalone.directory)
+        standalone.directory.mkdir()
+        standalone.start(None)
+        with standalone.client() as client:
+            client.shop.orders.insert_one({})
+        standalone.process.terminate()
+        standalone.process.wait()
+        standalone.start()
+        initiate([a, b])
+        initiate([other])  # a set with the same name
+        standalone.command("ping")
+        with majority_writes([a, b]):
+            result = heal([a, b, standalone, other])
+        assert (result["changed"], refusals(result)) == (False, {"db3": "other_cluster", "db4": "other_cluster"})
+        assert standalone.command("serverStatus")["catalogStats"]["collections"] == 1
+
+        other.node = {"name": "twin", "address": f"::ffff:{b.address}"}
+        assert "same member id" in heal([a, b, other])["unreachable_nodes"]["twin"]
+        assert len(a.votes()) == 2
+
+
+def test_hidden_member_keeps_its_settings_and_an_arbiter_is_no_copy(tmp_path):
+    with mongods(tmp_path, 4, with_key=True) as (a, b, arbiter, hidden):
+        initiate([a, b, arbiter], db3={"arbiterOnly": True})
+        a.command(
+            "createUser",
+            "selfheal",
+            pwd="a-password",
+            roles=["clusterManager", "clusterMonitor"],
+            writeConcern={"w": 2},
+        )
+        a.command("setDefaultRWConcern", defaultWriteConcern={"w": "majority"})
+        options = {"client": {"username": "selfheal"}, "members": {"db4": {"hidden": True, "votes": 0}}}
+        config = {"options": options, "secrets": {"password": "a-password"}}
+        blind = heal([a, b, arbiter, hidden], **config)
+        assert not blind["changed"]
+        assert "secrets.key" in blind["unreachable_nodes"]["db4"]
+
+        config["secrets"]["key"] = f"{KEY}\n"
+        added = heal([a, b, arbiter, hidden], **config)
+        assert (steps(added), added["verdict"]) == ([("add_learner", "db4")], "not_whole"), warnings(added)
+        assert "db3 votes but holds no current data" in warnings(added)
+        assert may_stop([a, b, arbiter, hidden], **config) == ["db3", "db4"]
+
+        result = heal([a, b, hidden], **config)
+        assert result["verdict"] == "whole", warnings(result)
+        assert [(one["votes"], one["hidden"]) for one in a.config()["members"]] == [(1, False), (1, False), (0, True)]
+
+
+def test_delayed_removal_has_no_effect_once_it_is_settled(tmp_path):
+    held = tmp_path / "held.json"
+    swallow = 'r=$(cat); case $r in *\\"remove\\"*) echo "$r" >"$0"; exit 1;; esac; echo "$r" | "$@"'
+    with mongods(tmp_path, 3) as (a, b, c):
+        initiate([a, b, c])
+        lost = heal([a, b], argv=["sh", "-c", swallow, str(held), sys.executable, str(PROGRAM)])
+        assert [one["state"] for one in lost["steps"]] == ["unknown"]
+        assert heal([a, b, c])["verdict"] == "whole"
+        late = subprocess.run([sys.executable, PROGRAM], input=held.read_bytes(), capture_output=True, check=True)
+        assert (json.loads(late.stdout)["outcome"], len(a.votes())) == ("failed", 3)
