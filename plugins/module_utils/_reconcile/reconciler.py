@@ -158,6 +158,7 @@ class Reconciler:
             # A round with nothing to change waits for no other run.
             may_change = mode is RunMode.APPLY and bool(draft.plan.stages or self._state.table.has_pending_change)
             if may_change and not await self._acquire_lock():
+                self.record.record_plan(draft.discovery, draft.observation, draft.plan, self.driver.rules)
                 return False
             if may_change and self._state.lock.was_contended:
                 log.debug("another run may have changed the cluster, so it is read again under the lock")

@@ -69,6 +69,14 @@ def test_run_blocked_by_the_lock_reports_busy_and_names_the_holder(runs: Runs, h
     assert f"process {holder.pid} on " in str(runs.inspect(names(1, 2, 3))["changing"])
 
 
+def test_confirmed_removal_that_waits_for_the_lock_is_only_reported_as_busy(runs: Runs, holder) -> None:
+    runs.cluster = Cluster(names(1, 2, 3, 4, 5))
+    result = runs.converge(names(1, 2, 3, 4))
+    assert (result["pruned"], result["refused"], result["verdict"]) == ([], [], "not_whole")
+    assert [reason.partition(":")[0] for reason in result["reasons"]] == ["busy"]
+    assert "unconfirmed" not in str([result, runs.warnings])
+
+
 def test_run_without_changes_does_not_wait_for_the_lock(runs: Runs, holder) -> None:
     assert runs.converge(names(1, 2))["reasons"] == []
 
