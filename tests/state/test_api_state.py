@@ -26,6 +26,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_s
 from tests.harness.paths import ROOT
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import RunsWithMemory, pruned, refusals
+from tests.harness.waiting import wait_until
 
 FIVE = [f"app@10.0.0.{number}" for number in range(1, 6)]
 NAME = "selfheal-state-chat"
@@ -104,12 +105,20 @@ def test_changed_scope_restarts_the_timers_and_keeps_the_pause(memory, relay):
     assert changed["missing"][FIVE[4]] > since
 
 
-@pytest.mark.parametrize("key", ["state.json", "lock.json"])
-def test_damaged_object_is_reported_with_the_command_that_resets_it(api, memory, key):
+@pytest.mark.parametrize(
+    ("patch", "cause"),
+    [
+        ({"data": {"state.json": "{"}}, "is damaged"),
+        ({"data": {"lock.json": "{"}}, "is damaged"),
+        ({"immutable": True}, "its ConfigMap is immutable"),
+    ],
+)
+def test_damaged_object_is_reported_with_the_command_that_resets_it(api, memory, patch, cause):
     runs = five(memory)
     runs.converge(FIVE)
-    api.write("PATCH", "configmaps", None, NAME, {"data": {key: "{"}})
+    api.write("PATCH", "configmaps", None, NAME, patch)
     assert refusals(runs.converge(FIVE[:4])) == {FIVE[4]: "no_memory"}
+    assert cause in " ".join(runs.warnings)
     assert f"kubectl --namespace {api.namespace} delete configmap {NAME}" in " ".join(runs.warnings)
     api.write("DELETE", "configmaps", None, NAME)
     assert pruned(runs.converge(FIVE[:4])) == [FIVE[4]]
@@ -122,6 +131,33 @@ def test_foreign_object_and_missing_namespace_are_reported(api, memory):
         assert refusals(runs.converge(FIVE[:4])) == {FIVE[4]: "no_memory"}
         assert cause in " ".join(runs.warnings)
     assert api.write("GET", "configmaps", None, NAME)["data"] == {"a": "b"}
+
+
+def test_full_quota_is_not_reported_as_a_missing_permission(api, memory):
+    api.write("POST", "resourcequotas", None, body={"metadata": {"name": "few"}, "spec": {"hard": {"configmaps": "0"}}})
+    trial = "POST", f"/api/v1/namespaces/{api.namespace}/configmaps?dryRun=All", b'{"metadata": {"name": "trial"}}'
+    wait_until(lambda: b"exceeded quota" in api.send(*trial).data, 120, "the quota")
+    runs = five(memory)
+    assert refusals(runs.converge(FIVE[:4])) == {FIVE[4]: "no_memory"}
+    assert "exceeded quota: few" in " ".join(runs.warnings)
+    assert "RBAC" not in " ".join(runs.warnings)
+
+
+def test_holder_that_has_slept_sends_nothing_until_other_runs_see_its_lease_again(memory, relay, monkeypatch):
+    monkeypatch.setattr(lease, "RENEWAL_INTERVAL", 3600)
+    monkeypatch.setattr(lease, "_read_clocks", lambda: (time.monotonic(), time.time() + relay.ahead))
+    runs = five(memory)
+    lock = runs.open_state().lock
+    assert asyncio.run(lock.acquire(0)) is None
+    relay.ahead = 600  # the monotonic clock stops during a sleep
+    for _renewal in range(2):  # the first is based on the server's time before the sleep
+        assert runs.open_state().lock.describe_current_holder() is None
+        with pytest.raises(RequestBlockedError):
+            lock.check_still_held()
+        lock.renew()
+    lock.check_still_held()
+    assert runs.open_state().lock.describe_current_holder()
+    lock.release()
 
 
 def test_state_of_a_thousand_changing_members_fits_in_the_object(api, memory):

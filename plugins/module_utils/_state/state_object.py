@@ -74,10 +74,10 @@ class StateObject:
             f"the state in {self.location} (option memory) cannot be written, because other runs keep changing it"
         )
 
-    def damaged_error(self) -> StateError:
+    def damaged_error(self, problem: str = "is damaged") -> StateError:
         return StateError(
-            f"the state in {self.location} (option memory) is damaged. To reset it, which also ends a pause and all "
-            f"maintenance, run `{self.namespace.delete_command(self.name)}`"
+            f"the state in {self.location} (option memory) {problem}. To reset the state, which also ends a pause "
+            f"and all maintenance, run `{self.namespace.delete_command(self.name)}`"
         )
 
     def newer_version_error(self) -> StateError:
@@ -87,7 +87,14 @@ class StateObject:
         )
 
     def _try_to_write(self, data: Data) -> bool:
-        metadata = (self._cached or {})["metadata"]
+        stored = self._cached or {}
+        self.expire_cache()  # a write that fails may still take effect
+        if stored.get("immutable"):
+            raise self.damaged_error(
+                "cannot be written, because its ConfigMap is immutable. If an admission policy sets that field, exempt "
+                "the ConfigMap first"
+            )
+        metadata = stored["metadata"]
         metadata = {
             **{key: value for key, value in metadata.items() if key != "managedFields"},
             "labels": {**(metadata.get("labels") or {}), **LABELS},
@@ -97,7 +104,6 @@ class StateObject:
                 _TOPOLOGY_ANNOTATION: self._topology,
             },
         }
-        self.expire_cache()  # a write that fails may still take effect
         try:
             with self.namespace.translate_errors():
                 self._cached = self.namespace.client.write({"metadata": metadata, "data": data})

@@ -87,6 +87,18 @@ def test_job_promises_a_removal_time_only_on_a_lasting_volume(tmp_path, job, mou
         assert (" UTC" in result["refusal_causes"][0]["detail"]) == (reason == "not_yet")
 
 
+@pytest.mark.parametrize("length", [1, 48, 49, 50, 51, 52])
+def test_pod_of_a_cronjob_is_recognized_even_if_its_name_was_cut(monkeypatch, length):
+    def is_job(owner):
+        pod = f"{owner}-"[:58] + "x7k2p"  # as the API server completes generateName
+        monkeypatch.setattr(jobs.socket, "gethostname", lambda: pod)
+        return jobs.detect_run_context().job == pod
+
+    monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
+    assert is_job(f"{'a' * length}-29974110")
+    assert not is_job(f"{'a' * length}-7d9c5b6f84"), "a Deployment's pod outlives a run"
+
+
 def test_state_that_an_earlier_job_left_is_known_to_last(tmp_path, job):
     runs = RunsWithMemory(str(tmp_path / "state"), Cluster(FIVE), policy={"absent_for": 600})
     for number, reason in enumerate(("no_memory", "not_yet", "not_yet")):
