@@ -18,7 +18,7 @@ description:
   - A top-level key that begins with C(x-) is ignored, so that it can hold YAML anchors.
   - Each topology becomes a host in the group C(topologies), for the role P(selfheal.cluster.converge#role). Tasks for
     this host run on the controller. Each option becomes a host variable with the prefix C(topology_), such as
-    C(topology_strategy). C(topology_directory) is the directory of the file.
+    C(topology_strategy). C(topology_file) is the path of the file, and C(topology_directory) is its directory.
   - Each discovered node becomes a host C(<topology>.<node name>) in the group C(cluster_<topology>), with the variables
     C(node_name), C(node_address), C(node_port), C(node_state), C(node_attributes) and, if the address is known,
     C(ansible_host). C(node_port) is the cluster port, not the SSH port, and is none if the source gives no port.

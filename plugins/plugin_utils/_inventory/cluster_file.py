@@ -226,7 +226,8 @@ def host_vars(
     by a template that reads it from the file, because inventories get printed and exported.
     """
     set_options = {key: value for key, value in options.items() if value is not None}
-    variables = {**_LOCAL_CONNECTION, "topology_directory": os.path.dirname(os.path.abspath(path))}
+    path = os.path.abspath(path)
+    variables = {**_LOCAL_CONNECTION, "topology_directory": os.path.dirname(path), "topology_file": path}
     for (option, key, *entry), value in find_secret_options(TOPOLOGY_SPEC, options):
         if isinstance(value, (str, int, float)) and not is_template(value):
             read = _READ_FROM_FILE % (option, key)
@@ -239,7 +240,6 @@ def host_vars(
                     for n, (name, one) in enumerate(set_options[option][key].items())
                 }
             set_options[option] = {**set_options[option], key: hidden}
-            variables["topology_file"] = path
     policy = options.get("policy")
     if is_template(policy) or (isinstance(policy, Mapping) and policy.keys() & {"protect", "prune"}):
         variables["topology_file_policy"] = policy  # to notice when topology_policy is replaced

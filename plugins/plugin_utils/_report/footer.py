@@ -8,7 +8,8 @@ from __future__ import annotations
 import os
 import re
 import shlex
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
 
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.names import abbreviate_names
@@ -39,7 +40,7 @@ def state_lines(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
         yield TableLine(make_printable(f"{subject}: {f'{place} ({use})' if place else 'not stored for later runs'}"))
 
 
-def removal_lines(results: Sequence[TopologyResult], inventories: Sequence[str]) -> Iterator[TableLine]:
+def removal_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any]) -> Iterator[TableLine]:
     """Yield, for each topology, the command that overrides the refused removals. It is never wrapped."""
     for result in latest_results_by_name(results):
         keys = [key for key in result.data["removable"] if _PLAIN_NAME.fullmatch(key)]
@@ -47,13 +48,18 @@ def removal_lines(results: Sequence[TopologyResult], inventories: Sequence[str])
             names = {member["id"]: member["name"] for member in result.table.members} if result.table else {}
             members = result.abbreviate_display_names(names.get(key, key) for key in keys)
             words = ["--limit", result.topology, "selfheal.cluster.converge", "-e", f"converge_remove={','.join(keys)}"]
-            command = shlex.join(["ansible-playbook", *_inventory_arguments(inventories), *words])
+            command = shlex.join(["ansible-playbook", *_inventory_arguments(result.topology, variables), *words])
             yield TableLine(make_printable(f"To remove {members} from {result.topology} now, run: {command}"), NOTICE)
 
 
-def _inventory_arguments(inventories: Sequence[str]) -> Iterator[str]:
-    context = detect_run_context()
-    for source in ["CLUSTER_FILE"] if context.job.startswith("awx-") else map(str, inventories):
+def _inventory_arguments(topology: str, variables: Mapping[str, Any]) -> Iterator[str]:
+    context, hostvars = detect_run_context(), variables.get("hostvars", {})
+    if context.job.startswith("awx-"):
+        # The job's inventory is a script. AWX read the cluster file earlier, from a checkout in /runner/project.
+        own = hostvars.raw_get(topology) if topology in hostvars else {}
+        yield from ("-i", str(own.get("topology_file", "INVENTORY")).split("/project/", 1)[-1])
+        return
+    for source in map(str, variables.get("ansible_inventory_sources", ())):
         # A schedule has its own copies of the cluster files, which the reader cannot use.
         path = os.path.basename(source) if context.is_scheduled else source.removeprefix(os.path.join(os.getcwd(), ""))
         yield from ("-i", path)

@@ -52,7 +52,7 @@ def show_table(
         lines = format_report_table(
             topology_results, check_mode, width, is_limited=bool(variables.get("ansible_limit"))
         )
-        lines += removal_lines(topology_results, variables.get("ansible_inventory_sources", ()))
+        lines += removal_lines(topology_results, variables)
         lines += state_lines(topology_results)
         _warn_of_omitted_findings(topology_results, lambda one: " ".join(detail_lines(one)))
     print_lines([*diagram_lines(topology_results), *lines] if Display().verbosity else lines)

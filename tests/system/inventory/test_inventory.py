@@ -25,9 +25,8 @@ from tests.harness.ansible.inventories import (
 def test_each_topology_and_each_node_becomes_an_inventory_host(ansible: Ansible, tmp_path: Path) -> None:
     node = {"name": "b@host", "address": "127.0.0.2:4371", "state": "not_ready", "attributes": {"zone": "x"}}
     policy = {"max_prune": "1"}
-    data = ansible.inventory(
-        write(tmp_path, {"my-app": static("a@127.0.0.1", node, policy=policy, connect=["m", "f", []])})
-    )
+    file = write(tmp_path, {"my-app": static("a@127.0.0.1", node, policy=policy, connect=["m", "f", []])})
+    data = ansible.inventory(file)
     hostvars = without_unsafe_marks(data["_meta"]["hostvars"])
     assert data["topologies"]["hosts"] == ["my-app"]
     assert data["cluster_my_app"]["hosts"] == ["my-app.a@127.0.0.1", "my-app.b@host"]
@@ -39,6 +38,7 @@ def test_each_topology_and_each_node_becomes_an_inventory_host(ansible: Ansible,
         "topology_policy": policy,
         "topology_connect": ["m", "f", []],
         "topology_directory": str(tmp_path),
+        "topology_file": str(file),
     }
     assert hostvars["my-app.b@host"] == {
         "ansible_host": "127.0.0.2",
