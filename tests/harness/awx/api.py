@@ -10,6 +10,8 @@
         controller.made                                       # the kind of each created object, in order
         controller.secrets("selfheal")                        # a credential's inputs, which the API never shows
         controller.jobs_to_wait_for = 2                       # reject this many removals because jobs are running
+        controller.events_to_wait_for = 2                     # forbid this many, because events are being stored
+        controller.start_workflow("selfheal remove")          # add a running workflow job whose nodes have no jobs yet
         controller.queue("selfheal")                          # add a pending job for this template
         controller.lost_credential                            # job templates whose credential was deleted
         controller.no_container = "no such image"             # fail each update with this error and no output
@@ -53,6 +55,7 @@ _TYPES = {
     "schedules": "schedule",
     "jobs": "job",
     "workflow_jobs": "workflow_job",
+    "workflow_job_nodes": "workflow_job_node",
     "hosts": "host",
     "project_updates": "project_update",
     "inventory_updates": "inventory_update",
@@ -64,7 +67,14 @@ _TYPES = {
     "workflow_approval_templates": "workflow_approval_template",
 }
 _UNIFIED = ("projects", "inventory_sources", "job_templates")
-_RELATED_KINDS = {"organization": "organizations", "unified_job_template": "job_templates"}
+_RELATED_KINDS = {
+    "organization": "organizations",
+    "unified_job_template": "job_templates",
+    "workflow_job": "workflow_jobs",
+}
+_WITH_JOBS = (*_UNIFIED, "inventories", "organizations", "workflow_job_templates")
+"""The kinds whose views have RelatedJobsPreventDeleteMixin (awx/api/views/mixin.py)."""
+_ACTIVE = ("new", "pending", "waiting", "running")
 _ASSOCIATIONS = {
     ("organizations", "galaxy_credentials"): "credentials",
     ("job_templates", "credentials"): "credentials",
@@ -84,6 +94,7 @@ class Awx(HttpService):
         self.repositories: dict[str, Path] = {}
         self.made: list[str] = []
         self.jobs_to_wait_for = 0
+        self.events_to_wait_for = 0
         self.no_container = ""
         self.lost_credential: list[str] = []
         self._objects: dict[str, dict[int, dict[str, Any]]] = {kind: {} for kind in _TYPES}
@@ -123,6 +134,13 @@ class Awx(HttpService):
         wanted = self.one("job_templates", name=template)["id"]
         kind = "workflow_jobs" if self.get("job_templates", wanted)["job_slice_count"] > 1 else "jobs"
         self.add(kind, {"name": template, "job_template": wanted, "status": "pending"})
+
+    def start_workflow(self, name: str) -> dict[str, Any]:
+        template = self.one("workflow_job_templates", name=name)["id"]
+        job = self.add("workflow_jobs", {"name": name, "workflow_job_template": template, "status": "running"})
+        for node in self._filtered("workflow_job_template_nodes", {"workflow_job_template": str(template)}):
+            self.add("workflow_job_nodes", {"workflow_job": job["id"], "identifier": node["identifier"], "job": None})
+        return job
 
     def remove(self, kind: str, number: int) -> None:
         """Delete an object, the objects that it contains, and the references to it."""
@@ -222,11 +240,14 @@ class Awx(HttpService):
         if kind == "credential_types" and any(c["credential_type"] == item["id"] for c in self.all("credentials")):
             raise Refusal(403, {"detail": "Credential types that are in use cannot be deleted"})
         jobs = self.all("jobs") + self.all("workflow_jobs")
-        pending = [job for job in jobs if (job["job_template"], job["status"]) == (item["id"], "pending")]
-        if kind in ("job_templates", "inventory_sources") and (self.jobs_to_wait_for or pending):
+        has_active_job = any(job.get(item["type"]) == item["id"] and job["status"] in _ACTIVE for job in jobs)
+        if kind in _WITH_JOBS and (self.jobs_to_wait_for or has_active_job):
             self.jobs_to_wait_for = max(0, self.jobs_to_wait_for - 1)
             active = [{"id": 1, "type": "job"}]
             raise Refusal(409, {"error": "Resource is being used by running jobs.", "active_jobs": active})
+        if kind in _WITH_JOBS and self.events_to_wait_for:
+            self.events_to_wait_for -= 1
+            raise Refusal(403, {"detail": "Related job job 1 (successful) is still processing events."})
 
     def _part(
         self, method: str, kind: str, number: int, part: str, data: dict[str, Any], query: dict[str, str]
@@ -237,7 +258,9 @@ class Awx(HttpService):
         if part == "stdout":
             return 200, item["stdout"]
         if part == "cancel":
-            can = item["status"] == "pending"
+            can = item["status"] in _ACTIVE
+            if method == "POST" and not can:
+                raise Refusal(405, {"detail": 'Method "POST" not allowed.'})
             if method == "POST":
                 item["status"] = "canceled"
             return 202 if method == "POST" else 200, {"can_cancel": can}
@@ -277,9 +300,13 @@ class Awx(HttpService):
             item
             for one in kinds
             for item in self.all(one)
-            if all(str(self._value(item, key)) == value for key, value in every.items())
-            and (not either or any(str(self._value(item, key)) == value for key, value in either.items()))
+            if all(self._matches(item, key, value) for key, value in every.items())
+            and (not either or any(self._matches(item, key, value) for key, value in either.items()))
         ]
+
+    def _matches(self, item: dict[str, Any], key: str, value: str) -> bool:
+        allowed = value.split(",") if key.endswith("__in") else [value]
+        return str(self._value(item, key.removesuffix("__in"))) in allowed
 
     def _value(self, item: dict[str, Any], key: str) -> Any:
         if key == "organization" and item["type"] == "job_template":

@@ -144,7 +144,8 @@ class Jobs:
         env |= {"JOB_ID": str(self._number), "AWX_PRIVATE_DATA_DIR": str(root)}
         for number in template.get("credentials", []):
             env |= self._inject(self._controller.get("credentials", number), root)
-        inventory = self._inventory_script(root, hosts)
+        shared = json.loads(self._controller.get("inventories", template["inventory"])["variables"] or "{}")
+        inventory = self._inventory_script(root, hosts, shared)
         options = f"--forks {template['forks']}" + (f" --limit {template['limit']}" if template["limit"] else "")
         (root / "env" / "cmdline").write_text(options + (" --check" if template.get("job_type") == "check" else ""))
         questions = template.get("survey_spec", {}).get("spec", []) if template["survey_enabled"] else []
@@ -194,9 +195,9 @@ class Jobs:
             groups = [group for group, content in listed.items() if name in content.get("hosts", [])]
             self._hosts[name] = {"_source": source["id"], "_groups": groups, **variables}
 
-    def _inventory_script(self, root: Path, hosts: list[str]) -> Path:
+    def _inventory_script(self, root: Path, hosts: list[str], shared: Mapping[str, Any]) -> Path:
         """Write the inventory script that AWX passes to Ansible for one slice's hosts."""
-        data: dict[str, Any] = {"all": {"hosts": [], "children": []}, "_meta": {"hostvars": {}}}
+        data: dict[str, Any] = {"all": {"hosts": [], "children": [], "vars": shared}, "_meta": {"hostvars": {}}}
         for name in hosts:
             variables = {key: value for key, value in self._hosts[name].items() if key not in ("_source", "_groups")}
             data["_meta"]["hostvars"][name] = {**variables, "remote_tower_enabled": "true", "remote_tower_id": 1}

@@ -127,6 +127,7 @@ def test_workflow_removes_only_what_its_preview_showed(tmp_path: Path, controlle
         def approve(preview: Job) -> bool:
             assert preview.stats["artifact_data"]["converge_remove"] == {"chat": [chat[3].name]}
             assert "policy.prune: true" not in " ".join(preview.output.split())
+            assert "ansible-playbook -i chat.cluster.yml --limit chat " in preview.output
             assert is_whole(chat)
             _replace(file, f", {chat[2].name}", "")
             return True
@@ -173,7 +174,9 @@ def test_operations_share_the_state_of_the_schedule_and_are_removed_with_it(tmp_
         return ansible.playbook(str(repository / "schedule.yml"), "-e", json.dumps(options | changes)).ok().text
 
     assert "changed=0" in run_role()
+    waiting = controller.start_workflow("selfheal remove")
     run_role(schedule_awx_operations=["pause"])
+    assert waiting["status"] == "canceled"
     assert [one["name"] for one in controller.all("job_templates")] == ["selfheal", "selfheal pause"]
     run_role()
     run_role(schedule_state="absent")

@@ -64,7 +64,7 @@ def _check_update(schedule: Scheduler, controller: Awx) -> None:
     file.unlink()
     two = {"CHAT_COOKIE": ANOTHER, "WEB_COOKIE": ANOTHER}
     by_user = {"awx_token": "", "awx_username": USER, "awx_password": PASSWORD}
-    controller.jobs_to_wait_for = 1
+    controller.jobs_to_wait_for = controller.events_to_wait_for = 1
     run = schedule.run(
         "-vvv", interval=900, awx_slices=3, awx_inventories=["web.cluster.yml"], secrets=two, **by_user
     ).ok()

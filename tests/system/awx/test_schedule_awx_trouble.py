@@ -5,10 +5,14 @@
 
 from __future__ import annotations
 
+import json
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 
 from tests.harness.awx.api import Awx
 from tests.harness.schedule.awx import Scheduler
+from tests.harness.waiting import wait_until
 
 
 def _write(schedule: Scheduler, name: str, **strategies: str) -> None:
@@ -63,6 +67,8 @@ def test_awx_objects_in_another_organization_or_in_use_are_not_removed(schedule:
     assert vault["id"] in template["credentials"]
     assert template["notification_templates_error"] == [people["id"]]
     assert template["extra_vars"] == '{"converge_default_memory": "/memory"}'
+    for_older_jobs = {"topology_memory": "{{ converge_default_memory | default(none) }}"}
+    assert json.loads(controller.one("inventories")["variables"]) == for_older_jobs
 
     schedule.fails("schedule_awx_organization: selfheal: the schedule is in the organization Ops", state="absent")
     schedule.fails("by this role: execution environment and credential type", "organization selfheal")
@@ -78,6 +84,22 @@ def test_awx_objects_in_another_organization_or_in_use_are_not_removed(schedule:
     controller.remove("workflow_job_template_nodes", node["id"])
     schedule.run(state="absent", awx_organization="Ops").ok()
     assert schedule.ours() == {}
+
+
+@pytest.mark.extended
+def test_removal_cancels_a_waiting_approval_and_waits_for_an_approved_job(schedule: Scheduler, controller: Awx) -> None:
+    schedule.run(awx_operations=["remove"]).ok()
+    approved, waiting = (controller.start_workflow("selfheal remove") for _job in range(2))
+    controller.one("workflow_job_nodes", workflow_job=approved["id"], identifier="remove")["job"] = 1
+    controller.jobs_to_wait_for = controller.events_to_wait_for = 1
+    with ThreadPoolExecutor() as threads:
+        removal = threads.submit(schedule.run, state="absent")
+        wait_until(lambda: removal.done() or not controller.jobs_to_wait_for, 300, "the first attempt at a removal")
+        statuses = approved["status"], waiting["status"]
+        approved["status"] = waiting["status"] = "successful"
+    removal.result().ok()
+    assert statuses == ("running", "canceled")
+    assert (controller.events_to_wait_for, controller.all("workflow_job_templates"), schedule.ours()) == (0, [], {})
 
 
 @pytest.mark.extended

@@ -9,11 +9,17 @@
     organization: "{{ __schedule_awx_organization_id }}"
     # If this is omitted, check mode reports a change
     kind: ""
+    variables: "{{ __schedule_awx_variables | combine(__schedule_awx_memory) if __schedule_awx_lacks_memory else omit }}"
   register: __schedule_awx_applied_inventory
-  # An inventory that was found by its name and organization has nothing else to update
   when:
     - __schedule_awx_organization_id != ''
-    - not __schedule_awx_found.inventory
+    - not __schedule_awx_found.inventory or __schedule_awx_lacks_memory
+  vars:
+    # The job may have an older collection, which reads only topology_memory. A topology's own value wins over this one.
+    __schedule_awx_memory:
+      topology_memory: "{{ '{{ converge_default_memory | default(none) }}' }}"
+    __schedule_awx_variables: "{{ __schedule_awx_found.inventory.variables | default('') | from_yaml or {} }}"
+    __schedule_awx_lacks_memory: "{{ schedule_memory_path is truthy and 'topology_memory' not in __schedule_awx_variables }}"
 
 - name: Create the sources of the inventory
   ansible.builtin.include_tasks: awx/sources.yml

@@ -66,7 +66,8 @@
   ansible.builtin.uri:
     url: "{{ __schedule_awx_url }}workflow_jobs/{{ item }}/cancel/"
     method: POST
-    status_code: 202
+    # 405: the job has ended meanwhile
+    status_code: [202, 405]
   # The output would show the token in the request header
   no_log: true
   changed_when: true

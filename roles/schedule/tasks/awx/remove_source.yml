@@ -29,6 +29,6 @@
     state: absent
   register: __schedule_awx_removed
   # AWX updates an unreadable source again before each job, which blocks the removal
-  until: __schedule_awx_removed is not failed or 'running jobs' not in __schedule_awx_removed.msg
+  until: not __schedule_awx_is_busy
   retries: "{{ __schedule_awx_update_timeout // 5 + 12 }}"
   delay: 5
