@@ -7,13 +7,4 @@
 
 - name: Show the cluster and the planned changes
   ansible.builtin.debug:
-    msg: "{{ converge_result.picture + [''] + converge_result.reasons + ((__converge_plan or '').splitlines() or __converge_nothing) }}"
-  vars:
-    __converge_nothing: "{{ ['Nothing to do.'] if converge_result.converged else [] }}"
-    __converge_plan: |
-      {% for line in converge_result.plan if line.action != 'refuse' %}
-      {{ line.action }} {{ line.node }}{{ ' from ' ~ line.observer if line.observer else '' }} ({{ line.reason }})
-      {% endfor %}
-      {% for line in converge_result.refused %}
-      {{ line.action }} {{ line.node }} {{ 'once it is confirmed' if line.reason == 'unconfirmed' else 'is refused (' ~ line.reason ~ ')' }}
-      {% endfor %}
+    msg: "{{ converge_result | selfheal.cluster.result_text }}"
