@@ -25,8 +25,8 @@ from ..module_utils._state.maintenance import process_identity
 from ..modules.maintenance import COMMAND
 from ..plugin_utils._execution.arguments import arguments_from_host_variables, build_validated_request
 from ..plugin_utils._execution.batch import hosts_in_step
-from ..plugin_utils._execution.become import becomes_on_controller
 from ..plugin_utils._execution.fleet import TopologyHost
+from ..plugin_utils._execution.in_process import becomes_on_controller
 from ..plugin_utils._execution.interruption import is_interrupted
 from ..plugin_utils._execution.module_action import ModuleAction
 from ..plugin_utils._execution.runner import run_topologies

@@ -17,7 +17,6 @@ from pathlib import Path
 from typing import Any
 
 from ansible import constants as C
-from ansible import context
 from ansible.errors import AnsibleError, AnsibleValueOmittedError
 from ansible.template import Templar
 from ansible.utils.display import Display
@@ -27,12 +26,12 @@ from ...module_utils._private_api import inventory_host
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
 from .arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
-from .become import becomes_on_controller
 from .event_tail import EventTailer, print_to_stderr
+from .in_process import can_share_process
 from .loop_supervisor import report_failure
 from .role_options import RoleOptions
 from .run_variables import REMOVE, assign_names, parse_names, parse_survey_answer
-from .runner import is_equivalent_interpreter, print_debug_log, run_topologies
+from .runner import print_debug_log, run_topologies
 
 _INVALID_VARIABLE_ERRORS = (AnsibleError, TypeError, ValueError)
 
@@ -45,17 +44,8 @@ class TopologyHost:
     variables: Mapping[str, Any]
     templar: Templar
 
-    def resolve(self, variable: str, default: Any = None) -> Any:
-        return self.templar.template(self.variables.get(variable, default))
-
-    def can_run_in_process(self, task: Any) -> bool:
-        """Whether a module for this host would run on the controller, as the same user and with the same Python."""
-        keyword = bool(context.CLIARGS.get("become")) and not C.config.get_config_value("DEFAULT_BECOME")
-        return (
-            self.resolve("ansible_connection", C.config.get_config_value("DEFAULT_TRANSPORT")) == "local"
-            and not becomes_on_controller(self.name, self.variables, self.templar, task, keyword)
-            and is_equivalent_interpreter(str(self.resolve("ansible_python_interpreter")))
-        )
+    def resolve(self, variable: str) -> Any:
+        return self.templar.template(self.variables.get(variable))
 
     def build_request(
         self, command: Command, added: Mapping[str, Any], check_mode: bool, directory: str
@@ -172,7 +162,8 @@ class PlayRunner:
                     is_checked = self._converges or "topology_facts" in host.variables
                     if is_checked and (problem := options.describe_invalid_options(needs_fork=False)):
                         raise ValueError(problem)
-                    suits = together and not options.has_task_files and host.can_run_in_process(self._task)
+                    suits = together and not options.has_task_files
+                    suits = suits and can_share_process(host.name, host.variables, host.templar, self._task)
                     (for_runner if suits else for_role).append((host, options))
             except _INVALID_VARIABLE_ERRORS as error:
                 self._mark_host_failed(host, error)

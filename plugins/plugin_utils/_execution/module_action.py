@@ -27,10 +27,10 @@ from ...module_utils._results.findings import REPORTED_VARIABLE, drop_warnings_a
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
 from .arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
-from .become import becomes_on_controller
 from .event_tail import EventTailer, print_to_stderr
+from .in_process import becomes_on_controller, can_run_in_process
 from .interruption import is_interrupted, stop_module_on_interrupt
-from .runner import is_equivalent_interpreter, print_debug_log, run_topologies
+from .runner import print_debug_log, run_topologies
 
 _ROLE = "selfheal.cluster.converge"
 
@@ -83,7 +83,9 @@ class ModuleAction(ActionBase):
         self, arguments: dict[str, Any], variables: dict[str, Any], events: AbstractContextManager[Any]
     ) -> dict[str, Any]:
         is_reported = "__playbook_step" in variables and "__converge_own_task" in variables
-        if self._can_run_in_process(variables):
+        target = self._task.delegate_to
+        target_variables = variables["ansible_delegated_vars"][target] if target else variables
+        if can_run_in_process(self._task, target_variables, self._templar, self._runs_on_controller):
             try:
                 request = build_validated_request(arguments, self.command.spec, self._task.check_mode)
             except (TypeError, ValueError):
@@ -145,12 +147,3 @@ class ModuleAction(ActionBase):
     def _runs_on_controller(self) -> bool:
         """Whether Ansible would run the module locally on the controller, as the current user."""
         return self._connection.transport == "local" and self._connection.become is None and not self._task.async_val
-
-    def _can_run_in_process(self, variables: Mapping[str, Any]) -> bool:
-        # Ansible enforces ``timeout`` with an exception, which could end a run in the middle of a change.
-        if not self._runs_on_controller or any(self._task.environment or ()) or self._task.timeout:
-            return False
-        target = self._task.delegate_to
-        target_variables = variables["ansible_delegated_vars"][target] if target else variables
-        interpreter = C.config.get_config_value("INTERPRETER_PYTHON", variables=target_variables)
-        return is_equivalent_interpreter(str(self._templar.template(interpreter)))

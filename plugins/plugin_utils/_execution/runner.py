@@ -10,15 +10,13 @@ from __future__ import annotations
 
 import os
 import resource
-import shutil
 import signal
-import sys
 import tempfile
 import threading
 from collections import deque
 from collections.abc import Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext, redirect_stderr, redirect_stdout, suppress
-from functools import cache, partial
+from functools import partial
 from multiprocessing import parent_process
 from typing import Any
 
@@ -136,24 +134,6 @@ def print_debug_log(result: dict[str, Any]) -> None:
     """Move the debug log from a result to the terminal, where its lines are easier to read."""
     if lines := result.pop("debug_log", None):
         Display().vvv("\n".join(lines))
-
-
-@cache
-def is_equivalent_interpreter(interpreter: str) -> bool:
-    """Whether the given Python interpreter is equivalent to the one that runs this process.
-
-    Their directories must match too, because two virtual environments can link to the same executable.
-    """
-    resolved, own = shutil.which(interpreter) or "", sys.executable
-    try:
-        return (
-            sys.platform != "darwin"  # macOS kills a forked process that looks up the system's proxy
-            and os.path.isabs(resolved)  # Ansible resolves a relative path from another directory
-            and os.path.samefile(resolved, own)
-            and os.path.samefile(os.path.dirname(resolved), os.path.dirname(own))
-        )
-    except OSError:
-        return False
 
 
 def _failed_result(request: CommandRequest, problem: str) -> dict[str, Any]:

@@ -19,10 +19,8 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.argume
     build_validated_request,
     short_secret_warnings,
 )
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import (
-    is_equivalent_interpreter,
-    run_command,
-)
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.in_process import is_equivalent_interpreter
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import run_command
 
 SECRET = "True"
 """The secret looks like the boolean True, which must not be masked."""
