@@ -28,6 +28,10 @@ from .terms import (
 _NIL = bytes((106,))
 
 
+class EncodedTerm(bytes):
+    """A result of :func:`encode_nested_term`, which other terms can contain without encoding it again."""
+
+
 def encode(term: Any) -> bytes:
     """Encode a term, starting with the version byte.
 
@@ -97,6 +101,7 @@ def _encode_ref(ref: Ref) -> bytes:
 
 
 _SIMPLE_ENCODERS: dict[type, Callable[[Any], bytes]] = {
+    EncodedTerm: bytes,
     Atom: _encode_atom,
     bool: lambda value: _encode_atom("true" if value else "false"),
     int: _encode_integer,

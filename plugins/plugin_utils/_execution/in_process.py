@@ -20,6 +20,7 @@ from ansible.template import Templar
 from ansible.vars.plugins import get_vars_from_inventory_sources, get_vars_from_path
 
 from ...module_utils._private_api import inventory_host
+from .._inventory.cluster_file import OWN_INTERPRETER
 
 _VARIABLE = "ansible_become"
 
@@ -34,7 +35,9 @@ def can_run_in_process(task: Any, variables: Mapping[str, Any], templar: Templar
     if not is_local or task.async_val or task.timeout or any(task.environment or ()):
         return False
     interpreter = C.config.get_config_value("INTERPRETER_PYTHON", variables=variables)
-    return is_equivalent_interpreter(str(templar.template(interpreter)))
+    # Ansible would compile the inventory's default again for each topology.
+    path = sys.executable if interpreter == OWN_INTERPRETER else str(templar.template(interpreter))
+    return is_equivalent_interpreter(path)
 
 
 @cache

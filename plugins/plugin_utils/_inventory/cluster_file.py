@@ -69,9 +69,10 @@ _TOPOLOGY_NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*")
 _READ_FROM_FILE = (
     "lookup('ansible.builtin.file', topology_file) | selfheal.cluster.value_in_text(inventory_hostname, '%s', '%s')"
 )
+OWN_INTERPRETER = "{{ ansible_playbook_python }}"
 _LOCAL_CONNECTION: dict[str, Any] = {
     "ansible_connection": trust_as_template("local"),
-    "ansible_python_interpreter": trust_as_template("{{ ansible_playbook_python }}"),
+    "ansible_python_interpreter": trust_as_template(OWN_INTERPRETER),
 }
 _FAILING_TEMPLATE = "{{ undef(hint=topology_problem) }}"
 RESERVED_NAMES = ("all", "ungrouped", "topologies", "localhost", "127.0.0.1", "::1")

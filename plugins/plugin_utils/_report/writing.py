@@ -16,7 +16,6 @@ from ansible.errors import AnsibleActionFail
 from ...module_utils._config.values import parse_duration
 from ...module_utils._model.errors import OptionError
 from ...module_utils._results.events import utc_now
-from . import metrics, page
 from .files import ReportFile
 from .topology_result import TopologyResult
 
@@ -58,10 +57,15 @@ def _report_files(
 ) -> Iterator[ReportFile]:
     mode = _parse_file_mode(options["mode"])
     refresh = _parse_refresh_seconds(options["refresh"])
+    # Ansible compiles a collection's files in every run, so each format is imported only if it is needed.
     if options["page"]:
+        from . import page
+
         text = page.render_page(results, options["title"], utc_now(), refresh, _converge_commands(variables))
         yield ReportFile(absolute_path(options["page"]), text, mode, page.without_timestamps)
     if options["metrics"]:
+        from . import metrics
+
         yield ReportFile(
             absolute_path(options["metrics"]), metrics.format_metrics(results), mode, metrics.without_timestamps
         )

@@ -5,9 +5,10 @@
 
 from __future__ import annotations
 
+from functools import lru_cache
 from typing import Any, Collection, NamedTuple, Optional
 
-from ..._erldist.calls import RemoteCall
+from ..._erldist.encoder import EncodedTerm, encode_nested_term
 from ..._erldist.terms import Atom, parse_node_names
 from ..._model.errors import UnreachableError
 from ..._model.member_table import EmbeddedDatabaseReport
@@ -15,7 +16,6 @@ from ..._model.observation import View
 from ..._model.policy import REJOIN_WINDOW
 from ..common.beam.forms import (
     EMPTY,
-    Form,
     erlang_atom,
     erlang_block,
     erlang_call,
@@ -69,6 +69,14 @@ _SYNCED = erlang_call(
 )
 
 
+@lru_cache(maxsize=None)
+def _encoded_expression(mesh_only: bool, with_global: bool) -> EncodedTerm:
+    """Return the query's expression, which is large and the same for all topologies."""
+    has_table = erlang_atom("false") if mesh_only else MAY_HAVE_TABLE
+    unsynced = erlang_operator("--", _VISIBLE, _SYNCED) if with_global else _VISIBLE
+    return EncodedTerm(encode_nested_term(erlang_block(*_COMPARE, erlang_tuple(*_STATE, has_table, unsynced))))
+
+
 class ConnectionsAndSettingsQuery:
     """The Erlang expression that a member evaluates to report its connections and kernel settings.
 
@@ -82,15 +90,9 @@ class ConnectionsAndSettingsQuery:
 
     def __init__(self, desired: Collection[str], global_timeout: float, mesh_only: bool = False) -> None:
         self.desired = frozenset(desired)
-        self._milliseconds = int(global_timeout * 1000)
-        self._has_table = erlang_atom("false") if mesh_only else MAY_HAVE_TABLE
-        self.with_global = self._build_call(erlang_operator("--", _VISIBLE, _SYNCED))
-        self.without_global = self._build_call(_VISIBLE)
-
-    def _build_call(self, unsynced: Form) -> RemoteCall:
-        expression = erlang_block(*_COMPARE, erlang_tuple(*_STATE, self._has_table, unsynced))
-        names = [Atom(name) for name in sorted(self.desired)]
-        return eval_call(expression, {"Desired": names, "Milliseconds": self._milliseconds})
+        bindings = {"Desired": list(map(Atom, sorted(self.desired))), "Milliseconds": int(global_timeout * 1000)}
+        self.with_global = eval_call(_encoded_expression(mesh_only, with_global=True), bindings)
+        self.without_global = eval_call(_encoded_expression(mesh_only, with_global=False), bindings)
 
     def parse_member_state(self, answer: Any) -> MemberState:
         """Parse a member's answer.

@@ -9,9 +9,10 @@ number set to 0.
 
 from __future__ import annotations
 
-from typing import Any, Mapping, Tuple
+from typing import Any, Mapping, Tuple, Union
 
 from ...._erldist.calls import RemoteCall
+from ...._erldist.encoder import EncodedTerm
 from ...._erldist.terms import Atom, charlist
 
 Form = Tuple[Any, ...]
@@ -90,7 +91,7 @@ def list_comprehension(pattern: Form, source: Form, value: Form) -> Form:
     return (Atom("lc"), 0, value, [(Atom("generate"), 0, pattern, source)])
 
 
-def eval_call(expression: Form, bindings: Mapping[str, Any]) -> RemoteCall:
+def eval_call(expression: Union[Form, EncodedTerm], bindings: Mapping[str, Any]) -> RemoteCall:
     """Build the remote call that evaluates an Erlang syntax tree (a form) on a member.
 
     :param bindings: the values of the form's variables, by name.
