@@ -28,7 +28,7 @@ argument_specs:
         description: The options of the strategy.
         type: dict
       topology_driver:
-        description: The kind of cluster, V(erlang) (the default), V(ejabberd), V(etcd), V(rabbitmq), V(redis_cluster) or V(exec).
+        description: The kind of cluster, V(erlang) (the default), V(ejabberd), V(etcd), V(rabbitmq), V(redis_cluster), V(external) or V(exec).
         type: str
       topology_driver_config:
         description: The options of the driver.
