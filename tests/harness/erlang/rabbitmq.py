@@ -38,6 +38,8 @@ _BOOT_TIMEOUT = 120
 """Seconds for a node to boot on a busy machine. It takes about 6 on an idle machine."""
 _MAX_NODES = 5
 """The largest number of nodes that one test uses."""
+_boot_modules: list[str] = []
+"""The modules that the first node of this process had loaded after its boot."""
 _AS_LIST = "if is_map(Nodes) -> maps:keys(Nodes); true -> Nodes end"
 
 
@@ -82,6 +84,8 @@ class Rabbit(Beam):
         }
         arguments = [word for key, value in environment.items() for word in ("-env", key, str(value))]
         arguments += ["-boot", "start_sasl", "-syslog", "logger", "[]", "-syslog", "syslog_error_logger", "false"]
+        # Loading the modules in one batch instead of one by one saves a third of the CPU time of a boot.
+        arguments += ["-eval", f"code:ensure_modules_loaded({list(_boot_modules)})"]
         arguments += ["-setcookie", cookie, "-s", "rabbit", "boot"]
         super().__init__(name, address, home, port=port, pop=False, arguments=arguments)
 
@@ -89,6 +93,8 @@ class Rabbit(Beam):
         super().wait_ready(timeout)
         wait_until(lambda: self.eval("rabbit:is_running()") == "true", timeout, f"RabbitMQ on {self.name}")
         assert not (os.environ.get("TEST_KHEPRI") and self.keeps_mnesia()), "this RabbitMQ does not start with Khepri"
+        if not _boot_modules:
+            _boot_modules[:] = sorted(self.names("[Module || {Module, [$/ | _]} <- code:all_loaded()]"))
 
     def join(self, member: Rabbit) -> None:
         if self._has_db_cluster():
