@@ -20,6 +20,7 @@ from .._io.net import (
     split_deadline_among_addresses,
 )
 from .._io.request_guard import check_request_allowed
+from .._io.tls import TlsSettings
 from .._model.errors import UnreachableError
 from . import epmd
 from .calls import CallBatch, CallResult, PendingCalls, RemoteCall
@@ -27,7 +28,7 @@ from .decoder import MAX_BYTES
 from .errors import CallTimeout, ConnectionLost, EpmdUnreachable, NodeUnreachable, ProtocolError, TlsFailed
 from .handshake import Handshake
 from .terms import TermError
-from .tls_session import TlsSettings, TlsStream
+from .tls_session import TlsStream
 
 _TLS_ALERT = b"\x15\x03"
 _AMQP = b"AMQP"

@@ -10,11 +10,9 @@ hide the peer's alerts.
 from __future__ import annotations
 
 import contextlib
-import ipaddress
 import ssl
-from dataclasses import dataclass
-from typing import Any, Mapping, Union
 
+from .._io.tls import TlsSettings, certificate_hosts, matches_host
 from .errors import TlsFailed
 
 _MAX_RECORD_BYTES = 16384
@@ -37,20 +35,6 @@ _CLIENT_CERTIFICATE_ALERTS = (
 # The first two bytes of an alert or handshake record, in any TLS version (RFC 8446, section 5.1).
 _RECORD_PREFIXES = (b"\x15\x03", b"\x16\x03")
 _CLIENT_CERTIFICATE_OPTIONS = "driver_config.tls.client_cert and client_key"
-
-
-@dataclass(frozen=True)
-class TlsSettings:
-    """The TLS settings for all members of a topology.
-
-    :param context: the SSL context. It may verify certificates, but the host name is checked separately.
-    :param check_hostname: whether a verified certificate has to match the host in the member's name.
-    :param has_certificate: whether the context has a client certificate.
-    """
-
-    context: ssl.SSLContext
-    check_hostname: bool
-    has_certificate: bool
 
 
 class TlsStream:
@@ -171,42 +155,6 @@ class TlsStream:
         if alert == "HANDSHAKE_FAILURE" and not has_certificate:  # TLS 1.2's alert for "certificate required"
             hint = f"if the node requires a client certificate, set {_CLIENT_CERTIFICATE_OPTIONS}"
         return f"refuses the driver's TLS handshake ({_lowercase_words(alert)}): {hint}"
-
-
-def certificate_hosts(certificate: Mapping[str, Any]) -> list[str]:
-    """Return the hosts that a certificate is valid for.
-
-    :param certificate: a verified certificate, as ``SSLObject.getpeercert`` returns it.
-    """
-    names = [str(value) for kind, value in certificate.get("subjectAltName", ()) if kind in ("DNS", "IP Address")]
-    if names:
-        return list(dict.fromkeys(names))  # an address is often listed as both a DNS and an IP entry
-    return [value for part in certificate.get("subject", ()) for key, value in part if key == "commonName"]
-
-
-def matches_host(names: list[str], host: str) -> bool:
-    """Return True if the host matches one of a certificate's names (RFC 6125, section 6.4).
-
-    A wildcard must be the whole first label.
-
-    An IP address may match an IP entry, as in OpenSSL, or a DNS entry, as in Erlang's ``inet_tls_dist``. Certificates
-    that work between members therefore work here too.
-    """
-    address = _parse_ip(host)
-    if address is not None:
-        return any(_parse_ip(name) == address for name in names)
-    matching = {host.lower()}
-    domain = host.lower().partition(".")[2]
-    if "." in domain:
-        matching.add(f"*.{domain}")
-    return any(name.lower() in matching for name in names)
-
-
-def _parse_ip(text: str) -> Union[ipaddress.IPv4Address, ipaddress.IPv6Address, None]:
-    try:
-        return ipaddress.ip_address(text)
-    except ValueError:
-        return None
 
 
 def _describe_verify_error(code: int, message: str) -> str:

@@ -23,7 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors i
     ProtocolError,
     TlsFailed,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import TlsSettings
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.tls import TlsSettings
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.erlang.beam import COOKIE

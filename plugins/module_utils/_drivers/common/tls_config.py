@@ -8,7 +8,7 @@ from __future__ import annotations
 import ssl
 from typing import Any, Mapping, NoReturn, Optional
 
-from ..._erldist.tls_session import TlsSettings
+from ..._io.tls import TlsSettings
 from ..._model.errors import OptionError
 from ..._model.options import Option, Spec
 

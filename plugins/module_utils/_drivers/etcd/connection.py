@@ -15,8 +15,8 @@ import ssl
 import threading
 from typing import Any, Callable, Mapping, Optional, Sequence, TypeVar
 
-from ..._erldist.tls_session import TlsSettings, certificate_hosts, matches_host
 from ..._io.request_guard import check_request_allowed
+from ..._io.tls import TlsSettings, describe_host_mismatch
 from ..._model.endpoints import Endpoint
 from ..._model.errors import UnreachableError
 
@@ -189,15 +189,9 @@ class Connection:
             kind = PortRefusedError if isinstance(error, ConnectionRefusedError) else NotConnectedError
             raise kind(f"{self}: {_describe_error(error)}") from None
         if self._tls and self._tls.check_hostname and isinstance(client.sock, ssl.SSLSocket):
-            valid_for, hosts = (
-                certificate_hosts(client.sock.getpeercert() or {}),
-                dict.fromkeys((self.host, *self.names)),
-            )
-            if not any(matches_host(valid_for, host) for host in hosts):
-                raise NotConnectedError(
-                    f"{self}: the server's certificate is not accepted: it is valid for "
-                    f"{', '.join(valid_for[:5]) or 'no host'}, and not for {' or '.join(hosts)} (driver_config.tls)"
-                )
+            mismatch = describe_host_mismatch(client.sock.getpeercert(), (self.host, *self.names))
+            if mismatch:
+                raise NotConnectedError(f"{self}: {mismatch}")
 
     def _run_and_convert_errors(
         self, work: Callable[[http.client.HTTPConnection], T], client: http.client.HTTPConnection, timeout: float

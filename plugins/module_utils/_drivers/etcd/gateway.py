@@ -10,8 +10,8 @@ import json
 from dataclasses import dataclass, field
 from typing import Any, Callable, Mapping, Optional, Sequence
 
-from ..._erldist.tls_session import TlsSettings
 from ..._io.text import truncate_to_one_line
+from ..._io.tls import TlsSettings
 from ..._model.errors import ClusterError, UnreachableError
 from ..common.polling import poll_until
 from .connection import Connection, NoReplyError

@@ -12,7 +12,6 @@ import traceback
 from functools import lru_cache
 from typing import Any, Callable, NamedTuple, Optional, Sequence, Union
 
-from ..._erldist.tls_session import TlsSettings, certificate_hosts, matches_host
 from ..._io.net import (
     DeadlinePassed,
     await_with_deadline,
@@ -22,6 +21,7 @@ from ..._io.net import (
 )
 from ..._io.request_guard import check_request_allowed
 from ..._io.text import make_printable
+from ..._io.tls import TlsSettings, describe_host_mismatch
 from ..._model.endpoints import Endpoint
 from ..._model.errors import ClusterError, MissingLibraryError, UnreachableError
 
@@ -250,13 +250,10 @@ class NodeConnection:
             raise NotConnectedError(f"the TLS handshake with {self} {what}. {advice}{self._wrong_port_hint}") from None
         client = build_client_class()(reader, writer)
         if tls and tls.check_hostname:
-            valid_for, hosts = certificate_hosts(writer.get_extra_info("peercert") or {}), (self.host, *self._names)
-            if not any(matches_host(valid_for, host) for host in hosts):
+            mismatch = describe_host_mismatch(writer.get_extra_info("peercert"), (self.host, *self._names))
+            if mismatch:
                 client.abort()
-                raise NotConnectedError(
-                    f"{self}: the server's certificate is not accepted: it is valid for "
-                    f"{', '.join(valid_for[:5]) or 'no host'}, and not for {' or '.join(hosts)} (driver_config.tls)"
-                )
+                raise NotConnectedError(f"{self}: {mismatch}")
         return client
 
     @property

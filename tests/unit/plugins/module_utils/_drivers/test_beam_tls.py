@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import load_tls
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import TlsSettings
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.tls import TlsSettings
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 from tests.harness.certificates import CertificateAuthority

@@ -6,7 +6,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.tls import (
     certificate_hosts,
     matches_host,
 )
