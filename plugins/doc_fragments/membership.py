@@ -17,8 +17,7 @@ options:
       - V(ejabberd) manages the members of an ejabberd cluster, over the Erlang distribution protocol.
       - V(etcd) manages the member list of an etcd cluster, over etcd's JSON gateway.
       - V(rabbitmq) manages the members of a RabbitMQ cluster, over the Erlang distribution protocol.
-      - V(redis_cluster) manages the nodes, replicas and slots of a Redis or Valkey cluster. It requires the Python
-        library redis 5 or newer.
+      - V(redis_cluster) manages the nodes, replicas and slots of a Redis or Valkey cluster.
       - V(external) manages any other system with a quorum, through the program in O(driver_config.argv).
       - V(exec) manages any other mesh. It runs the commands in O(list_nodes), O(connect) and O(disconnect) on the
         host where the module runs.

@@ -79,5 +79,5 @@ def test_image_is_built_and_heals_a_cluster(tmp_path):
     assert in_image("sh", "-c", "id -u; touch /runner/file 2>&1 | grep -c Read-only").split() == ["65532", "1"]
     assert in_image("sh", "-c", "command -v ssh") == "/usr/bin/ssh"
     assert in_image("ansible-runner", "--version").startswith("2.4.")
-    in_image("python3", "-c", "import cryptography, dns, jmespath, kubernetes, redis, websockets")
+    in_image("python3", "-c", "import cryptography, dns, jmespath, kubernetes, websockets")
     shutil.rmtree(storage)

@@ -21,9 +21,6 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.connection import (
-    build_client_class,
-)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.nodes import READS
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect_cluster
 
@@ -53,8 +50,8 @@ def _new_controller() -> ProcessPoolExecutor:
     return ProcessPoolExecutor(1, multiprocessing.get_context("spawn"))
 
 
-def _load_library() -> None:
-    build_client_class()
+def _import_driver() -> None:
+    """Do nothing: to call this function, a new process has to import this module and the driver."""
 
 
 def _drain(controller: ProcessPoolExecutor, cluster: Cluster) -> float:
@@ -123,5 +120,5 @@ def findings(quick: bool) -> Iterator[Finding]:
         read = time_alternately(rivals, 1 if quick else 20)
     yield Finding("Read the nodes of a Redis Cluster", 2 * primaries, read, goals={_BARE: 1.5})
     with _new_controller() as controller:
-        controller.submit(_load_library).result()
+        controller.submit(_import_driver).result()
         yield from _drains(controller, quick)

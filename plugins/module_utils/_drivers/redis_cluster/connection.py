@@ -1,15 +1,15 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A redis-py connection to a single Redis node, which does not follow redirects or retry commands."""
+"""A connection to a single Redis node, which does not follow redirects or retry commands.
+
+It speaks RESP2, the default of every server. redis-py has no public way to return an error reply unchanged.
+"""
 
 from __future__ import annotations
 
 import asyncio
 import ssl
-import threading
-import traceback
-from functools import lru_cache
 from typing import Any, Callable, NamedTuple, Optional, Sequence, Union
 
 from ..._io.net import (
@@ -23,7 +23,7 @@ from ..._io.request_guard import check_request_allowed
 from ..._io.text import make_printable
 from ..._io.tls import TlsSettings, describe_host_mismatch
 from ..._model.endpoints import Endpoint
-from ..._model.errors import ClusterError, MissingLibraryError, UnreachableError
+from ..._model.errors import ClusterError, UnreachableError
 
 CONNECTION, ANSWER = "connection", "answer"
 """The phases in which a query of a node can fail: while connecting, or while waiting for the reply."""
@@ -33,7 +33,6 @@ _MAX_ERROR_LENGTH = 300
 _MAX_LINE_LENGTH = 2**16
 _ONE_LINE_SUBCOMMANDS = (("MEMORY", "USAGE"), ("CLUSTER", "SETSLOT"))
 """The subcommands of a drain that, like MIGRATE, reply only with an integer, a status, an error or nil."""
-_IMPORT_LOCK = threading.Lock()
 
 Command = Sequence[Union[str, bytes, int]]
 
@@ -96,40 +95,9 @@ class _Watchdog:
         self._handle = asyncio.get_running_loop().call_soon(self._abort)
 
 
-@lru_cache(maxsize=1)
-def build_client_class() -> Any:
-    """Return redis-py's connection class, adapted to use a given stream and to return error replies unchanged.
-
-    :raises MissingLibraryError: redis-py is not installed.
-    """
-    try:
-        with _IMPORT_LOCK:  # the package has circular imports, so a second thread could see a partly imported module
-            from redis._parsers import _AsyncRESP2Parser
-            from redis.asyncio import Connection
-    except ImportError:
-        raise MissingLibraryError("redis>=5", traceback.format_exc()) from None
-
-    class Parser(_AsyncRESP2Parser):
-        @classmethod
-        def parse_error(cls, response: str) -> Any:
-            return _ErrorReply(response)
-
-    class Client(Connection):
-        def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-            super().__init__(parser_class=Parser, protocol=2, socket_timeout=None)
-            self._reader, self._writer = reader, writer
-            self._parser.on_connect(self)
-            self.stream = reader
-
-        async def _connect(self) -> None:
-            raise ConnectionResetError
-
-        def abort(self) -> None:
-            if self._writer:
-                self._writer.transport.abort()
-            self._reader = self._writer = None
-
-    return Client
+class _Streams(NamedTuple):
+    reader: asyncio.StreamReader
+    writer: asyncio.StreamWriter
 
 
 class NodeConnection:
@@ -144,7 +112,7 @@ class NodeConnection:
         self.peer_ip = ""
         self._access = access
         self._names = names
-        self._client: Any = None
+        self._streams: Optional[_Streams] = None
         self._has_answered = False
         self._in_use = asyncio.Lock()
 
@@ -153,7 +121,7 @@ class NodeConnection:
 
     @property
     def is_open(self) -> bool:
-        return self._client is not None
+        return self._streams is not None
 
     async def open(self) -> None:
         """Connect and log in.
@@ -173,7 +141,8 @@ class NodeConnection:
                 failure = NotConnectedError(f"{self}: {getattr(error, 'strerror', None) or 'the connection timed out'}")
                 failure.refused = isinstance(error, ConnectionRefusedError)
                 continue
-            self._client, self.peer_ip, self._has_answered = await self._start_client(sock, deadline), address.ip, False
+            self._streams = await self._open_streams(sock, deadline)
+            self.peer_ip, self._has_answered = address.ip, False
             if self._access.credentials:
                 await self.call("AUTH", *self._access.credentials)
             return
@@ -206,12 +175,12 @@ class NodeConnection:
         """Like :meth:`run_pipeline`, but return a ``CommandRefusedError`` as the reply of each command that failed."""
         seconds = timeout or self._access.timeout
         async with self._in_use:
-            if not self._client:
+            if not self._streams:
                 raise NotConnectedError(f"the connection to {self} was lost")
             check_request_allowed()
             watchdog = _Watchdog(seconds, self.close)
             try:
-                replies = await _send_and_read_replies(self._client, commands)
+                replies = await _send_and_read_replies(self._streams, commands)
             except BaseException as error:
                 self.close()
                 if not isinstance(error, Exception):
@@ -226,12 +195,12 @@ class NodeConnection:
         ]
 
     def close(self) -> None:
-        client, self._client = self._client, None
-        if client:
-            client.abort()
+        if self._streams:
+            self._streams.writer.transport.abort()
+        self._streams = None
 
-    async def _start_client(self, sock: Any, deadline: float) -> Any:
-        """Start TLS if it is configured, and return the client for the socket."""
+    async def _open_streams(self, sock: Any, deadline: float) -> _Streams:
+        """Start TLS if it is configured, and return the streams for the socket."""
         tls = self._access.tls
         options: dict[str, Any] = {"ssl": tls.context, "server_hostname": self.host} if tls else {}
         try:
@@ -248,13 +217,12 @@ class NodeConnection:
                 "Check that the port is the node's tls-port. If the node does not use TLS, remove driver_config.tls"
             )
             raise NotConnectedError(f"the TLS handshake with {self} {what}. {advice}{self._wrong_port_hint}") from None
-        client = build_client_class()(reader, writer)
         if tls and tls.check_hostname:
             mismatch = describe_host_mismatch(writer.get_extra_info("peercert"), (self.host, *self._names))
             if mismatch:
-                client.abort()
+                writer.transport.abort()
                 raise NotConnectedError(f"{self}: {mismatch}")
-        return client
+        return _Streams(reader, writer)
 
     @property
     def _wrong_port_hint(self) -> str:
@@ -265,7 +233,7 @@ class NodeConnection:
     def _build_no_reply_error(self, error: Exception, seconds: float) -> NoReplyError:
         if isinstance(error, DeadlinePassed):
             return NoReplyError(f"{self} did not respond within {seconds:g} s", silent=True)
-        if not isinstance(error, OSError) and type(error).__name__ != "ConnectionError":
+        if not isinstance(error, (OSError, asyncio.IncompleteReadError)):
             return NoReplyError(f"{self} sent a reply that is not a valid Redis reply")
         if self._has_answered:
             return NoReplyError(f"{self} closed the connection")
@@ -306,16 +274,27 @@ def raise_first_refusal(replies: list[Any]) -> list[Any]:
     return replies
 
 
-async def _send_and_read_replies(client: Any, commands: Sequence[Command]) -> list[Any]:
+async def _send_and_read_replies(streams: _Streams, commands: Sequence[Command]) -> list[Any]:
     if commands:
-        await client.send_packed_command(_pack_commands(commands), check_health=False)
+        streams.writer.write(_pack_commands(commands))
+        await streams.writer.drain()
     if all(command[0] == "MIGRATE" or command[:2] in _ONE_LINE_SUBCOMMANDS for command in commands):
-        return await _read_one_line_replies(client.stream, len(commands))
-    return [await client.read_response(disconnect_on_error=False) for _command in commands]
+        return await _read_one_line_replies(streams.reader, len(commands))
+    return [await _read_reply(streams.reader) for _command in commands]
+
+
+async def _read_reply(stream: asyncio.StreamReader) -> Any:
+    line = (await stream.readuntil(b"\r\n"))[:-2]
+    kind, size = line[:1], line[1:]
+    if kind == b"$" and size.isdigit():
+        return (await stream.readexactly(int(size) + 2))[:-2]
+    if kind == b"*" and size.isdigit():
+        return [await _read_reply(stream) for _item in range(int(size))]
+    return _parse_one_line_reply(line)
 
 
 async def _read_one_line_replies(stream: asyncio.StreamReader, count: int) -> list[Any]:
-    """Read replies of one line each. A drain gets one for each key, for which redis-py's parser is too slow."""
+    """Read replies of one line each. A drain gets one for each key, for which :func:`_read_reply` is too slow."""
     lines: list[bytes] = []
     rest = b""
     while len(lines) < count:
@@ -339,13 +318,13 @@ def _parse_one_line_reply(line: bytes) -> Union[int, bytes, _ErrorReply, None]:
         return line[1:]
     if kind == b"-":
         return _ErrorReply(line[1:].decode(errors="replace"))
-    if line == b"$-1":
+    if line in (b"$-1", b"*-1"):
         return None
     raise ValueError("a reply is not an integer, a status, an error or nil")
 
 
 def _pack_commands(commands: Sequence[Command]) -> bytes:
-    """Encode commands as RESP arrays. A drain sends one for each key, for which redis-py's encoder is too slow."""
+    """Encode commands as RESP arrays."""
     parts = []
     for command in commands:
         parts.append(b"*%d\r\n" % len(command))

@@ -23,7 +23,6 @@ from .connection import (
     ConnectionSettings,
     NodeConnection,
     NoReplyError,
-    build_client_class,
     raise_first_refusal,
 )
 from .replies import (
@@ -92,13 +91,9 @@ def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
 
 
 class RedisNodes:
-    """The connections to the nodes of a Redis Cluster: one for each node, kept open and reused.
-
-    :raises MissingLibraryError: redis-py is not installed.
-    """
+    """The connections to the nodes of a Redis Cluster: one for each node, kept open and reused."""
 
     def __init__(self, config: Mapping[str, Any]) -> None:
-        build_client_class()
         # A YAML block and ansible-vault both end a value with a newline.
         password = config["password"] and config["password"].rstrip("\r\n")
         self.access = ConnectionSettings(config["timeout"], load_tls(config), config["username"], password)

@@ -72,7 +72,7 @@ def test_cancelled_call_closes_the_connection() -> None:
 
 
 @pytest.mark.parametrize("piece", [1, 7, 1000])
-@pytest.mark.parametrize("command", [MEASURE, ("INFO",)], ids=["read in bulk", "read by redis-py"])
+@pytest.mark.parametrize("command", [MEASURE, ("INFO",)], ids=["read in bulk", "read one by one"])
 def test_one_line_replies_are_read_however_they_are_split(command, piece: int) -> None:
     data = b":72\r\n$-1\r\n-ASK 1 \xff\r\n+OK\r\n"
 
@@ -105,11 +105,31 @@ def test_invalid_one_line_reply_closes_the_connection(data: bytes) -> None:
     run(scenario)
 
 
-def test_connection_that_ends_within_a_one_line_reply_is_reported_as_closed() -> None:
+def test_nested_empty_and_large_replies_are_read() -> None:
+    large = b"\r\n" * 100_000
+    data = b"*5\r\n*2\r\n:-1\r\n$0\r\n\r\n*0\r\n*-1\r\n$-1\r\n$200000\r\n%b\r\n" % large
+
     async def scenario(connection, server) -> None:
-        server.sendall(b":7")
+        reply, _sent = await asyncio.gather(connection.call("INFO"), asyncio.to_thread(server.sendall, data))
+        assert reply == [[-1, b""], [], None, None, large]
+
+    run(scenario)
+
+
+@pytest.mark.parametrize(
+    ("command", "data", "problem"),
+    [
+        (MEASURE, b":7", "closed the connection"),
+        *((("INFO",), data, "closed the connection") for data in (b":7", b"$3\r\nab", b"*2\r\n:1\r\n")),
+        *((("INFO",), data, "not a valid") for data in (b"$-2\r\n", b"*x\r\n", b"HTTP/1.1\r\n", b"*1\r\n" * 5000)),
+    ],
+    ids=lambda value: repr(value[:10]),
+)
+def test_truncated_or_invalid_reply_is_reported(command, data: bytes, problem: str) -> None:
+    async def scenario(connection, server) -> None:
+        server.sendall(data)
         server.shutdown(socket.SHUT_WR)
-        with pytest.raises(NoReplyError, match="closed the connection"):
-            await connection.call(*MEASURE)
+        with pytest.raises(NoReplyError, match=problem):
+            await connection.call(*command)
 
     run(scenario)
