@@ -6,9 +6,10 @@
 from __future__ import annotations
 
 import asyncio
+import queue
 import threading
-from concurrent.futures import Future, wait
-from typing import Any, Callable, TypeVar
+from concurrent.futures import Future
+from typing import Any, Callable, Optional, TypeVar
 
 T = TypeVar("T")
 
@@ -25,23 +26,26 @@ def start_daemon_thread(function: Callable[[], T]) -> Future[T]:
     return future
 
 
-def run_with_timeout(seconds: float, function: Callable[[], T], abort: Callable[[], None]) -> T:
-    """Run ``function`` in a thread and wait at most ``seconds`` for its result.
+class WorkerThread:
+    """A daemon thread that runs jobs in order. Starting a thread for each job would cost as much as an HTTP request."""
 
-    A socket timeout is not enough: it does not limit a DNS lookup, a handshake, or a server that trickles bytes.
+    def __init__(self) -> None:
+        self._jobs: queue.SimpleQueue[Optional[tuple[Future[Any], Callable[[], Any]]]] = queue.SimpleQueue()
+        threading.Thread(target=self._run_jobs, daemon=True).start()
 
-    :param abort: called on timeout to stop the function, so that stuck threads do not accumulate.
-    :raises TimeoutError: the function did not finish in time.
-    """
-    future = start_daemon_thread(function)
-    try:
-        wait([future], seconds)
-        if not future.done():
-            raise TimeoutError
-        return future.result()
-    finally:
-        if not future.done():
-            abort()
+    def submit(self, function: Callable[[], T]) -> Future[T]:
+        future: Future[T] = Future()
+        self._jobs.put((future, function))
+        return future
+
+    def stop(self) -> None:
+        """End the thread after the jobs that were already submitted."""
+        self._jobs.put(None)
+
+    def _run_jobs(self) -> None:
+        for job in iter(self._jobs.get, None):
+            _run_and_resolve_future(*job)
+            del job  # an idle thread must not keep a large result in memory
 
 
 def _run_and_resolve_future(future: Future[Any], function: Callable[[], Any]) -> None:

@@ -79,9 +79,11 @@ class ApiConnection:
 
     def headers_for_urllib3(self) -> Any:
         """Return the headers as an HTTPHeaderDict, which allows repeated names."""
-        from urllib3._collections import HTTPHeaderDict
+        from urllib3 import HTTPResponse
 
-        return HTTPHeaderDict(self.headers)
+        headers = HTTPResponse().headers  # urllib3 1 does not export the class
+        headers.extend(self.headers)
+        return headers
 
     def namespaces(self, config: Mapping[str, Any]) -> list[str]:
         """Return the namespaces in which to discover the topology's nodes."""

@@ -11,11 +11,12 @@ from __future__ import annotations
 import json
 import threading
 import time
+from contextlib import closing
 from email.utils import parsedate_to_datetime
 from typing import Any, Callable, Dict, Mapping, Optional
 from urllib.parse import urlencode
 
-from .._io.threads import run_with_timeout
+from .._io.http import HttpChannel
 from .auth import ApiConnection
 from .credential_plugin import evict_tokens
 from .diagnostics import http_error_advice, status_message
@@ -100,8 +101,8 @@ class ConfigMapClient:
                 raise ApiError(self._timed_out[1])
             start = time.monotonic()
             try:
-                with translate_request_errors(connection, what, TIMEOUT):
-                    response = run_with_timeout(TIMEOUT, lambda: _send(connection, method, url, body), lambda: None)
+                with translate_request_errors(connection, what, TIMEOUT), closing(HttpChannel()) as channel:
+                    response = channel.run(TIMEOUT, lambda: _send(connection, method, url, body))
             except ApiError as error:
                 if time.monotonic() - start >= 0.9 * TIMEOUT:
                     self._timed_out = time.monotonic(), str(error)

@@ -16,8 +16,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from typing import Any, Hashable, Iterator, Optional
 
+from .._io.http import HttpChannel
 from .._io.sharing import get_shared_instance
-from .abortable_connection import AbortableConnection
 from .auth import ApiConnection
 from .transport import create_pool
 
@@ -39,12 +39,12 @@ class ListConnection:
     """
 
     def __init__(self, api: ApiConnection) -> None:
-        self.abortable = AbortableConnection()
         self.was_idle = False
         self._created_at = time.monotonic()
         self._manager = create_pool(api.configuration, api.tls)
-        self._pool = self._manager.connection_from_url(api.host)
-        self.abortable.track_pool_connections(self._pool)
+        pool = self._manager.connection_from_url(api.host)
+        self.channel = HttpChannel()
+        self.channel.adopt_pool(pool)
 
     @property
     def is_expired(self) -> bool:
@@ -53,11 +53,6 @@ class ListConnection:
     def bind_api_connection(self, api: ApiConnection) -> ApiConnection:
         """Return a copy of ``api`` that keeps its token and headers but sends its requests over this connection."""
         return replace(api, pool=self._manager)
-
-    def close(self) -> None:
-        self.abortable.abort()  # a request may be in progress
-        self._pool.close()
-        self.abortable.close()
 
 
 @dataclass
@@ -101,7 +96,7 @@ class _ConnectionQueue:
 
     def close(self) -> None:
         if self.free:
-            self.free.close()
+            self.free.channel.close()
         self.free = None
 
 
@@ -157,7 +152,7 @@ def borrow_list_connection(api: ApiConnection) -> Iterator[ListConnection]:
         kept = connection if servers and not connection.is_expired else None
     finally:
         if connection and not kept:
-            connection.close()
+            connection.channel.close()
         if servers:
             servers.release(route, kept)
 

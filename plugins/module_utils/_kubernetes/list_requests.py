@@ -20,7 +20,8 @@ from functools import partial
 from typing import Any, Callable, Iterator, Mapping, NamedTuple, Optional, TypeVar
 from urllib.parse import urlencode
 
-from .._io.threads import run_with_timeout, start_daemon_thread
+from .._io.http import read_body
+from .._io.threads import start_daemon_thread
 from .._model.errors import ClusterError, DiscoveryError, OptionError
 from .auth import ApiConnection
 from .credential_plugin import evict_tokens
@@ -34,7 +35,6 @@ MAX_RESTARTS = 3
 MAX_RETRIES = 10
 MAX_RETRY_AFTER = 300.0
 _RETRY_AFTER_SECONDS = re.compile(r"[0-9]{1,9}")
-_CHUNK_BYTES = 1024 * 1024
 _ERROR_BYTES = 64 * 1024
 _HTTP_GONE = 410
 _MIN_TIMEOUT = 0.1
@@ -214,7 +214,7 @@ def _get_page_once(
             path,
             urllib3.Timeout(total=listing.timeout, read=read_timeout),
         ) as response:
-            return read_response(listing, response, budget, deadline)
+            return read_response(listing, response, budget)
 
     def send_with_reconnect() -> ApiResponse:
         """Send the request, and retry once if the idle connection was dropped.
@@ -229,17 +229,14 @@ def _get_page_once(
                 raise
         return send_request()
 
-    return run_with_timeout(
-        listing.timeout,
-        send_with_reconnect if shared_connection.was_idle else send_request,
-        shared_connection.abortable.abort,
-    )
+    send = send_with_reconnect if shared_connection.was_idle else send_request
+    return shared_connection.channel.run(listing.timeout, send)
 
 
 def send_get_request(connection: ApiConnection, path: str, timeout: Any) -> Any:
     """Send a GET request to the API server, and return the response with its body unread.
 
-    :param timeout: a ``urllib3.Timeout``.
+    :param timeout: seconds, or a ``urllib3.Timeout``.
     """
     response = connection.pool.request(
         "GET",
@@ -249,22 +246,21 @@ def send_get_request(connection: ApiConnection, path: str, timeout: Any) -> Any:
         retries=False,
         redirect=False,
         preload_content=False,
+        decode_content=False,  # compression was not requested, and would defeat the size limit
     )
     if response.status == 401:
         evict_tokens(connection.secrets)
     return response
 
 
-def read_response(listing: ListRequest, response: Any, budget: int, deadline: float) -> ApiResponse:
-    """Read the body of a response, within a size limit and a deadline.
+def read_response(listing: ListRequest, response: Any, budget: int) -> ApiResponse:
+    """Read the body of a response, within a size limit.
 
     :param budget: the maximum size of a successful response's body, in bytes.
-    :param deadline: a time of ``time.monotonic``.
     :raises ApiError: the body exceeds the limit.
-    :raises TimeoutError: the deadline passed.
     """
     limit = budget if response.status == 200 else _ERROR_BYTES
-    body = _read_body(response, limit, deadline)
+    body = read_body(response, limit)
     if len(body) > limit and response.status == 200:
         raise ApiError(
             f"{listing.describe()}: the response is larger than {MAX_BYTES >> 20} MiB; narrow config.selector", 200
@@ -299,21 +295,6 @@ def translate_request_errors(connection: ApiConnection, what: str, timeout: floa
     except urllib3.exceptions.HTTPError as error:
         advice = disconnect_advice(connection, root_cause(error))
         raise ApiError(f"{what}: {connection.host}: connection lost: {root_cause(error)}{advice}") from None
-
-
-def _read_body(response: Any, limit: int, deadline: float) -> bytes:
-    chunks: list[bytes] = []
-    size = 0
-    while size <= limit:
-        if time.monotonic() > deadline:
-            raise TimeoutError
-        # Compression was not requested. Not decompressing keeps the size limit effective.
-        chunk = response.read(min(_CHUNK_BYTES, limit + 1 - size), decode_content=False)
-        if not chunk:
-            break
-        chunks.append(chunk)
-        size += len(chunk)
-    return b"".join(chunks)
 
 
 def read_page(listing: ListRequest, answer: ApiResponse, read: Callable[[Any, Resource], T]) -> T:

@@ -11,16 +11,13 @@ import random
 import threading
 from typing import AbstractSet, Any, Callable, Coroutine, Iterable, Mapping, Optional, Protocol, Sequence, Tuple
 
-from .._io.threads import to_thread
 from .._model.errors import ClusterError, DiscoveryError
-from .abortable_connection import AbortableConnection
 from .list_requests import ApiError, ListRequest
 from .stream import MAX_DELAY, Backoff, WatchEvent
 from .watch_attempt import WatchAttempt, WatchTimeoutError
 
 MIN_HEALTHY_SECONDS = 1.0
 """Seconds that a stream must stay open to count as healthy. Whatever ends it sooner would end the next one too."""
-_CLOSE_TIMEOUT = 1.0
 _HTTP_GONE = 410
 
 Callback = Callable[[], None]
@@ -111,12 +108,7 @@ class Watch:
         while True:
             relay = _ThreadToEventLoopRelay(self._on_stream_opened, self._changed, self._mark_healthy, self._labels)
             attempt = WatchAttempt(
-                self._config,
-                self._listing,
-                self._version,
-                relay.connection,
-                relay.on_stream_opened,
-                relay.on_object_changed,
+                self._config, self._listing, self._version, relay.on_stream_opened, relay.on_object_changed
             )
             error = await _run_watch_attempt(attempt, relay)
             self._version = attempt.version
@@ -165,8 +157,7 @@ class Watch:
 class _ThreadToEventLoopRelay:
     """Relays callbacks from a watch attempt's thread to the event loop, until the attempt ends.
 
-    Changes that arrive faster than the event loop handles them are merged into one callback. The relay also aborts the
-    attempt's connection when its time limit passes or the attempt ends.
+    Changes that arrive faster than the event loop handles them are merged into one callback.
     """
 
     def __init__(self, opened: Callback, changed: ChangeCallback, healthy: Callback, labels: Sequence[str]) -> None:
@@ -176,11 +167,9 @@ class _ThreadToEventLoopRelay:
         self._on_changed = changed
         self._on_healthy = healthy
         self._healthy_timer: Optional[asyncio.TimerHandle] = None
-        self._timer: Optional[asyncio.TimerHandle] = None
         self._is_over = False
         self._lock = threading.Lock()
         self._values: set[LabelValues] = set()
-        self.connection = AbortableConnection(lambda seconds: self._call_on_loop(lambda: self._set_time_limit(seconds)))
 
     def on_stream_opened(self) -> None:
         self._call_on_loop(self._notify_stream_opened)
@@ -195,20 +184,12 @@ class _ThreadToEventLoopRelay:
 
     def end_attempt(self) -> None:
         self._is_over = True
-        for timer in (self._healthy_timer, self._timer):
-            if timer:
-                timer.cancel()
-        self.connection.abort()
+        if self._healthy_timer:
+            self._healthy_timer.cancel()
 
     def _call_on_loop(self, callback: Callback) -> None:
         with contextlib.suppress(RuntimeError):  # the loop is already closed
             self._loop.call_soon_threadsafe(callback)
-
-    def _set_time_limit(self, seconds: float) -> None:
-        if self._timer:
-            self._timer.cancel()
-        if not self._is_over:
-            self._timer = self._loop.call_later(seconds, self.connection.abort)
 
     def _notify_stream_opened(self) -> None:
         if not self._is_over:
@@ -223,17 +204,12 @@ class _ThreadToEventLoopRelay:
 
 
 async def _run_watch_attempt(attempt: WatchAttempt, relay: _ThreadToEventLoopRelay) -> Optional[ClusterError]:
-    """Run a watch attempt in a thread, and return its error or None. Cancellation aborts the attempt at once."""
-    future = to_thread(attempt.run)
-    future.add_done_callback(lambda done: done.cancelled() or done.exception())  # or asyncio logs it as never retrieved
+    """Run a watch attempt, and return its error or None. Cancellation aborts the attempt at once."""
     try:
-        await asyncio.wait([future])
-    finally:
-        relay.end_attempt()
-        await asyncio.wait([future], timeout=_CLOSE_TIMEOUT)
-        future.cancel()
-    try:
-        future.result()
+        await attempt.run()
     except ClusterError as error:
         return error
+    finally:
+        relay.end_attempt()
+        await attempt.close()
     return None

@@ -6,7 +6,6 @@
 The first resourceVersion comes from a list request. The kubernetes client starts without one, so the server replays
 existing objects with their old versions. Resuming from such a version can report live pods as deleted.
 
-An attempt blocks, so it runs in its own thread. Another thread stops it by aborting its connection.
 https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
 """
 
@@ -15,9 +14,9 @@ from __future__ import annotations
 import http.client
 import random
 import time
-from typing import Any, Callable, Mapping, Optional
+from typing import Any, Callable, Iterable, Mapping, Optional, TypeVar
 
-from .abortable_connection import AbortableConnection
+from .._io.http import HttpChannel
 from .auth import ApiConnection, build_api_connection
 from .diagnostics import root_cause, sanitize_server_message
 from .list_requests import (
@@ -36,6 +35,9 @@ from .stream import BOOKMARK, ERROR, InvalidStreamError, WatchDecoder, WatchEven
 WATCH_TIMEOUT_RANGE = (120, 240)
 """The range of a watch's ``timeoutSeconds``. A random value keeps many watches from reconnecting at once."""
 _CHUNK_BYTES = 64 * 1024
+_CLOSE_TIMEOUT = 1.0
+
+T = TypeVar("T")
 
 
 class WatchTimeoutError(ApiError):
@@ -54,11 +56,10 @@ class WatchAttempt:
         config: Mapping[str, Any],
         listing: ListRequest,
         version: str,
-        abortable: AbortableConnection,
         opened: Callable[[], None],
         changed: Callable[[WatchEvent], None],
     ) -> None:
-        """Prepare the attempt without connecting.
+        """Prepare the attempt without connecting. The callbacks are called in another thread.
 
         :param version: the resourceVersion to watch from; empty for the current one.
         :param opened: called when the stream begins.
@@ -67,7 +68,7 @@ class WatchAttempt:
         self.version = version
         self.listed = not version
         self.opened_at: Optional[float] = None
-        self._abortable = abortable
+        self._channel = HttpChannel()
         self._config = config
         self._listing = listing
         self._opened = opened
@@ -78,72 +79,73 @@ class WatchAttempt:
         """Seconds since the stream began."""
         return 0.0 if self.opened_at is None else time.monotonic() - self.opened_at
 
-    def run(self) -> None:
-        """Watch until the server ends the stream or the connection is aborted.
+    async def run(self) -> None:
+        """Watch until the server ends the stream. Call :meth:`close` afterwards.
 
         :raises ApiError: the watch ended in any other way. The status is 410 if ``version`` is too old.
         :raises DiscoveryError: there are no credentials.
         :raises OptionError: an option turns out to be wrong.
         :raises MissingLibraryError: the kubernetes client is not installed.
         """
+        connection = await self._channel.run_async(None, self._connect)
+        timeout, seconds = self._listing.timeout, random.SystemRandom().randint(*WATCH_TIMEOUT_RANGE)
+        if self.listed:
+            self.version = await self._run_step(connection, timeout, lambda: self._fetch_resource_version(connection))
+        response = await self._run_step(connection, timeout, lambda: self._open_stream(connection, seconds))
+        await self._run_step(connection, seconds + timeout, lambda: self._read_stream(connection, response))
+
+    async def close(self) -> None:
+        await self._channel.close_and_wait(_CLOSE_TIMEOUT)
+
+    async def _run_step(self, connection: ApiConnection, seconds: float, step: Callable[[], T]) -> T:
+        deadline = time.monotonic() + seconds
+        try:
+            return await self._channel.run_async(seconds, step)
+        except TimeoutError:
+            await self.close()  # so that each event that has advanced ``version`` is still delivered
+        except ApiError:
+            if time.monotonic() < deadline:
+                raise
+        raise self._timeout_error(connection)
+
+    def _connect(self) -> ApiConnection:
         # Connect again for each attempt, because tokens and certificates are rotated during a long watch.
         connection = build_api_connection(self._config)
         with translate_request_errors(connection, self._listing.describe("watch"), self._listing.timeout):
-            pool = connection.pool.connection_from_url(connection.host)
-        try:
-            self._abortable.track_pool_connections(pool)
-            if self.listed:
-                self.version = self._fetch_resource_version(connection)
-            self._watch(connection)
-        except ApiError:
-            if self._abortable.is_past_deadline:
-                raise self._timeout_error(connection) from None
-            raise
-        finally:
-            pool.close()
-            self._abortable.close()
+            self._channel.adopt_pool(connection.pool.connection_from_url(connection.host))
+        return connection
 
     def _fetch_resource_version(self, connection: ApiConnection) -> str:
-        import urllib3
-
         listing = self._listing
-        self._abortable.set_time_limit(listing.timeout)
-        deadline = time.monotonic() + listing.timeout
-        timeout = urllib3.Timeout(total=listing.timeout)
         translated = translate_request_errors(connection, listing.describe(), listing.timeout)
-        with translated, send_get_request(connection, listing.list_path(), timeout) as response:
-            answer = read_response(listing, response, MAX_BYTES, deadline)
+        with translated, send_get_request(connection, listing.list_path(), listing.timeout) as response:
+            answer = read_response(listing, response, MAX_BYTES)
         if answer.status != 200:
             raise error_for_response(connection, self._config, listing, answer)
         return read_page(listing, answer, list_resource_version)
 
-    def _watch(self, connection: ApiConnection) -> None:
+    def _open_stream(self, connection: ApiConnection, seconds: int) -> Any:
         import urllib3
 
         listing = self._listing
-        seconds = random.SystemRandom().randint(*WATCH_TIMEOUT_RANGE)
-        stream_timeout = seconds + listing.timeout
-        self._abortable.set_time_limit(listing.timeout)
+        timeout = urllib3.Timeout(connect=listing.timeout, read=seconds + listing.timeout)
         with translate_request_errors(connection, listing.describe("watch"), listing.timeout):
-            path = listing.watch_path(self.version, seconds)
-            response = send_get_request(connection, path, urllib3.Timeout(connect=listing.timeout, read=stream_timeout))
-            if response.status != 200:
-                with response:
-                    answer = read_response(listing, response, MAX_BYTES, time.monotonic() + listing.timeout)
-                raise error_for_response(connection, self._config, listing, answer, "watch")
-        with response:
-            self._abortable.set_time_limit(stream_timeout)
-            self.opened_at = time.monotonic()
-            self._opened()
-            self._read_stream(connection, response)
+            response = send_get_request(connection, listing.watch_path(self.version, seconds), timeout)
+            self._channel.resources.callback(response.close)
+            if response.status == 200:
+                return response
+            answer = read_response(listing, response, MAX_BYTES)
+        raise error_for_response(connection, self._config, listing, answer, "watch")
 
     def _read_stream(self, connection: ApiConnection, response: Any) -> None:
         import urllib3
 
-        decoder, read = WatchDecoder(), _chunk_reader(response)
+        self.opened_at = time.monotonic()
+        self._opened()
+        decoder = WatchDecoder()
         what = f"{self._listing.describe('watch')}: {connection.host}"
         try:
-            while data := read():
+            for data in _read_chunks(response):
                 for event in decoder.decode_chunk(data):
                     self._handle_event(connection, event)
         except InvalidStreamError as error:
@@ -176,8 +178,9 @@ class WatchAttempt:
         )
 
 
-def _chunk_reader(response: Any) -> Callable[[], bytes]:
-    """Return a function that reads the response bytes available so far, without decompressing them."""
+def _read_chunks(response: Any) -> Iterable[bytes]:
+    """Yield the bytes of a response as soon as they arrive."""
     if hasattr(response, "read1"):
-        return lambda: bytes(response.read1(_CHUNK_BYTES, decode_content=False))
-    return lambda: bytes(response._fp.read1(_CHUNK_BYTES))  # urllib3 before 2.2
+        return iter(lambda: response.read1(_CHUNK_BYTES), b"")
+    # urllib3 before 2.2 waits for the requested size, or for the end of a chunk.
+    return map(bytes, response.stream(_CHUNK_BYTES if response.chunked else 1, decode_content=False))

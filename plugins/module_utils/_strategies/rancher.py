@@ -14,11 +14,10 @@ import contextlib
 import http.client
 import json
 import re
-import socket
 from typing import Any, Mapping, Optional, Sequence
 from urllib.parse import urlsplit
 
-from .._io.threads import run_with_timeout
+from .._io.http import TIMEOUT_ERRORS, HttpChannel, read_body
 from .._model.addresses import format_address, parse_ip, why_address_is_unusable
 from .._model.endpoints import parse_port
 from .._model.errors import DiscoveryError, OptionError
@@ -56,7 +55,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     _check_host(config["host"])
     url = config["host"].rstrip("/") + _PATH
     try:
-        return parse_service(config["node_basename"], _decode_json(_MetadataRequest(url).fetch_body(config["timeout"])))
+        return parse_service(config["node_basename"], _decode_json(_fetch_body(url, config["timeout"])))
     except DiscoveryError as error:
         raise DiscoveryError(f"{url}: {error}") from None
 
@@ -82,60 +81,37 @@ def _decode_json(body: bytes) -> Any:
         ) from None
 
 
-class _MetadataRequest:
-    """One HTTP request to Rancher's metadata service.
+def _fetch_body(url: str, timeout: float) -> bytes:
+    """Send a GET request, and return the body of the response or raise DiscoveryError.
 
     Proxies and redirects are not used, because the service identifies the calling container by its source IP address.
     """
-
-    def __init__(self, url: str) -> None:
-        self._url = urlsplit(url)
-        self._sock: Optional[socket.socket] = None
-
-    def fetch_body(self, timeout: float) -> bytes:
-        """Send the request and return the response body.
-
-        :raises DiscoveryError: the response is incomplete after ``timeout`` seconds, or its status is not 200.
-        """
-        try:
-            return run_with_timeout(timeout, lambda: self._request(timeout), self._abort)
-        except (TimeoutError, socket.timeout):
-            raise DiscoveryError(f"no complete response within {timeout:g} s (config.timeout)") from None
-        except http.client.IncompleteRead:
-            raise DiscoveryError("the response is truncated") from None
-        except http.client.HTTPException as error:
-            raise DiscoveryError(f"the response is not valid HTTP ({type(error).__name__})") from None
-        except UnicodeError:
-            raise DiscoveryError("invalid host name; check config.host") from None
-        except OSError as error:
-            raise DiscoveryError(f"{error.strerror or error}; check config.host") from None
-
-    def _request(self, timeout: float) -> bytes:
-        connection = http.client.HTTPConnection(str(self._url.hostname), self._url.port or 80, timeout=timeout)
-        with contextlib.closing(connection):
-            connection.connect()
-            self._sock = connection.sock
-            connection.request("GET", self._url.path, headers={"Accept": "application/json"})
-            with connection.getresponse() as response:
-                return _read_body(response)
-
-    def _abort(self) -> None:
-        """Shut down the socket, so that the thread that is reading the HTTP response stops blocking."""
-        if self._sock is not None:
-            with contextlib.suppress(OSError):
-                self._sock.shutdown(socket.SHUT_RDWR)
+    try:
+        with contextlib.closing(HttpChannel()) as channel:
+            return channel.run(timeout, lambda: _request(channel, url, timeout))
+    except TIMEOUT_ERRORS:
+        raise DiscoveryError(f"no complete response within {timeout:g} s (config.timeout)") from None
+    except http.client.IncompleteRead:
+        raise DiscoveryError("the response is truncated") from None
+    except http.client.HTTPException as error:
+        raise DiscoveryError(f"the response is not valid HTTP ({type(error).__name__})") from None
+    except UnicodeError:
+        raise DiscoveryError("invalid host name; check config.host") from None
+    except OSError as error:
+        raise DiscoveryError(f"{error.strerror or error}; check config.host") from None
 
 
-def _read_body(response: http.client.HTTPResponse) -> bytes:
-    if response.status != 200:
-        raise DiscoveryError(f"answered {response.status}{_HINTS_BY_STATUS.get(response.status, '')}")
-    body = response.read(_MAX_BYTES + 1)
+def _request(channel: HttpChannel, url: str, timeout: float) -> bytes:
+    parts = urlsplit(url)
+    client = http.client.HTTPConnection(str(parts.hostname), parts.port or 80, timeout=timeout)
+    channel.connect(client)
+    client.request("GET", parts.path, headers={"Accept": "application/json"})
+    with client.getresponse() as response:
+        if response.status != 200:
+            raise DiscoveryError(f"answered {response.status}{_HINTS_BY_STATUS.get(response.status, '')}")
+        body = read_body(response, _MAX_BYTES)
     if len(body) > _MAX_BYTES:
         raise DiscoveryError(f"the response is larger than {_MAX_BYTES >> 20} MiB")
-    # read(n) does not raise if the body is shorter than its Content-Length.
-    missing: Optional[int] = response.length
-    if missing:
-        raise http.client.IncompleteRead(body, missing)
     return body
 
 

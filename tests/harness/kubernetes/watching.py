@@ -159,9 +159,9 @@ def params_of(api: KubeApi, **config: Any) -> dict[str, Any]:
 
 def _main() -> None:
     """Take the namespace's loopback interface down during a watch and up again, and print the watch's messages."""
-    from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import abortable_connection
+    from ansible_collections.selfheal.cluster.plugins.module_utils._io.http import KEEPALIVE
 
-    abortable_connection.KEEPALIVE.update(TCP_KEEPIDLE=1, TCP_KEEPINTVL=1, TCP_KEEPCNT=2)
+    KEEPALIVE.update(TCP_KEEPIDLE=1, TCP_KEEPINTVL=1, TCP_KEEPCNT=2)
     json.load(sys.stdin)
     _loopback("up")
     with kube_api() as api, watching(params_of(api, timeout=2)) as record:

@@ -22,8 +22,8 @@ from typing import Any
 from urllib.parse import urlsplit
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd import connection
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.driver import EtcdDriver
+from ansible_collections.selfheal.cluster.plugins.module_utils._io import http as http_layer
 from ansible_collections.selfheal.cluster.plugins.module_utils._io import threads
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
@@ -78,7 +78,7 @@ class SimulatedEtcd(SimulatedTable):
         monkeypatch.setattr(http.client, "HTTPConnection", lambda host, *_more, **_options: _Connection(self, host))
         monkeypatch.setattr(socket, "getaddrinfo", self._getaddrinfo)
         monkeypatch.setattr(threads, "start_daemon_thread", _without_thread)
-        monkeypatch.setattr(connection, "WorkerThread", _InlineWorker)
+        monkeypatch.setattr(http_layer, "WorkerThread", _InlineWorker)
 
     def listed_nodes(self) -> list[Node]:
         return [Node(server.host, server.host) for server in self.listed]
@@ -342,8 +342,6 @@ class _Connection:
 
 
 class _Response(io.BytesIO):
-    length = 0
-
     def __init__(self, status: int, body: str) -> None:
         super().__init__(body.encode())
         self.status = status
@@ -352,9 +350,11 @@ class _Response(io.BytesIO):
 class _InlineWorker:
     """Replaces the thread of a connection, because virtual time does not wait for threads."""
 
-    def submit_job(self, job: Callable[[], None] | None) -> None:
-        if job:
-            job()
+    def submit(self, function: Callable[[], Any]) -> Future[Any]:
+        return _without_thread(function)
+
+    def stop(self) -> None:
+        pass
 
 
 def _peer_url(server: Server) -> str:

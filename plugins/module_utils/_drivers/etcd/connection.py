@@ -8,13 +8,12 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import http.client
-import queue
 import select
 import socket
 import ssl
-import threading
-from typing import Any, Callable, Mapping, Optional, Sequence, TypeVar
+from typing import Callable, Mapping, Optional, Sequence, TypeVar
 
+from ..._io.http import TIMEOUT_ERRORS, HttpChannel, read_body
 from ..._io.request_guard import check_request_allowed
 from ..._io.tls import TlsSettings, describe_host_mismatch
 from ..._model.endpoints import Endpoint
@@ -51,22 +50,6 @@ class ClosedWithoutReplyError(NoReplyError):
     """The port accepted the connection and closed it without an HTTP reply, as a TLS port or a gRPC-only port does."""
 
 
-class WorkerThread:
-    """A daemon thread that runs jobs in order. It is reused, because starting a thread costs as much as a request."""
-
-    def __init__(self) -> None:
-        self._jobs: queue.SimpleQueue[Optional[Callable[[], None]]] = queue.SimpleQueue()
-        threading.Thread(target=self._run_jobs, daemon=True).start()
-
-    def submit_job(self, job: Optional[Callable[[], None]]) -> None:
-        """Queue a job for the worker thread. Passing None ends the thread."""
-        self._jobs.put(job)
-
-    def _run_jobs(self) -> None:
-        for job in iter(self._jobs.get, None):
-            job()
-
-
 class Connection:
     """An HTTP connection to an etcd member, opened on demand and kept open.
 
@@ -80,8 +63,7 @@ class Connection:
         self.port = port
         self.names = names
         self._tls = tls
-        self._http: Optional[http.client.HTTPConnection] = None
-        self._worker: Optional[WorkerThread] = None
+        self._open: Optional[tuple[HttpChannel, http.client.HTTPConnection]] = None
 
     async def request(
         self, path: str, body: Optional[bytes], headers: Mapping[str, str], seconds: float
@@ -109,81 +91,46 @@ class Connection:
             await self._send_and_receive(read_lines, seconds, _IDLE_TIMEOUT)
 
     def close(self) -> None:
-        """Close the connection, interrupt any request in progress, and stop the worker thread."""
-        client, worker, self._http, self._worker = self._http, self._worker, None, None
-        sock = client and client.sock
-        if sock:
-            with contextlib.suppress(OSError):
-                socket.socket.shutdown(sock, socket.SHUT_RDWR)  # an SSLSocket's own method would also drop its TLS
-        if client and worker:
-            worker.submit_job(client.close)
-            worker.submit_job(None)
+        """Close the connection, and interrupt any request in progress."""
+        if self._open:
+            self._open[0].close()
+        self._open = None
 
     async def _send_and_receive(
         self, work: Callable[[http.client.HTTPConnection], T], seconds: float, idle: float
     ) -> T:
-        deadline = asyncio.get_running_loop().time() + seconds
-        is_connected = bool(self._http and self._http.sock and not _is_closed_by_peer(self._http.sock))
+        now = asyncio.get_running_loop().time
+        deadline = now() + seconds
+        if self._open and _is_closed(self._open[1].sock):
+            self.close()
+        is_connected = bool(self._open)
+        channel, client = self._open = self._open or self._create_client(idle)
         try:
-            if not self._http or not is_connected:
+            if not is_connected:
                 # A separate step, so that it is certain whether the request may have been sent.
-                client = self._create_http_client(idle)
-                await self._run_in_thread(lambda: self._connect(client), deadline)
+                await channel.run_async(seconds, lambda: self._connect(channel, client))
                 is_connected = True
-            else:
-                client = self._http
             check_request_allowed()
-            return await self._run_in_thread(lambda: self._run_and_convert_errors(work, client, idle), deadline)
+            return await channel.run_async(deadline - now(), lambda: self._run_and_convert_errors(work, client, idle))
         except BaseException as error:
             self.close()  # a late reply must not be taken for the reply to the next request
-            if isinstance(error, socket.timeout):
+            if isinstance(error, TIMEOUT_ERRORS):
                 kind = NoReplyError if is_connected else NotConnectedError
                 raise kind(f"no reply from {self} within {seconds:g} s", silent=is_connected) from None
             raise
 
-    def _create_http_client(self, timeout: float) -> http.client.HTTPConnection:
-        self.close()
-        if self._tls:
-            self._http = http.client.HTTPSConnection(self.host, self.port, timeout=timeout, context=self._tls.context)
-        else:
-            self._http = http.client.HTTPConnection(self.host, self.port, timeout=timeout)
-        self._http.auto_open = 0  # only _connect checks the certificate
-        self._worker = WorkerThread()
-        return self._http
+    def _create_client(self, timeout: float) -> tuple[HttpChannel, http.client.HTTPConnection]:
+        client = (
+            http.client.HTTPSConnection(self.host, self.port, timeout=timeout, context=self._tls.context)
+            if self._tls
+            else http.client.HTTPConnection(self.host, self.port, timeout=timeout)
+        )
+        return HttpChannel(), client
 
-    async def _run_in_thread(self, function: Callable[[], T], deadline: float) -> T:
-        """Run a function in the connection's thread.
-
-        :raises socket.timeout: the deadline passed first.
-        """
-        loop = asyncio.get_running_loop()
-        future: asyncio.Future[T] = loop.create_future()
-
-        def resolve_future(setter: Callable[[Any], None], value: object) -> None:
-            if not future.done():
-                setter(value)
-
-        def run_and_resolve_future() -> None:
-            outcome: tuple[Callable[[Any], None], object]
-            try:
-                outcome = future.set_result, function()
-            except Exception as error:
-                outcome = future.set_exception, error
-            with contextlib.suppress(RuntimeError):  # the loop has been closed meanwhile
-                loop.call_soon_threadsafe(resolve_future, *outcome)
-
-        if self._worker:
-            self._worker.submit_job(run_and_resolve_future)
-        timer = loop.call_at(deadline, resolve_future, future.set_exception, socket.timeout())
+    def _connect(self, channel: HttpChannel, client: http.client.HTTPConnection) -> None:
         try:
-            return await future
-        finally:
-            timer.cancel()
-
-    def _connect(self, client: http.client.HTTPConnection) -> None:
-        try:
-            client.connect()
-        except socket.timeout:
+            channel.connect(client)
+        except TIMEOUT_ERRORS:
             raise
         except (OSError, UnicodeError) as error:
             kind = PortRefusedError if isinstance(error, ConnectionRefusedError) else NotConnectedError
@@ -202,7 +149,7 @@ class Connection:
             if sock:
                 sock.settimeout(timeout)
             return work(client)
-        except socket.timeout:
+        except TIMEOUT_ERRORS:
             raise
         except (OSError, http.client.HTTPException) as error:
             alert = _read_tls_alert(sock)
@@ -219,19 +166,19 @@ class Connection:
     ) -> tuple[int, bytes]:
         client.request("GET" if body is None else "POST", path, body, headers)
         with client.getresponse() as response:
-            content = response.read(_MAX_BYTES + 1)
+            content = read_body(response, _MAX_BYTES)
             if len(content) > _MAX_BYTES:
                 raise NoReplyError(f"the reply of {self} is larger than {_MAX_BYTES >> 20} MiB")
-            if response.length:
-                raise NoReplyError(f"the request to {self} failed: the reply is truncated")
             return response.status, content
 
     def __str__(self) -> str:
         return Endpoint(self.host, self.port).host_and_port
 
 
-def _is_closed_by_peer(sock: socket.socket) -> bool:
+def _is_closed(sock: Optional[socket.socket]) -> bool:
     """Return True if the member has closed an idle connection, for example because it was restarted."""
+    if not sock:
+        return True
     poll = select.poll()
     poll.register(sock, select.POLLIN)
     return bool(poll.poll(0))
@@ -263,5 +210,5 @@ def _describe_error(error: Exception) -> str:
     if isinstance(error, ssl.SSLError):
         return f"TLS failed: {(error.reason or str(error)).lower().replace('_', ' ')} (driver_config.tls)"
     if isinstance(error, http.client.HTTPException):
-        return "it does not speak HTTP"
+        return "the reply is truncated" if isinstance(error, http.client.IncompleteRead) else "it does not speak HTTP"
     return getattr(error, "strerror", None) or str(error) or type(error).__name__

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Running blocking functions in daemon threads, with and without a timeout."""
+"""Running blocking functions in daemon threads."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import asyncio
 import threading
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import run_with_timeout, to_thread
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
 
 TIMEOUT = 60.0
 
@@ -19,27 +19,6 @@ def failing(error):
         raise error
 
     return work
-
-
-def test_function_that_finishes_in_time_is_not_aborted() -> None:
-    aborts = []
-    assert run_with_timeout(TIMEOUT, lambda: 7, lambda: aborts.append(1)) == 7
-    with pytest.raises(KeyError, match="gone"):
-        run_with_timeout(TIMEOUT, failing(KeyError("gone")), lambda: aborts.append(1))
-    assert not aborts
-
-
-def test_timeout_calls_the_abort_callback_and_raises_timeout_error() -> None:
-    aborted = threading.Event()
-    ended = threading.Event()
-
-    def work() -> None:
-        assert aborted.wait(TIMEOUT)
-        ended.set()
-
-    with pytest.raises(TimeoutError):
-        run_with_timeout(0.01, work, aborted.set)
-    assert ended.wait(TIMEOUT)
 
 
 def test_to_thread_passes_on_the_result_or_the_exception() -> None:
