@@ -65,13 +65,14 @@ _list:
       attributes: {}
 """
 
-import sys
 from collections.abc import Mapping
 from typing import Any
 
+from ansible import constants as C
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 
+from ..module_utils._private_api import remove_kubernetes_key_files
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
 from ..plugin_utils._inventory.source_options import (
     PluginError,
@@ -90,15 +91,13 @@ class LookupModule(LookupBase):
         self.set_options(var_options=variables, direct=kwargs)
         shared = {key: self.get_option(key) for key in _OPTIONS}
         nodes = []
-        try:
+        with remove_kubernetes_key_files(C.DEFAULT_LOCAL_TMP):  # Ansible deletes this directory at its end
             for term in terms or [{}]:
                 if not isinstance(term, Mapping):
                     options = ", ".join(_OPTIONS)
                     raise AnsibleLookupError(f"{term!r} is not a topology. Pass a dictionary with {options}.")
                 params = {**shared, **term}
                 nodes += self._discover_nodes(params, variables or {})
-        finally:
-            _remove_client_files()
         return nodes
 
     def _discover_nodes(self, params: dict[str, Any], variables: Mapping[str, Any]) -> list[dict[str, Any]]:
@@ -116,10 +115,3 @@ class LookupModule(LookupBase):
         except PluginError as error:
             problem = str(error)
         raise AnsibleLookupError(problem)
-
-
-def _remove_client_files() -> None:
-    """Delete the Kubernetes client's temporary key files, which the client leaves behind in an Ansible worker."""
-    client: Any = sys.modules.get("kubernetes.config.kube_config")
-    if client:
-        client._cleanup_temp_files()

@@ -1,12 +1,14 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Wraps all uses of ansible-core's private API. Each function has a fallback for releases that lack the attribute."""
+"""Wraps all uses of other packages' private APIs. Each function has a fallback for releases that lack the name."""
 
 from __future__ import annotations
 
-from contextlib import suppress
-from typing import Any
+import sys
+import tempfile
+from contextlib import contextmanager, suppress
+from typing import Any, Iterator
 
 
 def module_verbosity(module: Any) -> int:
@@ -35,3 +37,18 @@ def print_only_warnings(callback: Any, result: Any) -> bool:
             callback._handle_warnings_and_exception(result)
             return True
     return False
+
+
+@contextmanager
+def remove_kubernetes_key_files(directory: str) -> Iterator[None]:
+    """Delete the kubernetes client's temporary files after the block. Its atexit handler does not run in a fork.
+
+    :param directory: where the files are written. They stay there if the private API is missing.
+    """
+    previous, tempfile.tempdir = tempfile.tempdir, directory
+    try:
+        yield
+    finally:
+        tempfile.tempdir = previous
+        with suppress(KeyError, AttributeError):
+            sys.modules["kubernetes.config.kube_config"]._cleanup_temp_files()
