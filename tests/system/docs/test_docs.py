@@ -78,7 +78,6 @@ _TASKS = "test_role_tasks.py::test_documented_task_files_heal_the_cluster_and_a_
 _RELEASE = "test_docs_elixir.py::test_documented_release_forms_a_cluster"
 RUN_BY_FILE = {
     ("elixir.rst", "mix.exs"): _RELEASE,
-    ("elixir.rst", "lib/chat/application.ex"): _RELEASE,
     ("elixir.rst", "rel/vm.args.eex"): _RELEASE,
     ("elixir.rst", "rel/remote.vm.args.eex"): _RELEASE,
     ("elixir.rst", "chat.cluster.yml"): _RELEASE,
