@@ -109,7 +109,7 @@ def test_nodes_with_other_data_are_refused_and_a_server_is_not_added_twice(tmp_p
         standalone.process.terminate()
         standalone.process.wait()
         standalone.start()
-        initiate([a, b])
+        initiate([a, b], db2={"priority": 0})
         initiate([other])  # a set with the same name
         standalone.command("ping")
         with majority_writes([a, b]):
@@ -120,6 +120,7 @@ def test_nodes_with_other_data_are_refused_and_a_server_is_not_added_twice(tmp_p
         other.node = {"name": "twin", "address": f"::ffff:{b.address}"}
         assert "same member id" in heal([a, b, other])["unreachable_nodes"]["twin"]
         assert len(a.votes()) == 2
+        assert refusals(heal([b])) == {a.host: "last_copy"}  # b cannot be elected
 
 
 def test_hidden_member_keeps_its_settings_and_an_arbiter_is_no_copy(tmp_path):

@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import socket
 import sys
-from contextlib import suppress
+import time
 from typing import Any
 
 import pymongo
@@ -16,6 +16,7 @@ from pymongo.errors import OperationFailure, PyMongoError
 
 Json = dict[str, Any]
 Client = pymongo.MongoClient[Json]
+OPTIONS, SECRETS = {"assume_empty", "client", "members"}, {"key", "password", "tlsCertificateKeyFilePassword"}
 LEARNER_TAG = "selfheal_learner"  # distinguishes a joining member from one that never votes
 UNAUTHORIZED, REMOVED, NOT_INITIALIZED = 13, 93, 94
 BUSY = (109, 308)  # another reconfig is running, or is not committed yet
@@ -32,7 +33,7 @@ def connect(request: Json) -> tuple[Client, Json]:
     socket.create_connection(address).close()  # pymongo would retry a refused connection until its timeout
     settings = {"directConnection": True, "serverSelectionTimeoutMS": 800 * request["timeout"]}
     login, secrets = request["options"].get("client", {}), request["secrets"]
-    settings.update((key, value) for key, value in login.items() if key.startswith("tls"))
+    settings.update((key, value) for key, value in {**login, **secrets}.items() if key.startswith("tls"))
     client = Client(host_text(request["node"]), **settings)
     hello = client.admin.command("hello")
     has_users = hello["isWritablePrimary"] or hello.get("secondary")  # an arbiter or a new node has none of the set's
@@ -72,12 +73,17 @@ def read(request: Json) -> Json:
 def read_member(client: Client, server: Json, timeout: float) -> Json:
     status = client.admin.command("replSetGetStatus")
     own = next(one for one in status["members"] if one.get("self"))
-    is_primary, confirmed = own["stateStr"] == "PRIMARY", False
-    if is_primary:  # only a write proves a quorum: a primary keeps its role for seconds after it has lost the others
-        with suppress(OperationFailure):
-            concern = {"w": "majority", "wtimeout": int(400 * timeout)}
-            noted = client.admin.command("appendOplogNote", data={"selfheal": 1}, writeConcern=concern)
-            confirmed = "writeConcernError" not in noted
+    position, confirmed, problems = own.get("optime", {}).get("ts"), False, []
+    if own["stateStr"] == "PRIMARY":  # only a write proves a quorum: a primary keeps its role for seconds without one
+        concern = {"w": "majority", "wtimeout": int(400 * timeout)}
+        noted = client.admin.command("appendOplogNote", data={"selfheal": 1}, writeConcern=concern)
+        confirmed = "writeConcernError" not in noted
+        if not confirmed:
+            problems.append(
+                "majority writes stall. Start the missing secondary. Beside an arbiter, rs.remove() works too"
+            )
+        elif not reaches_all_secondaries(client, noted["operationTime"]):
+            position = noted["operationTime"]  # the driver reads a secondary again until it has this write
     stored = client.admin.command("replSetGetConfig", commitmentStatus=confirmed)
     config = stored["config"]
     if sum(one["votes"] for one in config["members"]) != status["votingMembersCount"]:
@@ -85,7 +91,6 @@ def read_member(client: Client, server: Json, timeout: float) -> Json:
     applies_writes = own["stateStr"] in ("PRIMARY", "SECONDARY")
     applies_writes = applies_writes and not client.admin.command("currentOp", active=False).get("fsyncLock")
     members = {one["_id"]: describe_member(one) for one in config["members"]}
-    problems = []
     if confirmed:
         default = client.admin.command("getDefaultRWConcern").get("defaultWriteConcern", {}).get("w")
         healthy = {one["_id"] for one in status["members"] if one["stateStr"] in ("PRIMARY", "SECONDARY")}
@@ -94,14 +99,14 @@ def read_member(client: Client, server: Json, timeout: float) -> Json:
         for number in healthy & members.keys():
             for one in sorted(unmet_write_concerns(config, default, healthy - {number}) - unmet):
                 members[number]["needed"] = f"writes with w: {one} would fail. Add a member that can take them"
+        if not any(one["priority"] for one in config["members"] if one["_id"] in healthy - {own["_id"]}):
+            members[own["_id"]]["needed"] = "no other running member has a priority above 0, so none could take over"
         for one in status["members"]:
             if members.get(one["_id"], {}).get("learner") and not one["health"]:
                 problems.append(f"the primary cannot reach {one['name']}: {one.get('lastHeartbeatMessage')}")
         for one in config["members"]:
             if one["votes"] and LEARNER_TAG in one["tags"]:
                 problems.append(f"{one['host']} was promoted halfway. Set its priority, and delete {LEARNER_TAG}")
-    elif is_primary and any(one["arbiterOnly"] for one in config["members"]):
-        problems.append("an arbiter cannot acknowledge writes. Start the missing secondary, or run rs.remove() for it")
     return {
         "cluster": str(config["settings"]["replicaSetId"]),
         "id": str(own["_id"]),
@@ -109,7 +114,7 @@ def read_member(client: Client, server: Json, timeout: float) -> Json:
         "list_version": str(config["version"]),
         "confirmed": confirmed and stored["commitmentStatus"],
         "leader": next((str(one["_id"]) for one in (own, *status["members"]) if one["stateStr"] == "PRIMARY"), None),
-        "position": (own["optime"]["ts"].time << 32) + own["optime"]["ts"].inc if applies_writes else None,
+        "position": (position.time << 32) + position.inc if applies_writes else None,
         "unreachable": [str(one["_id"]) for one in status["members"] if not one["health"] and one["_id"] in members],
         "operations": ["add", "promote", "remove", "hand_over", "settle"],
         "problems": problems,
@@ -117,6 +122,15 @@ def read_member(client: Client, server: Json, timeout: float) -> Json:
         "version": server["version"],
         "run_id": str(server["repl"]["topologyVersion"]["processId"]),
     }
+
+
+def reaches_all_secondaries(client: Client, written: Any) -> bool:
+    for _attempt in range(10):
+        members = client.admin.command("replSetGetStatus")["members"]
+        if all(one["optime"]["ts"] >= written for one in members if "optime" in one):
+            return True
+        time.sleep(0.01)
+    return False
 
 
 def describe_member(member: Json) -> Json:
@@ -152,6 +166,8 @@ def edit_members(request: Json, config: Json) -> list[list[Json]]:
     if operation == "add":
         if own.get("arbiterOnly"):
             raise Refusal("an arbiter votes at once, so it is not added. Use rs.addArb()")
+        if own.get("votes", 1) and own.get("secondaryDelaySecs"):
+            raise Refusal(f"the vote of a delayed member can stall writes. Set votes: 0 {advice}")
         if own.get("votes", 1) and sum(one["votes"] for one in members) >= 7:
             raise Refusal(f"a set can have only 7 voters. Remove one first, or set votes: 0 {advice}")
         if config["settings"]["getLastErrorModes"] and "tags" not in own:
@@ -200,7 +216,7 @@ def describe_error(error: Exception) -> str:
 
 def main() -> None:
     request = json.load(sys.stdin)
-    for option, known in (("options", {"assume_empty", "client", "members"}), ("secrets", {"key", "password"})):
+    for option, known in (("options", OPTIONS), ("secrets", SECRETS)):
         if unknown := request[option].keys() - known:
             sys.exit(f"{option}.{min(unknown)} is unknown. Use {', '.join(sorted(known))}")
     if not isinstance(request["options"].get("assume_empty", []), list):

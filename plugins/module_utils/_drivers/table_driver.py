@@ -423,6 +423,8 @@ def _why_no_trusted_member_list(reports: Mapping[str, R]) -> str:
         return "the node is empty, and no node that belongs to a cluster responds"
     if not any(report.id for report in reports.values()):
         return "the node is not a member of a cluster, and no member responds"
+    if all(report.members and report.id not in report.member_ids for report in reports.values()):
+        return "the node's own id is not in its list of members"
     if len({report.cluster for report in reports.values()}) > 1 or any(one.members for one in reports.values()):
         return "the discovered nodes are in different clusters of the same size: list the members of one cluster only"
     return "the node is a learner, and no voting member responds"

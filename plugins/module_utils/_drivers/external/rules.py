@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import AbstractSet, Iterator, Optional
 
 from ..._model.member_table import MemberEntry, MemberTable, quorum_size
@@ -17,7 +18,7 @@ from ..._model.reasons import BaseOperation, Operation, Reason
 from ..._rules.base import ReasonToRefuse, refuse_connect
 from ..._rules.tables.voting import VotingRules
 from .protocol import ADD, HAND_OVER, PROMOTE, REMOVE, SETTLE
-from .table_builder import current_voters, facts_of
+from .table_builder import current_voters, facts_of, survives_voter_without_data
 
 
 class ExternalRules(VotingRules):
@@ -53,7 +54,17 @@ class ExternalRules(VotingRules):
             return obstacle
         behind = facts_of(table).behind.intersection(entry.name for entry in table.voters)
         detail = f"a new member may vote before it has data, so it waits until {abbreviate_names(behind)} has caught up"
-        return ReasonToRefuse(Reason.CHANGING, detail) if behind else None
+        if behind:
+            return ReasonToRefuse(Reason.CHANGING, detail)
+        if survives_voter_without_data(
+            replace(table, entries=tuple(one for one in table.entries if one.name in staying))
+        ):
+            return None
+        return ReasonToRefuse(
+            Reason.NO_QUORUM,
+            "without the operation promote, a new member may vote at once, and the quorum would be lost if it then "
+            "failed to join. Add this node by hand, or extend the program",
+        )
 
     def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
         table = observation.member_table

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from statistics import multimode
 from typing import Iterable, Iterator, NamedTuple, Optional
 
-from ..._model.member_table import RUNS, UNSTARTED, MemberDetails, MemberEntry, MemberTable
+from ..._model.member_table import RUNS, UNSTARTED, MemberDetails, MemberEntry, MemberTable, quorum_size
 from ..._model.reasons import Reason
 from ..common.member_lists import ClusterSnapshot, Member, MemberReport, choose_trusted_report
 from .protocol import PROMOTE, Json
@@ -48,6 +48,11 @@ def current_voters(table: MemberTable) -> frozenset[str]:
     return facts_of(table).current.intersection(entry.name for entry in table.voters)
 
 
+def survives_voter_without_data(table: MemberTable) -> bool:
+    """Return True if the voters with current data would still be a quorum beside one more voter."""
+    return len(current_voters(table)) >= quorum_size(len(table.voters) + 1)
+
+
 def parse_report(reply: Json) -> Report:
     """Build a report from a valid reply to ``read``."""
     if "cluster" not in reply or "id" not in reply:
@@ -80,7 +85,7 @@ def parse_report(reply: Json) -> Report:
 
 def choose_report(reports: Iterable[Report]) -> Optional[Report]:
     """Return the trusted report of the cluster that most listed nodes are in, however large the other clusters are."""
-    members = [one for one in reports if one.id]
+    members = [one for one in reports if one.id in one.member_ids or (one.id and not one.members)]
     largest = multimode(cluster for cluster, _id in {(one.cluster, one.id) for one in members})
     return choose_trusted_report(one for one in members if [one.cluster] == largest)
 
@@ -113,8 +118,10 @@ def with_shared_facts(snapshot: Snapshot) -> Snapshot:
     lead = leading_report(snapshot)
 
     def follow(report: Report) -> Report:
-        follows = report.proven or (lead.proven and lead.leader and report.leader == lead.leader)
-        return replace(report, proven=True, leader=lead.leader) if follows else report
+        if report.proven or (lead.proven and lead.leader and report.leader == lead.leader):
+            return replace(report, proven=True, leader=lead.leader)
+        # A member that is cut off cannot learn of a change, so its old list must not block the quorum.
+        return replace(report, members=()) if lead.proven else report
 
     return replace(
         snapshot,
@@ -140,19 +147,29 @@ def find_lagging_reports(snapshot: Snapshot) -> list[Report]:
     return [
         one
         for one in snapshot.responding_reports.values()
-        if one.id not in without_data
-        and (not one.proven or target is None or one.position is None or one.position < target)
+        if one.id not in without_data and (target is None or one.position is None or one.position < target)
     ]
 
 
+def _cut_off_ids(snapshot: Snapshot) -> set[str]:
+    """Return the members that will not get the next write, whatever data they have now."""
+    astray = (key for key, one in snapshot.responding_reports.items() if not one.proven)
+    return {*astray, *snapshot.isolated_member_ids, *leading_report(snapshot).reply.get("unreachable", ())}
+
+
 def _ids_without_data(snapshot: Snapshot) -> set[str]:
-    return {one["id"] for one in leading_report(snapshot).reply["members"] if not one.get("holds_data", True)}
+    return {one["id"] for one in _entries_of_all_replies(snapshot) if not one.get("holds_data", True)}
+
+
+def _entries_of_all_replies(snapshot: Snapshot) -> list[Json]:
+    return [one for report in snapshot.responding_reports.values() for one in report.reply["members"]]
 
 
 def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
     """Add who has caught up, what the program can do, and what stands in the way of each change."""
     lead, names = leading_report(snapshot), snapshot.member_names_by_id
-    behind = table.running_member_names.intersection(names[one.id] for one in find_lagging_reports(snapshot))
+    stale = {*(one.id for one in find_lagging_reports(snapshot)), *_cut_off_ids(snapshot)}
+    behind = table.running_member_names.intersection(map(names.get, stale))
     current = table.running_member_names - behind - {names.get(key) for key in _ids_without_data(snapshot)}
     table = replace(
         table,
@@ -167,7 +184,7 @@ def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
         },
         unremovable={
             names[one["id"]]: (Reason.LAST_COPY, f"the cluster needs {names[one['id']]}: {one['needed']}")
-            for one in lead.reply["members"]
+            for one in _entries_of_all_replies(snapshot)
             if one.get("needed") and one["id"] in names
         },
         details={name: one._replace(extra={"caught_up": name in current}) for name, one in table.details.items()},
@@ -219,6 +236,9 @@ def _find_unjoinable_nodes(table: MemberTable, snapshot: Snapshot) -> Iterator[t
         if entry.awaits_vote and entry.state == RUNS and not table.blocker:
             if entry.name in facts.behind:
                 yield entry.name, (Reason.CHANGING, "the learner gets its vote once it has caught up")
+            elif entry.name not in facts.current and not survives_voter_without_data(table):
+                detail = "the learner holds no current data, so its vote would stall writes. Remove it from the source"
+                yield entry.name, (Reason.NO_QUORUM, detail)
             elif PROMOTE not in facts.operations:
                 yield (
                     entry.name,
@@ -237,6 +257,7 @@ def _describe_faults(table: MemberTable, snapshot: Snapshot) -> Iterator[str]:
             continue
         elif entry.name in facts.behind:
             why = "it reports no position" if report and report.position is None else "see driver_config.max_lag"
+            why = "it is not connected to the quorum" if entry.id in _cut_off_ids(snapshot) else why
             yield f"{entry.name} has not caught up ({why}), so it does not count as a copy of the data"
         elif entry.voter and entry.name not in facts.current:
             yield f"{entry.name} votes but holds no current data, so the cluster is weaker than its size suggests"

@@ -142,6 +142,37 @@ def test_voter_counts_only_if_it_proves_that_it_is_current(cluster, says):
     assert (refusals(cluster.converge("13"))["n2"], cluster.requests) == ("no_quorum", [])
 
 
+def test_voter_that_the_leader_cannot_reach_is_not_current(cluster):
+    cluster.says["1"] = {"unreachable": ["3"]}
+    assert (cluster.converge("123")["verdict"], cluster.may_stop()) == ("not_whole", "3")
+    assert refusals(cluster.converge("13")) == {"n2": "no_quorum"}
+
+
+def test_any_reply_can_mark_a_member_as_needed(cluster):
+    cluster.says["3"] = {"members": [entry("1"), entry("2"), entry("3", needed="it has the only copy")]}
+    assert (refusals(cluster.converge("12")), cluster.may_stop()) == ({"n3": "last_copy"}, "12")
+
+
+def test_old_list_of_a_cut_off_member_blocks_no_repair(cluster):
+    cluster.members["4"] = entry("4", voter=False, learner=False)
+    cluster.says["4"], cluster.dead = {"leader": None, "members": list(cluster.members.values())}, {"3"}
+    assert (cluster.converge("1245")["verdict"], cluster.requests) == ("not_whole", ["remove 3", "add 5", "promote 5"])
+
+
+def test_quorum_never_comes_to_depend_on_a_new_voter_without_data(cluster):
+    cluster.members = {"1": entry("1"), "2": entry("2", voter=False, learner=True, holds_data=False)}
+    assert refusals(cluster.converge("12")) == {"n2": "no_quorum"}
+    del cluster.members["2"]
+    cluster.operations.remove("promote")
+    assert (refusals(cluster.converge("12")), cluster.requests) == ({"n2": "no_quorum"}, [])
+
+
+def test_dead_voter_is_replaced_in_one_run_without_learners(cluster):
+    cluster.operations.remove("promote")
+    cluster.dead.add("3")
+    assert (cluster.converge("124")["verdict"], cluster.requests) == ("whole", ["remove 3", "add 4"])
+
+
 def test_min_tolerance_counts_only_current_voters(cluster):
     cluster.members.update({"4": entry("4"), "5": entry("5", holds_data=False)})
     assert (cluster.may_stop("12345"), cluster.may_stop("12345", min_tolerance=1)) == ("12345", "5")
@@ -253,6 +284,7 @@ def test_refused_change_needs_no_settling(cluster, outcome, state):
     [
         ({"1": {"confirmed": False}}, "confirmed is false for every node"),
         ({"2": {"id": "3"}}, "member 2 at its address 127.0.0.2:70 gives the id 3"),
+        ({number: {"id": f"n{number}"} for number in "123"}, "own id is not in its list"),
         ({"2": {"cluster": "d"}}, "n2: the node belongs to another cluster"),
         ({"2": {"leader": "127.0.0.1"}}, "n2: the member responds, but does not report the confirmed leader"),
         ({"2": {"unreachable": ABSENT}}, "n2: unreachable or members is missing"),
