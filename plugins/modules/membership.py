@@ -406,7 +406,7 @@ table:
             reach it either, or V(unstarted) if it was added but has never run.
           type: str
         role:
-          description: V(leader), V(voter), V(learner) or V(non_voter). V(member) in RabbitMQ, whose members are all equal.
+          description: V(leader), V(voter), V(learner) or V(non_voter). V(member) if all are equal, as in RabbitMQ.
             V(primary) or V(replica) in Redis Cluster.
           type: str
         voter:
