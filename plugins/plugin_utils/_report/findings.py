@@ -53,6 +53,7 @@ def refusal_findings(result: TopologyResult) -> Iterator[Finding]:
             continue
         since = min((time for name, time in result.memory["missing"].items() if name in names), default="")
         missing = f" (missing since {format_time(since)})" if since and row.action == "prune" else ""
+        missing = "" if "missing since" in why else missing
         subject = f"further changes to {result.abbreviate_display_names(names)} are held back"
         if not is_again:
             subject = f"refused to {row.verb.infinitive} {result.abbreviate_display_names(names)}"
