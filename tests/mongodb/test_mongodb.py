@@ -33,6 +33,7 @@ def test_set_grows_and_replaces_a_dead_member_and_then_its_primary(tmp_path):
             assert len(a.votes()) == 2
             grown = heal([a, b, c])
             assert steps(grown) == [("add_learner", "db3"), ("promote", "db3")], warnings(grown)
+            assert not grown["warnings"]
             old_ids = {one["_id"] for one in a.config()["members"]}
 
             c.kill()

@@ -59,7 +59,7 @@ def read(request: Json) -> Json:
     except OperationFailure as error:
         if error.code == REMOVED:
             config = client.admin.command("replSetGetConfig")["config"]
-            return {"cluster": str(config["settings"]["replicaSetId"]), "id": None, "may_rejoin": True}
+            return {"cluster": str(config["settings"]["replicaSetId"]), "id": None, "may_join": True}
         if error.code == NOT_INITIALIZED:  # joining would drop the databases of a former standalone server
             counts = [server["catalogStats"][kind] for kind in ("collections", "timeseries", "views")]
             return {"cluster": None, "empty": not any(counts)}
@@ -79,9 +79,7 @@ def read_member(client: Client, server: Json, timeout: float) -> Json:
         noted = client.admin.command("appendOplogNote", data={"selfheal": 1}, writeConcern=concern)
         confirmed = "writeConcernError" not in noted
         if not confirmed:
-            problems.append(
-                "majority writes stall. Start the missing secondary. Beside an arbiter, rs.remove() works too"
-            )
+            problems.append("it is primary, but majority writes stall. Start the missing secondary, or rs.remove() it")
         elif not reaches_all_secondaries(client, noted["operationTime"]):
             position = noted["operationTime"]  # the driver reads a secondary again until it has this write
     stored = client.admin.command("replSetGetConfig", commitmentStatus=confirmed)
@@ -211,7 +209,8 @@ def change(request: Json) -> Json:
 
 
 def describe_error(error: Exception) -> str:
-    return str(error).partition(", full error")[0].partition(" (configured timeouts")[0]
+    text = str(error).partition(", full error")[0].partition(" (configured timeouts")[0]
+    return f"{text}. Check the TLS settings in options.client" if text.endswith("connection closed") else text
 
 
 def main() -> None:

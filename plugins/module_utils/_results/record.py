@@ -207,6 +207,8 @@ class RunRecord:
                 self._record_change(action)
             if not isinstance(outcome, Done):
                 self.warn(_unfinished_action_warning(action, outcome))
+            else:  # the node's earlier steps are over too
+                self._warnings = [text for text in self._warnings if f" {action.node}{IS_UNDER_WAY}" not in text]
         self._under_way |= any(not isinstance(outcome, (Done, Failed)) for outcome in outcomes.values())
         self._has_failed_step |= any(isinstance(outcome, Failed) for outcome in outcomes.values())
 

@@ -106,8 +106,8 @@ class MembershipChangeState:
         return (
             f"the request to {intent.verb} {intent.node}, sent to {intent.asked} at "
             f"{format_utc(self._store.clock().to_unix_time(intent.at))}, may still take effect. No other change is "
-            f"made until {intent.asked} responds or is known to be dead, and a converge run can settle the request. If "
-            "you have checked the outcome yourself, run the module membership once with memory_settle: true"
+            f"made until a converge run finds {intent.asked} responding or dead, and the request over. If you have "
+            "checked the outcome yourself, run the module membership once with memory_settle: true"
         )
 
     def clear_finished_change(self, is_request_over: IsRequestOver, table: Optional[MemberTable]) -> None:

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.member_table import RUNS
-from ...module_utils._model.reasons import Operation, Reason, Verdict
+from ...module_utils._model.reasons import Operation, Reason, Role, Verdict
 from . import findings, members
 from .markup import format_time, truncate
 from .slot_bar import draw_text_bar
@@ -195,7 +195,7 @@ def _group_by_verb(rows: Iterable[ActionRow], would: bool) -> dict[str, list[Act
 def _topology_cells(result: TopologyResult, would: bool) -> tuple[str, ...]:
     nodes = node_counts(result)
     if nodes and result.table:
-        counted = result.table.members if result.table.is_sharded else result.table.voters
+        counted = (one for one in result.table.members if one["role"] != Role.LEARNER)
         nodes = sum(one["state"] == RUNS and one["name"] in result.desired for one in counted), nodes[1]
     known = result.has_queried_members
     counts = (f"{verb} {len({row.node for row in rows})}" for verb, rows in _group_by_verb(result.done, would).items())

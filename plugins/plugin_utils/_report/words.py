@@ -95,7 +95,7 @@ def describe_quorum(result: TopologyResult, table: MemberList) -> Status:
     elif table.data["tolerance"] < 0:
         level, outlook = BAD, "the quorum is lost"
     elif has_leader and not table.data["leader"]:
-        level, outlook = BAD, "there is no leader"
+        level, outlook = BAD, "no leader can commit a write"
     elif table.is_sharded and unserved_slots(table):
         level, outlook = BAD, "some slots are not served"
     elif table.data["tolerance"] == 0:

@@ -13,6 +13,7 @@ from ..._model.member_table import MemberTable
 from ..._model.names import abbreviate_names
 from ..._model.nodes import Node
 from ..._model.options import Topology
+from ..._model.reasons import Reason
 from ..common.member_lists import Member
 from .driver import ExternalDriver
 from .protocol import ADD, HAND_OVER, PROMOTE, REMOVE, Json
@@ -80,6 +81,7 @@ def _find_inconsistencies(table: MemberTable, reports: Mapping[str, Report]) -> 
         yield table.blocker if is_confirmed else "confirmed is false for every node, so nothing may change or stop"
         return
     facts = facts_of(table)
+    yield from (f"{name}: {why}" for name, (reason, why) in table.unjoinable.items() if reason == Reason.OTHER_NAME)
     yield from (f"{entry.name}: {entry.peer_problem}" for entry in table.entries if entry.peer_problem)
     for name, report in reports.items():
         if name in facts.behind:

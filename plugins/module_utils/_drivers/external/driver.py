@@ -18,6 +18,7 @@ from ..._model.options import DriverOptions, Option, Topology, duration_option, 
 from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from ..._model.plan import PRUNE
 from ..._model.readiness import ReplicationState, ServerProcess
+from ..._model.reasons import Reason
 from ..._rules.tables.voting import choose_request_target
 from ..base import ConnectionPhase
 from ..common.member_lists import PortsAndHostsForMatching, node_host
@@ -95,6 +96,11 @@ class ExternalDriver(TableDriver[Report]):
         super().__init__(rules, config["timeout"], frozenset(config["lost"] or ()), choose_report)
         self._program = Program(config)
         self._max_lag, self._port = config["max_lag"], config["port"]
+        self._rejected: dict[str, tuple[Reason, str]] = {}
+
+    def start_run(self) -> None:
+        super().start_run()
+        self._rejected.clear()
 
     async def read_member(self, node: Node) -> Report:
         reply = await self._program.call(READ, node)
@@ -132,13 +138,19 @@ class ExternalDriver(TableDriver[Report]):
         return await poll_until(has_reached, self._max_lag, _POLL_SECONDS)
 
     def annotate_member_table(self, table: MemberTable, snapshot: Snapshot) -> MemberTable:
-        return annotate_table(table, snapshot)
+        table = annotate_table(table, snapshot)
+        return replace(table, unjoinable={**self._rejected, **table.unjoinable})
 
     async def apply_change(self, step: MembershipChange) -> Outcome:
         name = step.action.node
         if not step.member:
             own_id = self._responding[name][1].reply.get("id") if name in self._responding else None
-            await self._request(ADD, step.via, {**self._program.describe_node(step.node), "id": own_id})
+            try:
+                await self._request(ADD, step.via, {**self._program.describe_node(step.node), "id": own_id})
+            except _NotDoneError as error:
+                if error.outcome == FAILED:  # the node must not hold up the nodes after it
+                    self._rejected[name] = Reason.UNSUPPORTED, str(error)
+                raise
         elif step.action.kind != PRUNE:
             await self._request(PROMOTE, step.via, self._describe_member(name))
         elif self.table and self.table.leader == name:
@@ -175,7 +187,12 @@ class ExternalDriver(TableDriver[Report]):
             waiting = facts_of(table).behind.union(table.unjoinable)
             return not entry or entry.state == UNSTARTED or (entry.state == RUNS and entry.name not in waiting)
 
-        if not await self._wait_for(shows_change, _CONFIRM_TIMEOUT):
+        is_shown = await self._wait_for(shows_change, _CONFIRM_TIMEOUT)
+        voters = {one.id for one in self._members if one.voter}
+        harmed = [one.name for one in step.members if one.voter and one != step.member and one.id not in voters]
+        if voters and harmed:
+            return Unknown(f"{harmed[0]} is no longer a voter, which was not requested. Check the program")
+        if not is_shown:
             return Unknown("the program reports the change as done, but no confirmed member list shows it")
         if step.member:
             return None

@@ -78,7 +78,7 @@ REPORT_FIELDS = {
     "list_version": _WORD,
     "operations": _list_of(_one_of(OPERATIONS)),
     "empty": _FLAG,
-    "may_rejoin": _FLAG,
+    "may_join": _FLAG,
     "add_before_start": _FLAG,
     "problems": _list_of(_TEXT),
     "system": _TEXT,

@@ -97,7 +97,10 @@ class ExternalRules(VotingRules):
             detail = f"{min(table.foreign_nodes)} may be its replacement. The member stays while that node cannot join"
             return ReasonToRefuse(Reason.CHANGING, detail)
         obstacle = super()._why_running_member_must_stay(entry, leaving, table)
-        return obstacle or (_why_unsupported(HAND_OVER, table) if entry.name == table.leader else None)
+        if not obstacle and entry.name == table.leader and HAND_OVER not in facts_of(table).operations:
+            detail = "the member is the leader, and the program has no hand_over. Restart it, so that another one leads"
+            return ReasonToRefuse(Reason.UNSUPPORTED, detail)
+        return obstacle
 
     def _why_action_must_be_cancelled(self, action: Action, observation: Observation) -> Optional[ReasonToRefuse]:
         table = observation.member_table
@@ -138,8 +141,8 @@ class ExternalRules(VotingRules):
             )
             yield StopRisk(
                 min(names),
-                f"without {abbreviate_names(names)}, {len(left)} voters would hold current data, and {needed} are "
-                f"needed. There is no current data on {abbreviate_names(stale)}. {advice}",
+                f"without {abbreviate_names(names)}, {len(left)} of the voters would hold current data, and {needed} "
+                f"must. There is no current data on {abbreviate_names(stale)}. {advice}",
                 Reason.NO_QUORUM if len(left) < table.quorum else Reason.MIN_TOLERANCE,
                 is_lasting,
             )

@@ -10,6 +10,7 @@ from statistics import multimode
 from typing import Iterable, Iterator, NamedTuple, Optional
 
 from ..._model.member_table import RUNS, UNSTARTED, MemberDetails, MemberEntry, MemberTable, quorum_size
+from ..._model.names import abbreviate_names
 from ..._model.reasons import Reason
 from ..common.member_lists import ClusterSnapshot, Member, MemberReport, choose_trusted_report
 from .protocol import PROMOTE, Json
@@ -114,7 +115,7 @@ def describe_contradiction(snapshot: Snapshot) -> str:
 
 
 def with_shared_facts(snapshot: Snapshot) -> Snapshot:
-    """Count each follower of the confirmed leader as part of the quorum, and let former members rejoin."""
+    """Count each follower of the confirmed leader as part of the quorum, and honour ``may_join``."""
     lead = leading_report(snapshot)
 
     def follow(report: Report) -> Report:
@@ -128,7 +129,7 @@ def with_shared_facts(snapshot: Snapshot) -> Snapshot:
         reports={name: follow(one) for name, one in snapshot.reports.items()},
         others={key: follow(one) for key, one in snapshot.others.items()},
         foreign_nodes={
-            name: replace(one, blank=True) if one.reply.get("may_rejoin") and one.cluster == lead.cluster else one
+            name: replace(one, blank=True) if one.reply.get("may_join") and one.cluster == lead.cluster else one
             for name, one in snapshot.foreign_nodes.items()
         },
     )
@@ -176,7 +177,7 @@ def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
         system=lead.reply.get("system") or table.system,
         entries=tuple(_annotate_entry(entry, snapshot) for entry in table.entries),
         needs_leader=bool(lead.leader or not lead.proven),
-        blocker=table.blocker or describe_contradiction(snapshot),
+        blocker=(table.blocker or describe_contradiction(snapshot)) if lead.proven else _describe_no_quorum(table),
         cluster_id=lead.cluster,
         established=lead.proven and not table.foreign_nodes,
         foreign_nodes={
@@ -187,7 +188,10 @@ def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
             for one in _entries_of_all_replies(snapshot)
             if one.get("needed") and one["id"] in names
         },
-        details={name: one._replace(extra={"caught_up": name in current}) for name, one in table.details.items()},
+        details={
+            name: one._replace(extra={"caught_up": name in current if name in current | behind else None})
+            for name, one in table.details.items()
+        },
         driver_data=Facts(frozenset(lead.reply.get("operations", ())), lead.reply.get("list_version"), current, behind),
     )
     unjoinable = dict(_find_unjoinable_nodes(table, snapshot))
@@ -199,6 +203,12 @@ def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
         faults=tuple(_describe_faults(table, snapshot)),
         data_tolerance=max(0, len(current_voters(table)) - table.quorum) if lead.proven else None,
     )
+
+
+def _describe_no_quorum(table: MemberTable) -> str:
+    down = [entry.name for entry in table.voters if entry.state != RUNS]
+    advice = f"Bring back {abbreviate_names(down)}" if down else "All voters respond, so check the links between them"
+    return f"no member confirms that a quorum takes writes. {advice}"
 
 
 def _annotate_entry(entry: MemberEntry, snapshot: Snapshot) -> MemberEntry:
@@ -217,7 +227,7 @@ def _annotate_entry(entry: MemberEntry, snapshot: Snapshot) -> MemberEntry:
 
 def _describe_foreign_node(report: Report, lead: Report) -> str:
     if report.cluster == lead.cluster:
-        fact = "was removed from this cluster, and still has its data"
+        fact = "has data of this cluster without being a member, and the program does not report may_join"
     else:
         fact = f"belongs to another cluster ({report.cluster})" if report.cluster else "is not known to be empty"
     advice = "Remove it from the source, or save any data that you need and start the node empty"
@@ -228,7 +238,10 @@ def _find_unjoinable_nodes(table: MemberTable, snapshot: Snapshot) -> Iterator[t
     facts, adds_first = facts_of(table), leading_report(snapshot).reply.get("add_before_start")
     for name in sorted(table.missing):
         report = snapshot.foreign_nodes.get(name)
-        if report and report.reply.get("problems"):
+        twin = snapshot.member_names_by_id.get(report.reply.get("id", "")) if report else None
+        if twin:
+            yield name, (Reason.OTHER_NAME, f"the node has the id of the member {twin}. Give the node another id")
+        elif report and report.reply.get("problems"):
             yield name, (Reason.UNSUPPORTED, "; ".join(report.reply["problems"]))
         elif not report and not (adds_first and name in snapshot.refusing):
             yield name, (Reason.NO_ANSWER, "the node is not added until it responds and reports that it is empty")

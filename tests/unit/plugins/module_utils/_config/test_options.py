@@ -47,7 +47,7 @@ def test_merged_argument_specs_keep_option_types_and_mark_secrets_as_no_log() ->
     assert (CONFIG_SPEC["secret"], CONFIG_SPEC["port"]) == ({"type": "str", "no_log": True}, {"type": "int"})
     assert DRIVER_CONFIG_SPEC["cookie"] == {"type": "str", "no_log": True}
     secrets = {name for spec in (CONFIG_SPEC, DRIVER_CONFIG_SPEC) for name in spec if spec[name].get("no_log")}
-    assert secrets == {"api_key", "cookie", "password", "secret"}
+    assert secrets == {"api_key", "cookie", "password", "secret", "secrets"}
 
 
 @pytest.mark.parametrize("other", [Option("int"), Option("list", elements="str"), Option(no_log=True)])

@@ -58,7 +58,13 @@ def test_ambiguous_or_out_of_range_duration_is_refused(given, fact):
 def test_every_option_of_strategies_and_drivers_that_takes_a_time_is_a_duration():
     every = [*map(strategies.get_declared_options, strategies.NAMES), *map(drivers.get_declared_options, drivers.NAMES)]
     kinds = {(name, option.type) for options in every for name, option in options.options.items()}
-    assert {name for name, kind in kinds if kind in (DURATION, "float")} == {"timeout", "backup_timeout", "listen"}
+    assert {name for name, kind in kinds if kind in (DURATION, "float")} == {
+        "timeout",
+        "backup_timeout",
+        "change_timeout",
+        "listen",
+        "max_lag",
+    }
     assert "float" not in {kind for _name, kind in kinds}
 
 

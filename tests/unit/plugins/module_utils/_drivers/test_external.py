@@ -173,6 +173,24 @@ def test_dead_voter_is_replaced_in_one_run_without_learners(cluster):
     assert (cluster.converge("124")["verdict"], cluster.requests) == ("whole", ["remove 3", "add 4"])
 
 
+def test_node_that_copies_the_data_first_joins_with_its_own_id(cluster):
+    cluster.says["4"] = {**cluster.read("2"), "id": "4", "empty": False, "may_join": True, "members": []}
+    assert (cluster.converge("1234")["verdict"], cluster.requests) == ("whole", ["add 4", "promote 4"])
+
+
+def test_run_stops_and_names_a_voter_that_the_program_removed_by_mistake(cluster, monkeypatch):
+    change = cluster.change
+    monkeypatch.setattr(cluster, "change", lambda request: cluster.members.pop("2") and change(request))
+    (step,) = cluster.converge("1234")["steps"]
+    assert (step["state"], "n2 is no longer a voter" in str(step)) == ("unknown", True)
+
+
+def test_node_that_the_program_rejects_is_refused_and_holds_up_no_other(cluster):
+    cluster.instead["add"] = {"protocol": 1, "outcome": "failed"}
+    assert refusals(cluster.converge("12345")) == {"n4": "unsupported"}
+    assert cluster.requests == ["add 4", "add 5", "promote 5"]
+
+
 def test_min_tolerance_counts_only_current_voters(cluster):
     cluster.members.update({"4": entry("4"), "5": entry("5", holds_data=False)})
     assert (cluster.may_stop("12345"), cluster.may_stop("12345", min_tolerance=1)) == ("12345", "5")
@@ -201,9 +219,10 @@ def test_dead_member_stays_while_there_is_a_doubt(cluster, says, reason):
     [
         {"empty": ABSENT},
         {"empty": "true"},
+        {"id": "1"},
         {"problems": ["it has another version"]},
         {"empty": False, "cluster": "c", "id": None},
-        {"empty": False, "cluster": "other", "id": None, "may_rejoin": True},
+        {"empty": False, "cluster": "other", "id": None, "may_join": True},
         {"empty": ABSENT, "cluster": ABSENT, "error": "down", "refused": True},
     ],
 )

@@ -112,3 +112,8 @@ def test_report_says_that_a_partly_applied_change_is_waiting_instead_of_refused(
 @pytest.mark.parametrize("operation", [one for enum in BaseOperation.__subclasses__() for one in enum])
 def test_report_has_a_specific_verb_for_every_membership_operation(operation) -> None:
     assert not verb_for_action("connect", operation.value).past.startswith("ran ")
+
+
+def test_permanent_non_voter_counts_as_a_node_and_a_learner_does_not() -> None:
+    members = [*HEALTHY, member(4, role="non_voter", voter=False), member(5, role="learner")]
+    assert " 4/5 " in "".join(lines(parse_result("kv", table_result(members))))
