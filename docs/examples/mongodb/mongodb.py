@@ -125,9 +125,9 @@ def read_member(client: Client, server: Json, timeout: float) -> Json:
 def reaches_all_secondaries(client: Client, written: Any) -> bool:
     for _attempt in range(10):
         members = client.admin.command("replSetGetStatus")["members"]
-        if all(one["optime"]["ts"] >= written for one in members if "optime" in one):
+        if all(one.get("optimeWritten", one["optime"])["ts"] >= written for one in members if "optime" in one):
             return True
-        time.sleep(0.01)
+        time.sleep(0.02)
     return False
 
 

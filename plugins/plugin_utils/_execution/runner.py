@@ -8,6 +8,7 @@ Each topology has its own thread and event loop, so a topology that hangs or fai
 
 from __future__ import annotations
 
+import gc
 import os
 import resource
 import signal
@@ -55,6 +56,7 @@ def run_topologies(
     with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as scratch:
 
         def run_worker(send: Send) -> None:
+            gc.freeze()  # collecting the objects of the parent would copy their memory pages
             os.chdir(directory)
             # The kubernetes client writes keys to temporary files. Its atexit handler does not run in a fork.
             tempfile.tempdir = scratch
