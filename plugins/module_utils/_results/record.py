@@ -19,7 +19,7 @@ from .._model.nodes import COMPLETE, FAILED, Discovery
 from .._model.observation import Observation
 from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from .._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
-from .._model.reasons import Reason, Verdict
+from .._model.reasons import Operation, Reason, Verdict
 from .._model.results import (
     CommonModuleResultKeys,
     Diff,
@@ -207,7 +207,7 @@ class RunRecord:
                 self._record_change(action)
             if not isinstance(outcome, Done):
                 self.warn(_unfinished_action_warning(action, outcome))
-            else:  # the node's earlier steps are over too
+            elif action.operation == Operation.PROMOTE:  # the step that added the learner is over too
                 self._warnings = [text for text in self._warnings if f" {action.node}{IS_UNDER_WAY}" not in text]
         self._under_way |= any(not isinstance(outcome, (Done, Failed)) for outcome in outcomes.values())
         self._has_failed_step |= any(isinstance(outcome, Failed) for outcome in outcomes.values())

@@ -135,7 +135,7 @@ def find_secret_options(
     """Yield the path and value of each option that the spec marks as ``no_log``."""
     for key, option in spec.items():
         value = params.get(key)
-        if option.get("no_log") and option["type"] == "dict" and isinstance(value, Mapping):
+        if option.get("no_log") and option.get("type") == "dict" and isinstance(value, Mapping):
             yield from (((*path, key, str(name)), one) for name, one in value.items() if one is not None)
         elif value is not None and option.get("no_log"):
             yield (*path, key), value
