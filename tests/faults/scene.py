@@ -121,7 +121,7 @@ def run_after_healthy_poll(options_: dict[str, Any], memory: str, inject: Callab
 
     async def rounds(reconciler: Reconciler) -> None:
         await reconciler.inspect()
-        assert reconciler.record.observation.views
+        assert reconciler.record.observation.peer_lists
         inject()
         for _round in range(RUNS_PER_FAULT):
             record = reconciler.record = RunRecord(topology.name, False)
