@@ -102,10 +102,11 @@ def mongods(home: Path, count: int, with_key: bool = False) -> Iterator[list[Mon
         yield servers
 
 
-def initiate(servers: Sequence[Mongod], **own_settings: dict[str, Any]) -> None:
+def initiate(servers: Sequence[Mongod], election_timeout: int = 10, **own_settings: dict[str, Any]) -> None:
     """Form a replica set whose primary is the first server. Keywords are the settings of members, by name."""
     members = [{"_id": n, "host": one.host, **own_settings.get(one.name, {})} for n, one in enumerate(servers)]
     settings = {"heartbeatIntervalMillis": 500, "chainingAllowed": False}
+    settings["electionTimeoutMillis"] = 1000 * election_timeout
     servers[0].command("replSetInitiate", {"_id": "rs", "members": members, "settings": settings})
 
     def is_formed() -> bool:

@@ -83,7 +83,7 @@ def test_example_is_checked_and_restarted_with_the_primary_last(tmp_path):
 
 def test_nothing_changes_or_stops_unless_a_majority_can_take_writes(tmp_path):
     with mongods(tmp_path, 3) as (a, b, c):
-        initiate([a, b, c])
+        initiate([a, b, c], election_timeout=300)
         with majority_writes([a, b, c]):
             c.command("fsync", lock=True)
             assert refusals(heal([a, c])) == {b.host: "no_quorum"}
@@ -93,7 +93,7 @@ def test_nothing_changes_or_stops_unless_a_majority_can_take_writes(tmp_path):
         assert refusals(heal([a, c])) == {b.host: "last_copy"}
 
         c.kill()
-        with b.frozen():  # the primary keeps its role for another ten seconds
+        with b.frozen():  # the primary keeps its role until the election timeout
             result = heal([a, b], timeout=15)
         assert (result["verdict"], refusals(result)) == ("no_quorum", {c.host: "no_quorum"})
         assert len(a.votes()) == 3
