@@ -20,6 +20,7 @@ from ..module_utils._model.plan import KEEP, Plan
 from ..module_utils._model.policy import Policy
 from ..module_utils._planner.plan import plan
 from ..module_utils._results.discovery_data import discovery_from_result
+from ..module_utils._results.islands import find_islands
 from ..module_utils._rules.declared import UserDeclaredClusterBehaviour, rules_from_facts_option
 from ..plugin_utils._inventory.source_options import PluginError, validate_options
 
@@ -54,24 +55,17 @@ def membership_plan(
             check_protect_patterns(checked_policy.protect)
         for warning in policy_warnings(checked_policy, "the filter membership_plan"):
             Display().warning(f"topology {topology!r}: {warning}")
-        return _plan_as_dict(
-            plan(
-                _reject_failed_discovery(discovery),
-                _build_observation(
-                    _parse_names_by_member("views", views),
-                    _parse_names_by_member("down", down),
-                    _parse_names_by_member("holds", holds),
-                    _require_mapping("unreachable", unreachable),
-                ),
-                checked_policy,
-                rules_from_facts_option(
-                    UserDeclaredClusterBehaviour(
-                        **validate_options(topology, _FACTS_SPEC, _require_mapping("facts", facts))
-                    )
-                ),
-                _simulate_earlier_polls(discovery, checked_policy, confirmed),
-            )
+        discovery = _reject_failed_discovery(discovery)
+        observation = _build_observation(
+            _parse_names_by_member("views", views),
+            _parse_names_by_member("down", down),
+            _parse_names_by_member("holds", holds),
+            _require_mapping("unreachable", unreachable),
         )
+        declared = validate_options(topology, _FACTS_SPEC, _require_mapping("facts", facts))
+        rules = rules_from_facts_option(UserDeclaredClusterBehaviour(**declared))
+        earlier = _simulate_earlier_polls(discovery, checked_policy, confirmed)
+        return _plan_as_dict(plan(discovery, observation, checked_policy, rules, earlier), observation)
     except ClusterError as error:
         problem = f"topology {topology!r}: {error}"
     except (PluginError, ValueError) as error:
@@ -143,7 +137,7 @@ def _require_mapping(argument: str, value: Any) -> Mapping[str, Any]:
     return value
 
 
-def _plan_as_dict(planned: Plan) -> dict[str, Any]:
+def _plan_as_dict(planned: Plan, observation: Observation) -> dict[str, Any]:
     def action_dicts(*keys: str, of: Any) -> list[dict[str, Any]]:
         return [{**{key: getattr(action, key) for key in keys}, "reason": action.reason.value} for action in of]
 
@@ -155,7 +149,7 @@ def _plan_as_dict(planned: Plan) -> dict[str, Any]:
             {"node": action.node, "action": action.refused, "reason": action.reason.value, "detail": action.detail}
             for action in planned.refusals
         ],
-        "islands": [list(island) for island in planned.islands],
+        "islands": [list(island) for island in find_islands(observation, planned)],
         "converged": planned.converged,
     }
 

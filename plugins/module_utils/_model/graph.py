@@ -7,15 +7,7 @@ from __future__ import annotations
 
 from typing import Collection, Mapping
 
-from .observation import Observation, View
-
-
-def links_to_report(observation: Observation) -> Mapping[str, View]:
-    """Return the links for the islands in results. In a member table, full members that list each other are linked."""
-    down = observation.down
-    return observation.views or {
-        name: View(name, peers, down=peers & down) for name, peers in observation.peer_lists.items() if name not in down
-    }
+from .observation import View
 
 
 def find_connected_groups(views: Mapping[str, View], among: Collection[str]) -> tuple[tuple[str, ...], ...]:

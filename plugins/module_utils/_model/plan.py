@@ -54,12 +54,13 @@ def _no_stages(_actions: Sequence[Action]) -> tuple[Stage, ...]:
 class Plan:
     """The planner's decisions for one topology.
 
+    ``managed``: the listed nodes, and the other members in scope.
     ``blockers``: messages that describe problems which leave the cluster unhealthy even if no action remains.
     ``order``: the function that groups the actions into stages.
     """
 
     actions: tuple[Action, ...] = ()
-    islands: tuple[tuple[str, ...], ...] = ()
+    managed: frozenset[str] = frozenset()
     blockers: tuple[str, ...] = ()
     order: Callable[[Sequence[Action]], tuple[Stage, ...]] = field(default=_no_stages, repr=False, compare=False)
 

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from typing import Iterator, Sequence
 
-from .._model.graph import find_connected_groups, links_to_report
 from .._model.nodes import COMPLETE, FAILED, NOT_READY, READY, TERMINATING, Discovery
 from .._model.observation import Observation
 from .._model.plan import KEEP, PRUNE, Action, Plan
@@ -57,9 +56,7 @@ def plan(
     actions = tuple(
         rules.label_actions_with_operations(map(gates.refuse_action_if_blocked, (*prunes, *linked)), observation)
     )
-    return Plan(
-        actions, find_connected_groups(links_to_report(observation), members), blockers, rules.group_into_stages
-    )
+    return Plan(actions, members, blockers, rules.group_into_stages)
 
 
 def _plan_connects(

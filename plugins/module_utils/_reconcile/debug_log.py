@@ -15,11 +15,11 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Callable, Iterable, Iterator, Optional
 
-from .._model.graph import links_to_report
 from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.outcomes import Done, Outcome
 from .._model.plan import Action, Plan
+from .._results.islands import links_to_report
 
 MAX_LINES = 5000
 MAX_LINE_LENGTH = 1000

@@ -9,14 +9,14 @@ A run therefore reports at most one event of each type per node, and a change th
 from __future__ import annotations
 
 import time
-from typing import Callable, Iterator, Mapping, Optional, Sequence, cast
+from typing import Callable, Iterator, Mapping, Optional, cast
 
 from .._model.observation import Observation
 from .._model.outcomes import Done, Failed, Outcome, Pending
 from .._model.plan import CONNECT, PRUNE, Action, Plan
 from .._model.results import RunEvent, TimedEvent
+from .islands import Islands
 
-Islands = Sequence[Sequence[str]]
 Emit = Callable[[TimedEvent], None]
 
 
@@ -38,6 +38,7 @@ def utc_now() -> str:
 class EventCollector:
     """Collects a run's observations and outcomes, from which :meth:`build_events` computes the events at any time.
 
+    ``islands``: the groups of connected nodes as last observed, or as they were before the run.
     ``returned``: a message for each undesired node that left earlier and came back. Pruning such a node gives the event
     ``came_back`` instead of a second ``left``.
 
@@ -46,7 +47,7 @@ class EventCollector:
     """
 
     def __init__(self, before: Optional[Islands] = None) -> None:
-        self._before = before
+        self.islands = self._before = before
         self._first: Optional[Islands] = None
         self._plan = Plan()
         self._has_table = False
@@ -59,13 +60,15 @@ class EventCollector:
         self._left: frozenset[str] = frozenset()
         self.returned: Mapping[str, str] = {}
 
-    def record_observation(self, desired: frozenset[str], observation: Observation, plan: Plan) -> None:
+    def record_observation(
+        self, desired: frozenset[str], observation: Observation, plan: Plan, islands: Islands
+    ) -> None:
         """Record an observation of the cluster, unless no member responded."""
         if not observation.peer_lists:
             return
         if self._first is None:
-            self._first = plan.islands
-        self._desired, self._plan = desired, plan
+            self._first = islands
+        self._desired, self._plan, self.islands = desired, plan, islands
         self._has_table = observation.member_table is not None
         self._left = frozenset(node for node in self._pruned if self._has_node_left(node, observation))
 
@@ -96,11 +99,6 @@ class EventCollector:
                 elif isinstance(outcome, Pending) and outcome.is_change:
                     self._added[node] = action, outcome.progress
 
-    @property
-    def islands(self) -> Optional[Islands]:
-        """The groups of connected nodes as last observed, or as they were before the run if nothing was observed."""
-        return self._before if self._first is None else self._plan.islands
-
     def _has_node_left(self, node: str, observation: Observation) -> bool:
         """Return True if a pruned node and the remaining members no longer list each other.
 
@@ -127,7 +125,7 @@ class EventCollector:
 
     def _build_join_events(self) -> Iterator[RunEvent]:
         baselines = [islands for islands in (self._first, self._before) if islands is not None]
-        new = frozenset().union(*(joined_nodes(islands, self._plan.islands) for islands in baselines))
+        new = frozenset().union(*(joined_nodes(islands, self.islands or ()) for islands in baselines))
         reason = "the node is now a full member" if self._has_table else "the node is now in the largest island"
         for node in sorted(new & self._desired):
             yield build_event("joined", node, reason, self._connected.get(node))

@@ -14,7 +14,6 @@ from typing import Any, Callable, Iterable, Iterator, List, Mapping, NamedTuple,
 from .._drivers.base import ConnectionPhase
 from .._model.addresses import normalize_host
 from .._model.endpoints import Endpoint
-from .._model.graph import links_to_report
 from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED
 from .._model.names import abbreviate_names, has_port, natural_sorted
 from .._model.nodes import ADDRESSES, COMPLETE, Discovery, Node
@@ -23,6 +22,7 @@ from .._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Plan
 from .._model.reasons import Reason
 from .._model.results import ExplanationLine, NodeExplanation
 from .._model.suggestions import closest_name
+from .islands import find_islands, links_to_report
 
 DOCUMENTATION = "docs/docsite/rst"
 """The directory of the guides, relative to the installed collection."""
@@ -110,7 +110,7 @@ def _explanation_lines(name: str, snapshot: RunSnapshot, resolved: Optional[str]
     observed, plan = snapshot.observation, snapshot.plan
     node = next((one for one in snapshot.discovery.nodes if one.name == name), None)
     why = observed.unreachable.get(name)
-    is_in_cluster = bool(plan.islands) and name in plan.islands[0]
+    is_in_cluster = name in next(iter(find_islands(observed, plan)), ())
     entry = observed.member_table.by_name.get(name) if observed.member_table else None
     if entry and not is_in_cluster:
         yield _explanation_line("node", f"{name} is in the member list but {_STATE_DESCRIPTIONS[entry.state]}", False)

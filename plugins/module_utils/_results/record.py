@@ -36,14 +36,15 @@ from .._model.results import (
     Step,
     VerdictEvent,
 )
-from .._planner.verdict import find_verdicts
 from .._rules.base import Rules
 from .._rules.stopping import StopDecision
 from .causes import group_by_cause
 from .diagram import draw_mesh_diagram, draw_table_diagram
 from .events import Emit, EventCollector, utc_now
 from .findings import IS_UNDER_WAY, PARTIAL_DISCOVERY, node_warnings, refusal_causes
+from .islands import Islands, find_islands
 from .operations import verb_for_action
+from .verdict import find_verdicts
 from .waiting import report_waiting
 
 MAX_ENTRIES = 1000
@@ -61,7 +62,7 @@ _NOT_QUERIED = Discovery.failed(["the source was not queried"])
 class PreviousRunEndState(NamedTuple):
     """The groups of connected nodes and the verdict at the end of an earlier run. Each is None if unknown."""
 
-    islands: Optional[Sequence[Sequence[str]]] = None
+    islands: Optional[Islands] = None
     verdict: Optional[str] = None
 
 
@@ -99,6 +100,7 @@ class RunRecord:
         self.discovery: Optional[Discovery] = None
         self.observation = Observation({})
         self._plan: Optional[Plan] = None
+        self._islands: Islands = ()
         self._rules: Optional[Rules] = None
         self._before: Optional[list[str]] = None
         self._predicted: Optional[Plan] = None
@@ -142,7 +144,8 @@ class RunRecord:
 
     def record_plan(self, discovery: Discovery, observation: Observation, plan: Plan, rules: Rules) -> None:
         self.discovery, self.observation, self._plan, self._rules = discovery, observation, plan, rules
-        self.events.record_observation(discovery.names, observation, plan)
+        self._islands = find_islands(observation, plan)
+        self.events.record_observation(discovery.names, observation, plan, self._islands)
         if self._before is None:
             self._before = self._draw_diagram(observation)
         if self._verdict_before is None:
@@ -326,7 +329,9 @@ class RunRecord:
     @property
     def applicable_verdicts(self) -> Sequence[str]:
         """All verdicts that apply, the main verdict first; empty if the run ended before its source answered."""
-        verdicts = find_verdicts(self.discovery, self.observation, self._plan, self._under_way, self._has_failed_step)
+        verdicts = find_verdicts(
+            self.discovery, self.observation, self._plan, self._islands, self._under_way, self._has_failed_step
+        )
         return [one.value for one in verdicts]
 
     @property
@@ -377,7 +382,7 @@ class RunRecord:
             "not_ready": [action.node for action in plan.actions_of_kind(KEEP) if action.reason == Reason.NOT_READY],
             "members": list(self.members),
             "views": self._peer_lists_by_member(),
-            "islands": [list(island) for island in plan.islands],
+            "islands": [list(island) for island in self._islands],
             "refused": [
                 {
                     "node": action.node,

@@ -57,7 +57,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes i
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import find_verdicts
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.verdict import find_verdicts
 
 A, B, C, D, E = (f"rabbit@{letter}" for letter in "abcde")
 SETTINGS: tuple[Any, ...] = ([], [Atom(A), Atom(B)], (b"", []), [], 1000, Atom("true"))
@@ -136,7 +137,7 @@ def planned(views: Views, *desired: str, partial: bool = False, stopping: str = 
     nodes = [Node(name, state=TERMINATING if name == stopping else READY) for name in desired]
     discovery = Discovery.partial(nodes, ["a page is missing"]) if partial else Discovery.complete(nodes)
     todo = plan(discovery, observation, TOPOLOGY.policy, RabbitRules(reversible=False))
-    return Result(observation, todo, find_verdicts(discovery, observation, todo)[0])
+    return Result(observation, todo, find_verdicts(discovery, observation, todo, find_islands(observation, todo))[0])
 
 
 def test_fresh_nodes_form_a_cluster_only_when_all_listed_nodes_respond() -> None:

@@ -22,6 +22,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import LeaveAndRejoinMeshRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import SingleNodeJoinRules
@@ -66,7 +67,11 @@ def plan_of(situation: Situation) -> dict[str, Any]:
         [action.kind, action.node, action.reason, action.observer, action.refused, action.rejoin]
         for action in found.actions
     ]
-    return {"actions": actions, "islands": [list(island) for island in found.islands], "doubts": len(found.blockers)}
+    return {
+        "actions": actions,
+        "islands": [list(island) for island in find_islands(_observation(situation), found)],
+        "doubts": len(found.blockers),
+    }
 
 
 def read() -> list[dict[str, Any]]:

@@ -10,6 +10,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
 
 from tests.harness.effort import assert_cheap
 
@@ -30,9 +31,10 @@ def without_link(observation, one, other):
 
 
 def test_each_disconnected_group_is_joined_to_the_largest_group_with_one_connect_call() -> None:
-    found = plan(discovered(1, 2, 3, 4, 5, 6), mesh((1,), (2, 3), (4, 5, 6)), AT_ONCE, EXCLUSIVE)
+    apart = mesh((1,), (2, 3), (4, 5, 6))
+    found = plan(discovered(1, 2, 3, 4, 5, 6), apart, AT_ONCE, EXCLUSIVE)
     assert edges(found) == [(name(4), name(2)), (name(4), name(1))]
-    assert found.islands == ((name(4), name(5), name(6)), (name(2), name(3)), (name(1),))
+    assert find_islands(apart, found) == ((name(4), name(5), name(6)), (name(2), name(3)), (name(1),))
 
 
 @pytest.mark.parametrize("count", [7, 10])

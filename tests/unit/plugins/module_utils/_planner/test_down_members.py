@@ -9,6 +9,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import draw_mesh_diagram
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import AutoConnectMeshRules
 
 from .plans import AT_ONCE, IRREVERSIBLE, discovered, name, names
@@ -51,7 +52,7 @@ def test_responding_member_is_kept_even_if_all_peers_report_it_down() -> None:
 
 def test_desired_member_that_is_down_is_reconnected_and_not_pruned() -> None:
     found = plan(discovered(1, 2, 3, 4), ALL_REPORT_4_DOWN, AT_ONCE, GOSSIP)
-    assert found.islands == ((name(1), name(2), name(3)),)
+    assert find_islands(ALL_REPORT_4_DOWN, found) == ((name(1), name(2), name(3)),)
     assert [(action.kind, action.observer, action.node) for action in found.actions] == [("connect", name(1), name(4))]
     assert found.actions[0].detail == "app@10.0.0.1 reports it unreachable"
 
@@ -60,7 +61,7 @@ def test_cluster_halves_that_report_each_other_as_down_count_as_disconnected_gro
     views = {name(n): View(name(n), names(1, 2, 3, 4) - {name(n)}, down=names(3, 4)) for n in (1, 2)}
     views.update({name(n): View(name(n), names(1, 2, 3, 4) - {name(n)}, down=names(1, 2)) for n in (3, 4)})
     found = plan(discovered(1, 2, 3, 4), Observation(views), AT_ONCE, GOSSIP)
-    assert found.islands == ((name(1), name(2)), (name(3), name(4)))
+    assert find_islands(Observation(views), found) == ((name(1), name(2)), (name(3), name(4)))
     assert verdicts(found, "connect") == {(name(1), name(3), "island")}
     after = GOSSIP.predict_observation(found, Observation(views))
     assert {view.connected_peers for view in after.views.values()} == {

@@ -15,6 +15,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
     View,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
 
 from .plans import AT_ONCE, JOINS_ALONE, discovered, mesh, name, names, seen_down, without
 
@@ -98,9 +99,10 @@ def test_no_node_joins_if_two_clusters_have_the_same_size() -> None:
 def test_partition_is_reported_for_all_members_and_blocks_joins(islands) -> None:
     """Node 9 is an empty node that would otherwise join."""
     numbers = [number for island in islands for number in island]
-    found = planned(discovered(*numbers, 9), with_views(split(*islands), View(name(9), frozenset())))
+    observed = with_views(split(*islands), View(name(9), frozenset()))
+    found = planned(discovered(*numbers, 9), observed)
     assert (edges(found), refused(found)) == ([], dict.fromkeys(names(*numbers, 9), "partitioned"))
-    assert len(found.islands) == len(islands) + 1
+    assert len(find_islands(observed, found)) == len(islands) + 1
     details = {action.node: action.detail for action in found.refusals}
     first, second = name(islands[0][0]), name(islands[1][0])
     assert f"{second} {DISAGREEMENT_TEXT}. Stop all members except" in details[first]

@@ -22,7 +22,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import find_verdicts
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.verdict import find_verdicts
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
@@ -291,7 +292,8 @@ def test_permanent_non_voter_is_not_promoted_and_blocks_no_change() -> None:
     cluster, desired = _cluster(3), NAMES[:4]
     cluster.add("kv4", voter=False, never_votes=True)
     found, _rules = planned(cluster, desired, LIVE)
-    assert find_verdicts(Discovery.complete(map(Node, desired)), cluster.observe(desired), found) == ("whole",)
+    discovery, observed = Discovery.complete(map(Node, desired)), cluster.observe(desired)
+    assert find_verdicts(discovery, observed, found, find_islands(observed, found)) == ("whole",)
     assert [(one.kind, one.node) for one in planned(cluster, NAMES[:5], LIVE)[0].actions] == [(CONNECT, "kv5")]
     assert [(one.kind, one.node) for one in planned(cluster, NAMES[1:4], LIVE)[0].actions] == [(PRUNE, "kv1")]
 

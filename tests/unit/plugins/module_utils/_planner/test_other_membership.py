@@ -19,6 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconc
     _has_cluster_settled,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import draw_mesh_diagram
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
 
 from .plans import (
     AT_ONCE,
@@ -74,7 +75,7 @@ def test_rabbitmq_nodes_are_not_connected_with_plain_erlang_links(rules) -> None
     assert not planned.connects
     assert {(kind, reason) for kind, _node, reason in refused(planned)} == {("connect", "other_membership")}
     assert len({action.node for action in planned.refusals}) == len(planned.refusals) >= 2
-    assert len(planned.islands) == 3
+    assert len(find_islands(apart, planned)) == 3
 
 
 def test_nodes_that_share_mnesia_may_be_connected_but_not_made_to_leave_and_rejoin() -> None:

@@ -10,6 +10,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
 
 from tests.harness.effort import assert_cheap
 
@@ -164,7 +165,7 @@ def test_out_of_scope_member_is_kept_and_cluster_is_converged() -> None:
         ("keep", "monitor@10.0.0.9", "out_of_scope")
     ]
     assert found.converged
-    assert found.islands == ((name(1), name(2)),)
+    assert find_islands(Observation(views), found) == ((name(1), name(2)),)
 
 
 def test_unlisted_member_is_kept_while_it_shuts_down() -> None:
@@ -189,9 +190,10 @@ def test_driver_with_irreversible_removal_prunes_only_members_reported_down() ->
 
 
 def test_pruned_node_that_still_responds_does_not_prevent_convergence() -> None:
-    found = plan(discovered(1, 2, 3, 4), mesh((1, 2, 3, 4), (5,)), AT_ONCE, EXCLUSIVE)
+    observed = mesh((1, 2, 3, 4), (5,))
+    found = plan(discovered(1, 2, 3, 4), observed, AT_ONCE, EXCLUSIVE)
     assert found.converged
-    assert found.islands == ((name(1), name(2), name(3), name(4)),)
+    assert find_islands(observed, found) == ((name(1), name(2), name(3), name(4)),)
 
 
 @pytest.mark.parametrize(

@@ -13,6 +13,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes i
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import EventCollector, joined_nodes
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
 
 from .._planner.plans import AT_ONCE, IRREVERSIBLE, PAIRWISE, TRANSITIVE, discovered, mesh, name, names
 
@@ -27,7 +28,7 @@ class PlannedEvents(EventCollector):
 
     def observe(self, observation):
         planned = plan(self.discovery, observation, self.policy, self.rules)
-        self.record_observation(self.discovery.names, observation, planned)
+        self.record_observation(self.discovery.names, observation, planned, find_islands(observation, planned))
         return planned
 
     def of(self, kind):

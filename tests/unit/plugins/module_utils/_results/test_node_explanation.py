@@ -49,7 +49,7 @@ def _sight(**changes: Any) -> RunSnapshot:
         PHASES,
         Discovery.complete([Node(A, "10.0.0.1"), Node(B, "10.0.0.2")]),
         Observation({A: View(A, frozenset({B})), B: View(B, frozenset({A}))}),
-        Plan((), ((A, B),)),
+        Plan((), frozenset({A, B})),
     )
     return whole._replace(**changes)
 
@@ -74,7 +74,7 @@ def test_healthy_node_passes_all_phases_and_needs_no_action() -> None:
 
 def test_node_explanation_stops_at_the_failed_connection_step_and_gives_advice_for_it() -> None:
     failed = Observation({A: View(A, frozenset())}, {B: Unreachable("rejected", phase="cookie")})
-    lines = _explain(B, _sight(observation=failed, plan=Plan((), ((A,),))))
+    lines = _explain(B, _sight(observation=failed, plan=Plan((), frozenset({A}))))
     assert lines["node"] == f"{B} is not in the cluster"
     assert (lines["epmd"], lines["cookie"]) == ("ok", "rejected")
     assert "view" not in lines
@@ -105,7 +105,7 @@ def test_node_explanation_stops_at_the_failed_connection_step_and_gives_advice_f
 )
 def test_explanation_of_an_unlisted_member_shows_the_plan_and_advice(action: Action, plan: str, now: str) -> None:
     observed = Observation({A: View(A, frozenset({C}))}, {C: NOT_QUERIED})
-    lines = _explain(C, _sight(observation=observed, plan=Plan((action,), ((A, C),))))
+    lines = _explain(C, _sight(observation=observed, plan=Plan((action,), frozenset({A, C}))))
     assert lines["discovery"] == "dns does not list it"
     assert lines["answer"] == NOT_QUERIED.reason, "the node was not queried, so no phase failed"
     assert lines["plan"].startswith(plan)
@@ -173,7 +173,7 @@ def test_member_to_explain_is_found_by_name_address_or_member_id() -> None:
 def test_dead_member_is_shown_as_still_in_the_member_list() -> None:
     table = MemberTable("etcd", (MemberEntry("kv3", "fd42", "dead"),))
     observed = Observation({"kv1": View("kv1", frozenset({"kv3"}), down=frozenset({"kv3"}))}, member_table=table)
-    lines = _explain("kv3", _sight(observation=observed, plan=Plan((), (("kv1",),))))
+    lines = _explain("kv3", _sight(observation=observed, plan=Plan((), frozenset({"kv1"}))))
     assert lines["node"] == "kv3 is in the member list but is dead"
     assert lines["down for"] == "kv1"
     assert "listed by" not in lines

@@ -23,15 +23,17 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import find_verdicts
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.verdict import find_verdicts
 from hypothesis import given
 
-from .plans import AT_ONCE, EXCLUSIVE, JOINS_ALONE, PAIRWISE, discovered, mesh, name, seen_down, without
-from .scenarios import scenarios
+from .._planner.plans import AT_ONCE, EXCLUSIVE, JOINS_ALONE, PAIRWISE, discovered, mesh, name, seen_down, without
+from .._planner.scenarios import scenarios
 
 
 def found(discovery, observation, rules=EXCLUSIVE, policy=AT_ONCE):
-    return find_verdicts(discovery, observation, plan(discovery, observation, policy, rules))
+    planned = plan(discovery, observation, policy, rules)
+    return find_verdicts(discovery, observation, planned, find_islands(observation, planned))
 
 
 def with_state(number, state):
@@ -46,14 +48,14 @@ def test_verdict_is_whole_for_a_fully_connected_cluster(rules) -> None:
 
 def test_verdict_after_a_failed_discovery_is_discovery_failed_and_nothing_else() -> None:
     failed = Discovery.failed(["403"])
-    assert find_verdicts(failed, mesh((1, 2, 3)), plan(discovered(1), mesh((1,)), AT_ONCE, EXCLUSIVE)) == (
+    assert find_verdicts(failed, mesh((1, 2, 3)), plan(discovered(1), mesh((1,)), AT_ONCE, EXCLUSIVE), ()) == (
         "discovery_failed",
     )
 
 
 def test_run_that_observed_no_nodes_has_no_verdict() -> None:
-    assert find_verdicts(None, Observation({}), None) == ()
-    assert find_verdicts(discovered(1, 2), Observation({}), None) == ()
+    assert find_verdicts(None, Observation({}), None, ()) == ()
+    assert find_verdicts(discovered(1, 2), Observation({}), None, ()) == ()
 
 
 def test_verdict_is_no_node_answers_if_all_nodes_are_unreachable() -> None:
@@ -125,7 +127,7 @@ def test_verdict_is_whole_only_if_converged_and_fully_known(scenario) -> None:
     if scenario.discovery.status == FAILED:
         return
     planned = plan(scenario.discovery, scenario.observation, scenario.policy, scenario.rules)
-    words = find_verdicts(scenario.discovery, scenario.observation, planned)
+    words = found(scenario.discovery, scenario.observation, scenario.rules, scenario.policy)
     assert list(words) == [word for word in VERDICTS if word in words]
     assert words
     if words == ("whole",):

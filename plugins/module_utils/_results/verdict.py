@@ -11,6 +11,7 @@ from .._model.nodes import FAILED, PARTIAL, READY, Discovery
 from .._model.observation import Observation
 from .._model.plan import Plan
 from .._model.reasons import Reason, Verdict
+from .islands import Islands
 
 _IN_PROGRESS = frozenset({Reason.AWAITING_START, Reason.UNKNOWN})
 """The refusal reasons that clear when a change in progress finishes."""
@@ -21,6 +22,7 @@ def find_verdicts(
     discovery: Optional[Discovery],
     observation: Observation,
     plan: Optional[Plan],
+    islands: Islands,
     under_way: bool = False,
     has_failed: bool = False,
 ) -> tuple[Verdict, ...]:
@@ -41,7 +43,7 @@ def find_verdicts(
         Verdict.EMPTY: not discovery.nodes,
         Verdict.PARTITIONED: answered and _is_partitioned(observation, plan),
         Verdict.NO_QUORUM: is_locked_out or (answered and _lacks_quorum(observation)),
-        Verdict.SPLIT: answered and _is_cluster_split(discovery, plan),
+        Verdict.SPLIT: answered and _is_cluster_split(discovery, islands),
         Verdict.CHANGING: under_way or (not has_failed and _is_change_in_progress(plan, observation)),
         Verdict.NOT_WHOLE: not plan.converged
         or _is_discovery_partial_or_node_unreachable(discovery, observation)
@@ -78,13 +80,13 @@ def _is_change_in_progress(plan: Plan, observation: Observation) -> bool:
     return bool(reasons & _IN_PROGRESS) or (Reason.CHANGING in reasons and progresses)
 
 
-def _is_cluster_split(discovery: Discovery, plan: Plan) -> bool:
+def _is_cluster_split(discovery: Discovery, islands: Islands) -> bool:
     """Return True if the ready nodes form several disconnected groups.
 
     Nodes that are not ready are ignored, because they may not have joined yet.
     """
     ready = frozenset(node.name for node in discovery.nodes if node.state == READY)
-    return sum(1 for island in plan.islands if not ready.isdisjoint(island)) > 1
+    return sum(1 for island in islands if not ready.isdisjoint(island)) > 1
 
 
 def _is_discovery_partial_or_node_unreachable(discovery: Discovery, observation: Observation) -> bool:

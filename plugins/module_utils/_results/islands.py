@@ -1,0 +1,27 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Derives the links and islands that results show. No plan depends on them."""
+
+from __future__ import annotations
+
+from typing import Mapping, Sequence
+
+from .._model.graph import find_connected_groups
+from .._model.observation import Observation, View
+from .._model.plan import Plan
+
+Islands = Sequence[Sequence[str]]
+
+
+def links_to_report(observation: Observation) -> Mapping[str, View]:
+    """Return each node's links. In a member table, full members that list each other are linked."""
+    down = observation.down
+    return observation.views or {
+        name: View(name, peers, down=peers & down) for name, peers in observation.peer_lists.items() if name not in down
+    }
+
+
+def find_islands(observation: Observation, plan: Plan) -> Islands:
+    """Return the groups of connected nodes among the nodes that the plan manages, the largest first."""
+    return find_connected_groups(links_to_report(observation), plan.managed)
