@@ -29,6 +29,8 @@ _DRIVERS: Mapping[str, tuple[Callable[[Topology], Driver], DriverOptions]] = {
 NAMES = tuple(_DRIVERS)
 OPERATIONS = tuple(operation for _create, options in _DRIVERS.values() for operation in options.operations)
 COLUMNS = tuple(column for _create, options in _DRIVERS.values() for column in options.columns)
+METRICS = {name: text for _create, options in _DRIVERS.values() for name, text in options.metrics.items()}
+DISPLAYS = tuple(options.display for _create, options in _DRIVERS.values() if options.display)
 
 
 def create_driver(topology: Topology) -> Driver:

@@ -8,10 +8,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from functools import cached_property
 from types import MappingProxyType
-from typing import Any, Callable, Mapping, NamedTuple, Optional
+from typing import Any, Mapping, NamedTuple, Optional
 
 from .reasons import Reason, Role
-from .results import MemberResult
 
 RUNS, SILENT, DEAD, UNSTARTED = "runs", "silent", "dead", "unstarted"
 
@@ -100,14 +99,6 @@ class MemberDetails(NamedTuple):
     holds: Optional[Mapping[str, int]] = None
     raft_index: Optional[int] = None
     extra: Mapping[str, Any] = MappingProxyType({})
-
-
-class Column(NamedTuple):
-    """A driver's column in reports. It is hidden if all cells are empty, or if it is optional and does not fit."""
-
-    heading: str
-    cell: Callable[[MemberResult], object]
-    is_optional: bool = False
 
 
 @dataclass(frozen=True)
@@ -208,11 +199,3 @@ class MemberTable:
 def quorum_size(voters: int) -> int:
     """Return the size of a majority of ``voters``."""
     return voters // 2 + 1
-
-
-def format_bytes(size: Optional[int]) -> str:
-    """Format bytes in decimal units, for a column."""
-    if size is None:
-        return ""
-    unit, factor = next((pair for pair in (("GB", 10**9), ("MB", 10**6), ("kB", 10**3)) if size >= pair[1]), ("B", 1))
-    return f"{size / factor:.{1 if factor > 1 and size < 10 * factor else 0}f} {unit}"

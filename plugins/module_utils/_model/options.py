@@ -8,12 +8,13 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Any, Callable, Collection, Iterable, Mapping, Optional, Sequence
 
+from .display import Column, TableDisplay
 from .errors import OptionError
-from .member_table import Column
 from .names import check_basename
 from .nodes import Node
 from .policy import Policy
 from .reasons import BaseOperation
+from .results import MemberTableResult
 from .suggestions import did_you_mean
 
 Spec = Mapping[str, Mapping[str, Any]]
@@ -183,6 +184,9 @@ class DriverOptions(Options):
     ``check_nodes``: receives ``driver_config`` and the nodes of a static list, and returns warnings or raises
     :class:`OptionError`.
     ``operations``, ``columns``: the driver's own membership operations, and its own columns in the member list.
+    ``metrics``: the help text of each of its own metrics.
+    ``display``: receives any driver's result key ``table`` and the members' display names, and returns additions to the
+    reports if the table is its own.
     """
 
     erlang_names: bool = False
@@ -196,6 +200,8 @@ class DriverOptions(Options):
     check_nodes: Callable[[Mapping[str, Any], Sequence[Node]], Sequence[str]] = accept_any_nodes
     operations: tuple[BaseOperation, ...] = ()
     columns: tuple[Column, ...] = ()
+    metrics: Mapping[str, str] = field(default_factory=dict)
+    display: Optional[Callable[[MemberTableResult, Mapping[str, str]], Optional[TableDisplay]]] = None
 
 
 def check_known_choice(option: str, value: Any, known: Collection[str]) -> None:

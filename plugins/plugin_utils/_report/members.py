@@ -14,19 +14,16 @@ from ...module_utils._model.reasons import Role
 from ...module_utils._model.results import MemberResult
 from ...module_utils._results.diagram import STATE_WORDS
 from .markup import format_time
-from .slot_bar import describe_shard_slots, shard_letter
 from .topology_result import MemberList, TopologyResult
 from .words import BAD, GOOD, NOTICE, WARN, format_count
 
 OPTIONAL_COLUMNS = (*(column.heading for column in COLUMNS if column.is_optional), "Index", "Endpoint")
 """The columns to drop, in this order, if the terminal is too narrow."""
-_HEADINGS = (
-    *("Name", "ID", "Shard", "Role", "Slots", "State", "Version", "Endpoint"),
-    *(column.heading for column in COLUMNS),
-    *("Index", "Lag", "Holds", "May stop", "Note"),
+_HEADINGS = tuple(
+    heading
+    for common in ("Name", "ID", "Role", "State", "Version", "Endpoint", "Index", "Lag", "Holds", "May stop", "Note")
+    for heading in (*(column.heading for column in COLUMNS if column.before == common), common)
 )
-_SHORT_ID = 8
-"""The number of digits shown of a member ID in a sharded cluster."""
 
 
 class MemberRow(NamedTuple):
@@ -60,29 +57,26 @@ def _state_label(member: MemberResult, result: TopologyResult) -> tuple[str, str
 
 
 def _member_row(member: MemberResult, result: TopologyResult, table: MemberList) -> MemberRow:
-    state, level = _state_label(member, result)
-    number = table.shard_index(member)
-    shard = None if number is None else table.shards[number]
-    if shard and member["state"] == RUNS and member["name"] not in (shard["primary"], *shard["synced_replicas"]):
-        state, level = "not in sync", NOTICE
-    stop = result.data["ok_to_stop"].get(member["name"])
-    values = (
-        result.display_name(member["name"]),
-        member["id"][: _SHORT_ID if table.is_sharded else None] if member["id"] != member["name"] else "",
-        None if number is None else shard_letter(number),
-        member["role"] if member["role"] != Role.MEMBER else "",
-        describe_shard_slots(shard) if shard and shard["primary"] == member["name"] else "",
-        state,
-        member["version"],
-        member["endpoint"],
-        *(column.cell(member) for column in COLUMNS),
-        member["raft_index"],
-        member["lag"],
-        _describe_held_data(member),
-        stop and ("yes" if stop["ok"] else f"no: {stop['reasons'][0]['reason']}" if stop["reasons"] else "no"),
-        ", ".join(_member_notes(member, result)),
-    )
-    return MemberRow(_drop_unknown_cells(dict(zip(_HEADINGS, values))), level)
+    name, notices = member["name"], table.display.notices
+    state, level = (notices[name], NOTICE) if name in notices else _state_label(member, result)
+    stop = result.data["ok_to_stop"].get(name)
+    may_stop = stop and ("yes" if stop["ok"] else f"no: {stop['reasons'][0]['reason']}" if stop["reasons"] else "no")
+    cells = {
+        "Name": result.display_name(name),
+        "ID": member["id"] if member["id"] != name else "",
+        "Role": member["role"] if member["role"] != Role.MEMBER else "",
+        "State": state,
+        "Version": member["version"],
+        "Endpoint": member["endpoint"],
+        "Index": member["raft_index"],
+        "Lag": member["lag"],
+        "Holds": _describe_held_data(member),
+        "May stop": may_stop,
+        "Note": ", ".join(_member_notes(member, result)),
+        **{column.heading: column.cell(member) for column in COLUMNS},
+        **table.display.cells.get(name, {}),
+    }
+    return MemberRow(_drop_unknown_cells(cells), level)
 
 
 def _drop_unknown_cells(cells: dict[str, object]) -> dict[str, str]:

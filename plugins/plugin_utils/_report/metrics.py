@@ -8,24 +8,16 @@ from __future__ import annotations
 from calendar import timegm
 from collections.abc import Iterator, Sequence
 from time import strptime
-from typing import NamedTuple
 
+from ...module_utils._drivers.registry import METRICS
+from ...module_utils._model.display import Sample
 from ...module_utils._model.reasons import VERDICTS
-from .slot_bar import shard_slots, unserved_slots
 from .topology_result import ActionRow, TopologyResult, latest_results_by_name
 
 _PREFIX = "selfheal_cluster_"
 _STATUSES = ("complete", "partial", "failed")
 _TIMESTAMP_METRIC = "reading_timestamp_seconds"
 _ABSENCE_METRIC = "absent_seconds"
-
-
-class _Sample(NamedTuple):
-    metric: str
-    labels: tuple[tuple[str, str], ...]
-    value: int
-
-
 _HELP = {
     "failed": "1 if the run for this topology failed, else 0.",
     "converged": "1 if the cluster needs no change, 0 if a change is outstanding or the state is unknown.",
@@ -37,9 +29,7 @@ _HELP = {
     "actual_nodes": "Number of known members: those that responded, plus the peers that they report.",
     "islands": "Number of separate groups of members. More than 1 means that the cluster is split.",
     "tolerated_failures": "Voters that can still fail before quorum is lost. Negative if quorum is lost.",
-    "unserved_slots": "Hash slots that no primary serves.",
-    "shard_slots": "Hash slots that a primary owns.",
-    "shard_replicas": "Number of running, in-sync replicas of each primary.",
+    **METRICS,
     "missing_links": (
         "Missing links between desired nodes. A link is missing if either node responds and does not list the other."
     ),
@@ -69,7 +59,7 @@ def without_timestamps(text: str) -> str:
     return "".join(line for line in text.splitlines(keepends=True) if not line.startswith(varying))
 
 
-def _format_metric_family(metric: str, samples: Sequence[_Sample]) -> str:
+def _format_metric_family(metric: str, samples: Sequence[Sample]) -> str:
     if not samples:
         return ""
     name = f"{_PREFIX}{metric}"
@@ -78,15 +68,15 @@ def _format_metric_family(metric: str, samples: Sequence[_Sample]) -> str:
     return "".join(f"{line}\n" for line in lines)
 
 
-def _format_labels(sample: _Sample) -> str:
+def _format_labels(sample: Sample) -> str:
     return ",".join(f'{key}="{_escape_label_value(value)}"' for key, value in sample.labels)
 
 
-def _topology_samples(result: TopologyResult) -> Iterator[_Sample]:
+def _topology_samples(result: TopologyResult) -> Iterator[Sample]:
     topology = ("topology", result.topology)
 
-    def build_sample(metric: str, value: int, *labels: tuple[str, str]) -> _Sample:
-        return _Sample(metric, (topology, *labels), value)
+    def build_sample(metric: str, value: int, *labels: tuple[str, str]) -> Sample:
+        return Sample(metric, (topology, *labels), value)
 
     yield build_sample("failed", int(bool(result.failure)))
     yield build_sample("converged", int(result.data["converged"]))
@@ -105,11 +95,7 @@ def _topology_samples(result: TopologyResult) -> Iterator[_Sample]:
         yield build_sample("islands", len(result.islands))
         if result.table:
             yield build_sample("tolerated_failures", result.table.data["tolerance"])
-        if result.table and result.table.is_sharded:
-            yield build_sample("unserved_slots", unserved_slots(result.table).bit_count())
-            for shard in result.table.shards:
-                yield build_sample("shard_slots", shard_slots(shard).bit_count(), ("primary", shard["primary"]))
-                yield build_sample("shard_replicas", len(shard["synced_replicas"]), ("primary", shard["primary"]))
+            yield from (build_sample(one.metric, one.value, *one.labels) for one in result.table.display.samples)
         yield build_sample("unreachable_nodes", len(result.unreachable))
         for action in ("connect", "prune"):
             if result.plan is not None:

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from markupsafe import Markup
 
+from ...module_utils._model.display import Bar
 from ...module_utils._model.reasons import Reason
 from ...module_utils._model.results import RunEvent
 from ...module_utils._results.causes import group_by_cause
@@ -21,7 +22,6 @@ from .markup import format_time, truncate
 from .matrix import draw_matrix
 from .members import MemberRow, member_rows, non_empty_column_headings
 from .node_list import NodeGroup, node_groups
-from .slot_bar import shard_letter, slot_ranges_by_shard
 from .topology_result import ActionRow, MemberList, TopologyResult
 from .words import (
     Status,
@@ -33,7 +33,6 @@ from .words import (
     topology_status,
 )
 
-_COLOURS = 6
 _MAX_ROWS = 100
 _MAX_EVENTS = 50
 _MAX_REASON_LENGTH = 1000
@@ -61,16 +60,6 @@ class MeshDrawing(NamedTuple):
     groups: list[NodeGroup]
 
 
-class SlotSegment(NamedTuple):
-    """One segment of the bar that shows hash slots. ``colour`` is a CSS class; ``title`` names the slots and owner."""
-
-    first: int
-    size: int
-    colour: str
-    letter: str
-    title: str
-
-
 class MemberTableDisplayData(NamedTuple):
     """The data for the status page's table of cluster members.
 
@@ -82,7 +71,7 @@ class MemberTableDisplayData(NamedTuple):
     votes: list[bool]
     quorum: int
     outlook: Status
-    slots: list[SlotSegment]
+    bar: Bar | None
 
 
 class ListRow(NamedTuple):
@@ -185,18 +174,8 @@ def _build_member_table(result: TopologyResult, table: MemberList) -> MemberTabl
     quorum = describe_quorum(result, table)
     outlook = quorum._replace(label=quorum.label.rpartition(": ")[2])
     return MemberTableDisplayData(
-        non_empty_column_headings(rows), rows, votes, table.data["quorum"], outlook, list(_slot_segments(result, table))
+        non_empty_column_headings(rows), rows, votes, table.data["quorum"], outlook, table.display.bar
     )
-
-
-def _slot_segments(result: TopologyResult, table: MemberList) -> Iterator[SlotSegment]:
-    for first, size, shard in slot_ranges_by_shard(table) if table.shards else ():
-        slots = f"slots {first}-{first + size - 1}"
-        if shard is None:
-            yield SlotSegment(first, size, "unserved", "!", f"{slots}: not served")
-        else:
-            owner = result.display_name(table.shards[shard]["primary"])
-            yield SlotSegment(first, size, f"i{shard % _COLOURS}", shard_letter(shard), f"{slots}: {owner}")
 
 
 def _titled_lists(result: TopologyResult, command: str) -> Iterator[TitledList]:

@@ -14,7 +14,6 @@ from ...module_utils._model.member_table import RUNS
 from ...module_utils._model.reasons import Operation, Reason, Role, Verdict
 from . import findings, members
 from .markup import format_time, truncate
-from .slot_bar import draw_text_bar
 from .topology_result import ActionRow, MemberList, TopologyResult, latest_results_by_name
 from .words import GOOD, describe_quorum, past_tense_verb, topology_status
 
@@ -83,8 +82,8 @@ def _member_list_lines(result: TopologyResult, listed: MemberList, width: int) -
             break
     yield TableLine(make_printable(f"{result.topology}: {listed.data['system']} members"))
     yield from map(TableLine, (f"  {text}" for text in texts), (GOOD, *(row.level for row in rows)))
-    if listed.shards:
-        yield TableLine(f"  slots [{draw_text_bar(listed)}]")
+    if listed.display.bar:
+        yield TableLine(f"  {listed.display.bar.text}")
     quorum = describe_quorum(result, listed)
     yield from (TableLine(line, quorum.level) for line in _wrap_text(make_printable(quorum.label), width))
     yield TableLine("")

@@ -9,6 +9,8 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Any, NamedTuple
 
+from ...module_utils._drivers.registry import DISPLAYS
+from ...module_utils._model.display import TableDisplay
 from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.names import abbreviate_names, natural_sorted
 from ...module_utils._model.reasons import Operation
@@ -41,28 +43,24 @@ class MemberList:
 
     def __init__(self, data: MemberTableResult) -> None:
         self.data = data
-        self.shards = data["shards"] or []
         # A member has no name of its own before its first start.
-        names = {
+        self.display_names = {
             one["name"]: one["name"] if one["state"] == UNSTARTED else one["display_name"] or one["name"]
             for one in data["members"]
         }
-        self.display_names = names
-        place = {name: number for number, name in enumerate(natural_sorted(names.values()))}
-        self.members = sorted(data["members"], key=lambda one: (self._shard_order(one), place[names[one["name"]]]))
-        self.voters = [one for one in self.members if one["voter"]]
+        self.voters = [one for one in data["members"] if one["voter"]]
         self.running_voter_count = sum(one["state"] == RUNS for one in self.voters)
-        self.is_sharded = data["shards"] is not None
 
-    def shard_index(self, member: MemberResult) -> int | None:
-        """Return the index in ``shards`` of the member's shard, or None if no listed shard contains the member."""
-        name = member["name"]
-        return next((n for n, one in enumerate(self.shards) if name in (one["primary"], *one["replicas"])), None)
+    @cached_property
+    def display(self) -> TableDisplay:
+        """What the table's driver adds to the reports."""
+        return next(filter(None, (build(self.data, self.display_names) for build in DISPLAYS)), TableDisplay())
 
-    def _shard_order(self, member: MemberResult) -> tuple[int, bool]:
-        """Return a sort key by which each primary is followed by its replicas."""
-        index = self.shard_index(member)
-        return (len(self.shards), False) if index is None else (index, member["name"] != self.shards[index]["primary"])
+    @cached_property
+    def members(self) -> list[MemberResult]:
+        names, ranks = self.display_names, self.display.ranks
+        place = {name: number for number, name in enumerate(natural_sorted(names.values()))}
+        return sorted(self.data["members"], key=lambda one: (ranks.get(one["name"], 0), place[names[one["name"]]]))
 
 
 class TopologyResult:

@@ -11,7 +11,6 @@ from typing import NamedTuple
 from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.reasons import STATE_UNKNOWN, Operation, Reason, Role, Verdict
 from ...module_utils._results.causes import group_by_cause
-from .slot_bar import describe_slot_coverage, unserved_slots
 from .topology_result import UNDER_WAY, ActionRow, MemberList, TopologyResult
 
 BAD, WARN, NOTICE, GOOD = "bad", "warn", "notice", "good"
@@ -82,22 +81,16 @@ def summarize_cluster(result: TopologyResult, with_causes: bool = True) -> str:
 
 def describe_quorum(result: TopologyResult, table: MemberList) -> Status:
     """Return a status line on the cluster's quorum: the running voters, the leader and the failures it can tolerate."""
-    has_leader = not table.is_sharded and all(member["role"] != Role.MEMBER for member in table.members)
-    running = (
+    has_leader = not table.display.summary and all(member["role"] != Role.MEMBER for member in table.members)
+    running = table.display.summary or (
         f"{table.running_voter_count} of {format_count(table.voters, 'voter' if has_leader else 'member')} running"
     )
-    if table.is_sharded:
-        running = (
-            f"{describe_slot_coverage(table)}, {table.running_voter_count} of {len(table.voters)} primaries running"
-        )
-    if table.is_sharded and not table.shards:
-        level, outlook = BAD, "there is no cluster yet"
+    if table.display.outage:
+        level, outlook = BAD, table.display.outage
     elif table.data["tolerance"] < 0:
         level, outlook = BAD, "the quorum is lost"
     elif has_leader and not table.data["leader"]:
         level, outlook = BAD, "no leader can commit a write"
-    elif table.is_sharded and unserved_slots(table):
-        level, outlook = BAD, "some slots are not served"
     elif table.data["tolerance"] == 0:
         level, outlook = WARN, "no further failure is tolerated"
     else:

@@ -36,7 +36,8 @@ def interface_of(root):
                 found[f"{name}, options"] = _options(root, parts["DOCUMENTATION"])
                 found[f"{name}, result"] = set(_paths(with_shared_keys(root, parts.get("RETURN") or {})))
     guides = root / "docs/docsite/rst"
-    code = "".join(file.read_text() for file in root.glob("plugins/plugin_utils/**/*metrics.py"))
+    files = (*root.glob("plugins/plugin_utils/**/*metrics.py"), *root.glob("plugins/**/_drivers/*/display.py"))
+    code = "".join(file.read_text() for file in files)
     found["metrics"] = set(re.findall(r'^(?:    |_\w+_METRIC = )"(\w+)"(?:: ["(]|$)', code, re.MULTILINE))
     words = "".join(file.read_text() for file in guides.glob("troubleshooting.rst"))
     found["reasons, verdicts and events"] = set(re.findall(r"^``(\w+)``  ", words, re.MULTILINE))

@@ -10,8 +10,9 @@ import re
 from dataclasses import replace
 from typing import AbstractSet, Mapping, Optional, Sequence, Union
 
+from ..._model.display import Column, format_bytes
 from ..._model.errors import OptionError, UnreachableError
-from ..._model.member_table import Column, MemberTable, format_bytes
+from ..._model.member_table import MemberTable
 from ..._model.nodes import Node
 from ..._model.observation import Observation
 from ..._model.options import DriverOptions, Option, Topology, duration_option, port_option, positive_int_option

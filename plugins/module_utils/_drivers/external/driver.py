@@ -10,8 +10,9 @@ from dataclasses import replace
 from typing import AbstractSet, Any, Callable, Hashable, Optional, Union
 
 from ..._io.programs import ARGV
+from ..._model.display import Column
 from ..._model.errors import ClusterError, OptionError, UnreachableError
-from ..._model.member_table import RUNS, UNSTARTED, Column, MemberEntry, MemberTable
+from ..._model.member_table import RUNS, UNSTARTED, MemberEntry, MemberTable
 from ..._model.nodes import Node
 from ..._model.observation import Observation
 from ..._model.options import DriverOptions, Option, Topology, duration_option, port_option, positive_int_option

@@ -11,7 +11,7 @@ from dataclasses import replace
 from typing import AbstractSet, Callable, Optional, Sequence, Union
 
 from ..._model.errors import OptionError
-from ..._model.member_table import DEAD, Column, MemberTable, format_bytes
+from ..._model.member_table import DEAD, MemberTable
 from ..._model.nodes import Node
 from ..._model.observation import Observation
 from ..._model.options import DriverOptions, Option, Topology, duration_option, port_option
@@ -19,7 +19,6 @@ from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from ..._model.plan import PRUNE, Action, Stage
 from ..._model.readiness import ReplicationState, ServerProcess
 from ..._model.reasons import Reason
-from ..._model.results import MemberResult
 from ..._rules.base import ReasonToRefuse
 from ..base import ConnectionPhase, OutcomeCallback
 from ..common.member_lists import ClusterSnapshot, Member, PortsAndHostsForMatching
@@ -28,6 +27,7 @@ from ..common.tls_config import TLS
 from ..table_driver import MembershipChange, RetryableRefusal, TableDriver
 from .changes import GOSSIP, ClusterChanger
 from .connection import ANSWER, CONNECTION, CommandRefusedError, NotConnectedError
+from .display import COLUMNS, METRICS, build_display
 from .layout import get_layout
 from .maintenance import build_maintenance_readiness
 from .nodes import NodeEndpoint, RedisNodes, check_nodes, node_client_port
@@ -56,11 +56,6 @@ def _check_primary_count(option: str, value: int) -> None:
         raise OptionError(option, f"{value!r} is less than 1")
 
 
-def _describe_memory(member: MemberResult) -> str:
-    used = format_bytes(member["memory_used"])
-    return f"{used} of {format_bytes(member['memory_limit'])}" if used and member["memory_limit"] else used
-
-
 OPTIONS = DriverOptions(
     {
         "accept_eviction": Option("bool", default=False),
@@ -78,7 +73,9 @@ OPTIONS = DriverOptions(
     keeps_table=True,
     check_nodes=check_nodes,
     operations=tuple(RedisOperation),
-    columns=(Column("Memory", _describe_memory), Column("Link", lambda one: (one["link"] or "").replace("_", " "))),
+    columns=COLUMNS,
+    metrics=METRICS,
+    display=build_display,
 )
 
 
