@@ -18,7 +18,7 @@ A driver passes its rules to :class:`TableDriver` and implements three methods: 
 from __future__ import annotations
 
 import asyncio
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import AbstractSet, Callable, Generic, Hashable, Iterable, Mapping, NamedTuple, Optional, Sequence, Union
 
@@ -85,6 +85,15 @@ class RetryableRefusal(NamedTuple):
     reason: str
 
 
+@dataclass(frozen=True)
+class ClusterReading(Generic[R]):
+    """An observation, with the member list that changes start from and each responding node's endpoint and report."""
+
+    observation: Observation
+    members: Sequence[Member] = ()
+    responding: Mapping[str, tuple[Node, R]] = field(default_factory=dict)
+
+
 class BaseTableDriver(Driver, Generic[R]):
     """Reads members concurrently, and applies and verifies changes. ``R`` is the type of a member's report.
 
@@ -129,8 +138,8 @@ class BaseTableDriver(Driver, Generic[R]):
         """
         raise NotImplementedError
 
-    async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
-        """Build the member table from :meth:`read_nodes`, and set ``_members`` and ``_responding`` for the changes."""
+    async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> ClusterReading[R]:
+        """Build the member table from the replies that :meth:`read_nodes` returns."""
         raise NotImplementedError
 
     def node_connection_id(self, node: Node) -> Hashable:
@@ -185,7 +194,8 @@ class BaseTableDriver(Driver, Generic[R]):
         deadline = now() + _ELECTION_TIMEOUT
         self.desired = {node.name: node for node in desired}
         while True:
-            observation = await self.read_cluster(desired, in_scope)
+            reading = await self.read_cluster(desired, in_scope)
+            observation, self._members, self._responding = reading.observation, reading.members, reading.responding
             self.table = table = observation.member_table
             if not table or now() > deadline:
                 return observation
@@ -349,13 +359,12 @@ class TableDriver(BaseTableDriver[R]):
         """Add driver-specific facts to the member table, such as advice, or alarms that block changes."""
         return table
 
-    async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
+    async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> ClusterReading[R]:
         reports, unreachable, further = await self.read_nodes(desired, partial(self._find_unread_members, desired))
         main, nodes = self._choose_report(reports.values()), self.desired
         if not main:
-            self._members, self._responding = (), {}
             why = Unreachable(_why_no_trusted_member_list(reports))
-            return Observation({}, {**unreachable, **dict.fromkeys(reports, why)})
+            return ClusterReading(Observation({}, {**unreachable, **dict.fromkeys(reports, why)}))
         foreign = {name: report for name, report in reports.items() if report.is_foreign_to(main)}
         inside = {name: report for name, report in reports.items() if name not in foreign}
         others, endpoints = {}, {report.id: nodes[name] for name, report in inside.items()}
@@ -379,7 +388,6 @@ class TableDriver(BaseTableDriver[R]):
         table = self.annotate_member_table(table, snapshot)
         blank = {name: (nodes[name], report) for name, report in foreign.items() if report.blank}
         members = {snapshot.member_names_by_id[member_id]: one for member_id, one in snapshot.responding.items()}
-        self._members, self._responding = main.members, {**blank, **members}
         for entry in table.entries:
             if entry.state == DEAD and entry.start_instructions and entry.name in unreachable:
                 why = unreachable[entry.name]
@@ -387,7 +395,7 @@ class TableDriver(BaseTableDriver[R]):
         unreachable.update((name, Unreachable(why)) for name, why in table.foreign_nodes.items())
         for name, other in snapshot.member_names_by_alias.items():
             unreachable[name] = Unreachable(_LISTED_TWICE.format(other), answers_as=other)
-        return Observation({}, unreachable, table)
+        return ClusterReading(Observation({}, unreachable, table), main.members, {**blank, **members})
 
     def _find_unread_members(self, desired: Sequence[Node], reports: Mapping[str, R]) -> list[tuple[str, Node]]:
         main = self._choose_report(reports.values())

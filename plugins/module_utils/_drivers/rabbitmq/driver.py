@@ -23,7 +23,7 @@ from ..common.beam.driver import BEAM_OPTIONS, check_transport_fits_strategy, wa
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
 from ..common.member_lists import Member, MemberReport
-from ..table_driver import BaseTableDriver, MembershipChange
+from ..table_driver import BaseTableDriver, ClusterReading, MembershipChange
 from .changes import MembershipChanger
 from .cluster_queries import ClusterQueries
 from .maintenance import drain_node, read_readiness, read_run_id, revive_node
@@ -78,7 +78,9 @@ class RabbitDriver(BaseTableDriver[RabbitReport]):
     def node_connection_id(self, node: Node) -> str:
         return node.name
 
-    async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
+    async def read_cluster(
+        self, desired: Sequence[Node], in_scope: Callable[[str], bool]
+    ) -> ClusterReading[RabbitReport]:
         """Read the desired nodes and the in-scope members that they list, and build the member table."""
         names, limit = self._beam.set_desired_nodes(desired), max_undesired_members_to_query(len(desired))
 
@@ -95,9 +97,8 @@ class RabbitDriver(BaseTableDriver[RabbitReport]):
         views = {name: report.view for name, report in reports.items()}
         observation = await self._observer.add_member_table(views, failures, names)
         entries = observation.member_table.entries if observation.member_table else ()
-        self._members = [Member(entry.id, entry.name) for entry in entries]
-        self._responding = {name: (self.desired.get(name, Node(name)), reports[name]) for name in observation.views}
-        return observation
+        responding = {name: (self.desired.get(name, Node(name)), reports[name]) for name in observation.views}
+        return ClusterReading(observation, [Member(entry.id, entry.name) for entry in entries], responding)
 
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         self._beam.clear_cache()

@@ -24,7 +24,7 @@ from ..base import ConnectionPhase, OutcomeCallback
 from ..common.member_lists import ClusterSnapshot, Member, PortsAndHostsForMatching
 from ..common.polling import poll_until
 from ..common.tls_config import TLS
-from ..table_driver import MembershipChange, RetryableRefusal, TableDriver
+from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver
 from .changes import GOSSIP, ClusterChanger
 from .connection import ANSWER, CONNECTION, CommandRefusedError, NotConnectedError
 from .display import COLUMNS, METRICS, build_display
@@ -171,10 +171,12 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         table = TableBuilder(snapshot, self.desired, self._rules).build_table(table)
         return replace(table, note="; ".join(filter(None, (table.note, *self._mover.warnings))))
 
-    async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
-        observation = await super().read_cluster(desired, in_scope)
-        self._nodes.close_connections_except(node for node, _report in self._responding.values())
-        return observation
+    async def read_cluster(
+        self, desired: Sequence[Node], in_scope: Callable[[str], bool]
+    ) -> ClusterReading[NodeReport]:
+        reading = await super().read_cluster(desired, in_scope)
+        self._nodes.close_connections_except(node for node, _report in reading.responding.values())
+        return reading
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         self._planned_on = self._planned_on or self.table
