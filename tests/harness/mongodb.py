@@ -25,6 +25,7 @@ from tests.harness.waiting import wait_frozen, wait_until
 
 PROGRAM = ROOT / "docs" / "examples" / "mongodb" / "mongodb.py"
 KEY = "aKeyOfTheTests"
+QUICK = {"heartbeatIntervalMillis": 500, "chainingAllowed": False}
 _LIGHT = ("--wiredTigerCacheSizeGB=0.25", "--nounixsocket", "--setParameter=diagnosticDataCollectionEnabled=false")
 
 
@@ -37,7 +38,7 @@ class Mongod:
         self.directory = home / name
         self.directory.mkdir()
         self._arguments = [f"--keyFile={key_file}"] if key_file else []
-        self._login = {"username": "__system", "password": KEY, "authSource": "local"} if key_file else {}
+        self.login = {"username": "__system", "password": KEY, "authSource": "local"} if key_file else {}
         self.process: subprocess.Popen[bytes] | None = None
 
     def start(self, replica_set: str | None = "rs") -> None:
@@ -65,7 +66,7 @@ class Mongod:
             self.process.send_signal(signal.SIGCONT)
 
     def client(self) -> MongoClient:
-        return MongoClient(self.host, directConnection=True, serverSelectionTimeoutMS=120_000, **self._login)
+        return MongoClient(self.host, directConnection=True, serverSelectionTimeoutMS=120_000, **self.login)
 
     def command(self, *arguments: Any, **options: Any) -> dict[str, Any]:
         with self.client() as client:
@@ -102,11 +103,9 @@ def mongods(home: Path, count: int, with_key: bool = False) -> Iterator[list[Mon
         yield servers
 
 
-def initiate(servers: Sequence[Mongod], election_timeout: int = 10, **own_settings: dict[str, Any]) -> None:
+def initiate(servers: Sequence[Mongod], settings: dict[str, Any] = QUICK, **own_settings: dict[str, Any]) -> None:
     """Form a replica set whose primary is the first server. Keywords are the settings of members, by name."""
     members = [{"_id": n, "host": one.host, **own_settings.get(one.name, {})} for n, one in enumerate(servers)]
-    settings = {"heartbeatIntervalMillis": 500, "chainingAllowed": False}
-    settings["electionTimeoutMillis"] = 1000 * election_timeout
     servers[0].command("replSetInitiate", {"_id": "rs", "members": members, "settings": settings})
 
     def is_formed() -> bool:
@@ -127,7 +126,8 @@ def wait_until_missed(observers: Sequence[Mongod]) -> None:
 @contextmanager
 def majority_writes(servers: Sequence[Mongod]) -> Iterator[None]:
     """Write with majority concern until the context ends, and assert that no acknowledged write is lost."""
-    with MongoClient([one.host for one in servers], replicaSet="rs", w="majority", timeoutMS=30_000) as client:
+    hosts = [one.host for one in servers]
+    with MongoClient(hosts, replicaSet="rs", w="majority", timeoutMS=30_000, **servers[0].login) as client:
         numbers = client.shop.numbers
         with Writer(1, lambda _server, number: numbers.insert_one({"_id": number}), 0.2) as writer:
             yield

@@ -16,7 +16,17 @@ from functools import partial
 from tests.harness.ansible.command import Ansible, result_of
 from tests.harness.docs.code_blocks import files, guide
 from tests.harness.etcd_runs import refusals, warnings
-from tests.harness.mongodb import KEY, PROGRAM, heal, initiate, majority_writes, may_stop, mongods, wait_until_missed
+from tests.harness.mongodb import (
+    KEY,
+    PROGRAM,
+    QUICK,
+    heal,
+    initiate,
+    majority_writes,
+    may_stop,
+    mongods,
+    wait_until_missed,
+)
 from tests.harness.rolling import column, service_hosts
 from tests.harness.time_limits import longer_time_limits  # noqa: F401
 
@@ -27,7 +37,7 @@ def steps(result):
 
 def test_set_grows_and_replaces_a_dead_member_and_then_its_primary(tmp_path):
     with mongods(tmp_path, 4) as (a, b, c, d):
-        initiate([a, b])
+        initiate([a, b], settings={})
         with majority_writes([a, b]):
             assert heal([a, b, c], check=True)["changed"]
             assert len(a.votes()) == 2
@@ -56,7 +66,7 @@ def test_set_grows_and_replaces_a_dead_member_and_then_its_primary(tmp_path):
 def test_example_is_checked_and_restarted_with_the_primary_last(tmp_path):
     ansible = Ansible(tmp_path)
     with mongods(tmp_path, 3) as servers:
-        initiate(servers)
+        initiate(servers, settings={})
         shutil.copy(PROGRAM, tmp_path)
         text = files(guide("mongodb"))["db.cluster.yml"].replace("mongodb.py]", "mongodb.py], timeout: 30")
         (tmp_path / "db.cluster.yml").write_text(
@@ -83,7 +93,7 @@ def test_example_is_checked_and_restarted_with_the_primary_last(tmp_path):
 
 def test_nothing_changes_or_stops_unless_a_majority_can_take_writes(tmp_path):
     with mongods(tmp_path, 3) as (a, b, c):
-        initiate([a, b, c], election_timeout=300)
+        initiate([a, b, c], {**QUICK, "electionTimeoutMillis": 300_000})
         with majority_writes([a, b, c]):
             c.command("fsync", lock=True)
             assert refusals(heal([a, c])) == {b.host: "no_quorum"}
@@ -142,12 +152,14 @@ def test_hidden_member_keeps_its_settings_and_an_arbiter_is_no_copy(tmp_path):
         assert "secrets.key" in blind["unreachable_nodes"]["db4"]
 
         config["secrets"]["key"] = f"{KEY}\n"
-        added = heal([a, b, arbiter, hidden], **config)
+        with majority_writes([a, b]):
+            added = heal([a, b, arbiter, hidden], **config)
         assert (steps(added), added["verdict"]) == ([("add_learner", "db4")], "not_whole"), warnings(added)
         assert "db3 votes but holds no current data" in warnings(added)
         assert may_stop([a, b, arbiter, hidden], **config) == ["db3", "db4"]
 
-        result = heal([a, b, hidden], **config)
+        with majority_writes([a, b]):
+            result = heal([a, b, hidden], **config)
         assert result["verdict"] == "whole", warnings(result)
         assert [(one["votes"], one["hidden"]) for one in a.config()["members"]] == [(1, False), (1, False), (0, True)]
 
@@ -157,8 +169,9 @@ def test_delayed_removal_has_no_effect_once_it_is_settled(tmp_path):
     swallow = 'r=$(cat); case $r in *\\"remove\\"*) echo "$r" >"$0"; exit 1;; esac; echo "$r" | "$@"'
     with mongods(tmp_path, 3) as (a, b, c):
         initiate([a, b, c])
-        lost = heal([a, b], argv=["sh", "-c", swallow, str(held), sys.executable, str(PROGRAM)])
-        assert [one["state"] for one in lost["steps"]] == ["unknown"]
-        assert heal([a, b, c])["verdict"] == "whole"
-        late = subprocess.run([sys.executable, PROGRAM], input=held.read_bytes(), capture_output=True, check=True)
+        with majority_writes([a, b, c]):
+            lost = heal([a, b], argv=["sh", "-c", swallow, str(held), sys.executable, str(PROGRAM)])
+            assert [one["state"] for one in lost["steps"]] == ["unknown"]
+            assert heal([a, b, c])["verdict"] == "whole"
+            late = subprocess.run([sys.executable, PROGRAM], input=held.read_bytes(), capture_output=True, check=True)
         assert (json.loads(late.stdout)["outcome"], len(a.votes())) == ("failed", 3)
