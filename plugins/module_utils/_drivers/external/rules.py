@@ -126,7 +126,7 @@ class ExternalRules(VotingRules):
             active=leaders if HAND_OVER in facts.operations else frozenset(),
             lag_causes=dict.fromkeys(facts.behind, "the member has not reached the leader's position"),
             risks=tuple(risks),
-            joint_risks=lambda names: self._find_stop_risks(names, table),
+            joint_risks=lambda names: (*self._find_stop_risks(names, table), _warn_of_joint_stop(names)),
         )
 
     def _find_stop_risks(self, names: AbstractSet[str], table: MemberTable) -> Iterator[StopRisk]:
@@ -146,6 +146,14 @@ class ExternalRules(VotingRules):
                 Reason.NO_QUORUM if len(left) < table.quorum else Reason.MIN_TOLERANCE,
                 is_lasting,
             )
+
+
+def _warn_of_joint_stop(names: AbstractSet[str]) -> StopRisk:
+    return StopRisk(
+        min(names),
+        f"only the quorum was checked for {abbreviate_names(names)} together. The program checks further needs, such "
+        "as write concerns, for each member alone",
+    )
 
 
 def _why_unsupported(operation: str, table: MemberTable) -> Optional[ReasonToRefuse]:

@@ -153,6 +153,14 @@ def test_any_reply_can_mark_a_member_as_needed(cluster):
     assert (refusals(cluster.converge("12")), cluster.may_stop()) == ({"n3": "last_copy"}, "12")
 
 
+def test_joint_stop_warns_of_what_the_program_cannot_check(cluster):
+    cluster.members.update({number: entry(number) for number in "45"})
+    driver = ExternalDriver(cluster.topology())
+    observed = virtual_time.run(driver.observe(nodes("12345"), lambda _name: True))
+    (risk,) = driver.rules.build_readiness(observed.member_table).joint_risks({"n2", "n3"})
+    assert (risk.reason, "for each member alone" in risk.detail) == (None, True)
+
+
 def test_old_list_of_a_cut_off_member_blocks_no_repair(cluster):
     cluster.members["4"] = entry("4", voter=False, learner=False)
     cluster.says["4"], cluster.dead = {"leader": None, "members": list(cluster.members.values())}, {"3"}
