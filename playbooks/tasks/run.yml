@@ -21,8 +21,8 @@
     # A failed topology fails its host later, in the report. Ansible would skip the report if all hosts had failed here.
     - name: Record the result of each topology
       ansible.builtin.set_fact:
-        converge_result: "{{ __playbook_run.topologies[inventory_hostname] | default({}) }}"
-      changed_when: __playbook_run.topologies[inventory_hostname].changed | default(false)
+        converge_result: "{{ __playbook_run.topologies[inventory_hostname] | default('{}') | from_json }}"
+      changed_when: inventory_hostname in __playbook_run.changed_topologies | default([])
 
 # Ending the play is much faster than skipping a task on each host.
 - name: Skip per-topology tasks if none are needed

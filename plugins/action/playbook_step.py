@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
 from traceback import format_tb
 from typing import Any
@@ -105,7 +106,12 @@ class ActionModule(ActionBase):
             for warning in drop_warnings_already_in_result(result.pop("warnings", ()), result)
         ]
         return {
-            "topologies": {host: {"changed": False, "failed": False, **one} for host, one in fleet.results.items()},
+            # Ansible copies and scans each value of a result several times, which is slow for thousands of values.
+            "topologies": {
+                host: json.dumps({"changed": False, "failed": False, **one}, ensure_ascii=False)
+                for host, one in fleet.results.items()
+            },
+            "changed_topologies": [host for host, one in fleet.results.items() if one.get("changed")],
             "pending": fleet.pending,
             # Return the statistics here too: the report task fails if all topologies failed, and Ansible takes no
             # statistics from a failed task.

@@ -85,10 +85,16 @@ EXAMPLES = r"""
 
 RETURN = r"""
 topologies:
-  description: The result of each finished topology, keyed by host.
+  description: The result of each finished topology as JSON, keyed by host.
   returned: for V(converge) and V(read)
   type: dict
-  sample: {chat: {changed: false, verdict: whole}}
+  sample: {chat: '{"changed": false, "verdict": "whole"}'}
+changed_topologies:
+  description: The hosts whose result reports a change.
+  returned: for V(converge) and V(read)
+  type: list
+  elements: str
+  sample: [chat]
 pending:
   description: The task file of the role P(selfheal.cluster.converge#role) that each host still has to run, keyed by
     host.

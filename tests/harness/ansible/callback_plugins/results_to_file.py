@@ -44,7 +44,7 @@ class CallbackModule(CallbackBase):
         # A task that runs many topologies gets one line per topology.
         results = {result.host.name: own}
         if "pending" in own:
-            results, line["action"] = own["topologies"], "runner"
+            results, line["action"] = {host: json.loads(one) for host, one in own["topologies"].items()}, "runner"
         with open(os.environ["RESULTS_FILE"], "a") as file:
             for host, one in results.items():
                 file.write(json.dumps({"host": host, **line, "result": one}, default=str) + "\n")
