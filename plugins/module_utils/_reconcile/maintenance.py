@@ -247,6 +247,8 @@ class MaintenanceRun:
         discovery = await self._get_recent_discovery()
         policy = self._topology.policy.with_resolved_scope(discovery)
         self._driver.start_run()  # so that a member that has timed out is queried again
+        if self._driver.needs_second_read and self._request.is_present and not self._last:
+            await self._driver.observe(discovery.nodes, policy.is_member_in_scope)
         observation = await self._driver.observe(discovery.nodes, policy.is_member_in_scope)
         log_observation(observation)
         table, records = observation.member_table, self._state.maintenance
@@ -404,7 +406,7 @@ class MaintenanceRun:
             until = self._state.store.clock().wall + request.expires_after
             new = [
                 (poll.records[name] if self._is_replaced(name, poll) else poll.describe_member(name))._replace(
-                    until=until, called=request.node, holder=request.holder
+                    until=until, called=request.node, holder=request.holder, voter=poll.should_vote(name)
                 )
                 for name in self._current_names
             ]
@@ -468,6 +470,11 @@ class MaintenanceRun:
                 why = "the node is empty, and is not a replica yet"
         elif not self._driver.rules.keeps_table and name in poll.observation.views:
             actions = await self._reconnector.plan_mesh_links(name, poll.discovery, poll.observation)
+        elif table and not why and poll.should_vote(name) and not table.by_name[name].voter:
+            return (
+                "the member has lost its vote. If the cluster does not promote it, end the maintenance with the option "
+                "force, and run converge"
+            )
         else:
             return why
         connects = [action for action in actions if action.kind == CONNECT]

@@ -45,6 +45,16 @@ class ClusterPoll(NamedTuple):
     rules: StopRules
     records: Mapping[str, MaintenanceRecord]
 
+    def should_vote(self, name: str) -> bool:
+        """Return True if the member has a vote, or had one when its maintenance began.
+
+        A vote that passes to a replica in a failover does not count.
+        """
+        table, record = self.observation.member_table, self.records.get(name)
+        if not table or table.fails_over:
+            return False
+        return bool(record and record.voter) or any(entry.name == name for entry in table.voters)
+
     def describe_member(self, name: str) -> MaintenanceRecord:
         """Return a record with only the fields that identify a member."""
         table = self.observation.member_table

@@ -206,9 +206,8 @@ class StopRules:
         if tolerance < 0:
             fact = f"without {_list(names)}, {len(staying)} of {len(voters)} voters would run"
             fact += f", and the quorum is {table.quorum}"
-            yield ReasonToRefuse(
-                Reason.NO_QUORUM, f"{fact}. {cause if len(voters - names) >= table.quorum else _NEVER_SAFE}"
-            )
+            advice = cause if len(voters - names) >= table.quorum else _advise_on_too_few_voters(table)
+            yield ReasonToRefuse(Reason.NO_QUORUM, f"{fact}. {advice}")
         elif tolerance < self._policy.min_tolerance:
             yield ReasonToRefuse(
                 Reason.MIN_TOLERANCE,
@@ -318,6 +317,15 @@ def _replica_stop_blockers(at_risk: Sequence[ReplicaGroup], names: AbstractSet[s
             f"{abbreviate_names(group.name for group in degraded)}. Down or behind: the replicas on "
             f"{abbreviate_names(behind)}",
         )
+
+
+def _advise_on_too_few_voters(table: MemberTable) -> str:
+    """Return the next step if a stop would lose the quorum even though all other voters were running."""
+    if joining := [entry.name for entry in table.entries if entry.awaits_vote]:
+        return f"Wait for the promotion of {abbreviate_names(joining)}"
+    if len(table.voters) > table.quorum:
+        return "Spread the voters over more machines, or set force: true to accept the outage"
+    return _NEVER_SAFE
 
 
 def _list(names: AbstractSet[str]) -> str:

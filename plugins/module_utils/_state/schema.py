@@ -48,6 +48,7 @@ class MaintenanceRecord(NamedTuple):
     ``holder``: the process of the play that started the maintenance.
     ``name``, ``pod``, ``listed``: the member's name, its Kubernetes pod, and all nodes in the source when the
     maintenance began. They identify a member that returns under another name or ID.
+    ``voter``: whether the member had a vote when the maintenance began.
     """
 
     until: float
@@ -57,6 +58,7 @@ class MaintenanceRecord(NamedTuple):
     name: str = ""
     pod: str = ""
     listed: Optional[tuple[str, ...]] = None
+    voter: bool = False
 
 
 class PendingChange(NamedTuple):
@@ -220,6 +222,7 @@ def encode_state(state: State, now: ClockReading) -> bytes:
         "began": None if state.began is None else seconds_ago(state.began),
         "cluster": state.cluster,
         "maintenance": {name: one[:4] for name, one in state.maintenance.items()},
+        "maintenance_voters": [name for name, one in state.maintenance.items() if one.voter],
         "maintenance_source": {name: [one.pod, one.listed] for name, one in state.maintenance.items()},
         "source": state.source,
         "gaps": [round(gap, 1) for gap in state.gaps],
@@ -299,7 +302,10 @@ def _decode_maintenance_record(stored: Mapping[str, Any], name: str) -> Maintena
     until, member_id, called, holder = stored["maintenance"][name]
     pod, listed = stored.get("maintenance_source", {}).get(name, ("", None))
     names = None if listed is None else tuple(map(str, listed))
-    return MaintenanceRecord(_decode_number(until), str(member_id), str(called), str(holder), name, str(pod), names)
+    voter = name in stored.get("maintenance_voters", ())
+    return MaintenanceRecord(
+        _decode_number(until), str(member_id), str(called), str(holder), name, str(pod), names, voter
+    )
 
 
 def _decode_cluster(stored: Mapping[str, Any]) -> Optional[KnownCluster]:
