@@ -127,8 +127,8 @@ options:
         description:
           - For V(etcd) and V(external). The IDs of members that have lost their data, as shown by the playbook
             C(status) or by C(etcdctl member list). The driver does not verify that the data is lost.
-          - If such a member is dead, it is removed even though the source lists its server, and the server is added
-            again as a new member. Afterwards, delete the ID from this list.
+          - If such a member is dead, it is removed after O(policy.absent_for) even though the source lists its server,
+            and the server is added again as a new member. Afterwards, delete the ID from this list.
           - A member that another tool added and that has never started is removed too if its ID is in this list.
         type: list
         elements: str

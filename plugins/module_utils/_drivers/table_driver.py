@@ -363,8 +363,8 @@ class TableDriver(BaseTableDriver[R]):
         reports, unreachable, further = await self.read_nodes(desired, partial(self._find_unread_members, desired))
         main, nodes = self._choose_report(reports.values()), self.desired
         if not main:
-            why = Unreachable(_why_no_trusted_member_list(reports))
-            return ClusterReading(Observation({}, {**unreachable, **dict.fromkeys(reports, why)}))
+            unreachable.update((name, _explain_unusable_report(one, reports)) for name, one in reports.items())
+            return ClusterReading(Observation({}, unreachable))
         foreign = {name: report for name, report in reports.items() if report.is_foreign_to(main)}
         inside = {name: report for name, report in reports.items() if name not in foreign}
         others, endpoints = {}, {report.id: nodes[name] for name, report in inside.items()}
@@ -425,14 +425,22 @@ def _is_change_partly_done(outcome: Outcome) -> bool:
     return isinstance(outcome, Pending) and outcome.is_partial
 
 
-def _why_no_trusted_member_list(reports: Mapping[str, R]) -> str:
-    """Explain why none of the reported member lists can be taken as correct."""
-    if all(report.blank for report in reports.values()):
-        return "the node is empty, and no node that belongs to a cluster responds"
-    if not any(report.id for report in reports.values()):
-        return "the node is not a member of a cluster, and no member responds"
-    if all(report.members and report.id not in report.member_ids for report in reports.values()):
-        return "the node's own id is not in its list of members"
-    if len({report.cluster for report in reports.values()}) > 1 or any(one.members for one in reports.values()):
-        return "the discovered nodes are in different clusters of the same size: list the members of one cluster only"
-    return "the node is a learner, and no voting member responds"
+def _explain_unusable_report(own: R, reports: Mapping[str, R]) -> Unreachable:
+    """Explain a node's state when none of the reported member lists can be taken as correct."""
+    others = [report for report in reports.values() if not report.blank]
+    if own.blank:
+        lack = "no usable member list was returned" if others else "no node that belongs to a cluster responds"
+        return Unreachable(f"the node is empty, and {lack}")
+    if not (own.id or own.cluster):
+        return Unreachable("the node is not a member of a cluster, and no member responds")
+    if own.members and own.id not in own.member_ids:
+        return Unreachable("the node's own id is not in its list of members")
+    if len({one.cluster for one in others if one.id}) > 1 or any(one.members for one in others):
+        return Unreachable(
+            "the discovered nodes are in different clusters of the same size: list the members of one cluster only"
+        )
+    return Unreachable(
+        "the node has a cluster's data but no member list, so it is a learner or has no quorum. Keep its data, and "
+        "bring back the voting members",
+        lacks_quorum=not own.id,
+    )

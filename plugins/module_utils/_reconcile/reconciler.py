@@ -94,7 +94,7 @@ class Reconciler:
         self._state = state or TopologyState(topology)
         self._executor = PlanExecutor(driver, self._state)
         self._nodes: Sequence[Node] = ()  # from the last non-empty discovery; observed if the next is empty
-        self._has_found_named_members = False
+        self._named_members: Optional[dict[str, str]] = None  # the name of each member in ``remove``, by ID
 
     async def inspect(self) -> None:
         self.driver.start_run()
@@ -145,7 +145,7 @@ class Reconciler:
             observation = await self._observe(discovery)
             self._find_named_members(observation)
             draft = self._build_plan(discovery, (), observation)
-            if not _has_cluster_settled(draft.plan):
+            if not _has_cluster_settled(draft.plan) or (self.driver.needs_second_read and draft.plan.prunes):
                 draft = self._build_plan(discovery, (), await self._wait_for_mesh_to_complete(discovery, ()))
             self._record_initial_plan(draft)
             had_work = _plan_has_work(draft.plan)
@@ -236,7 +236,7 @@ class Reconciler:
 
         :raises RoundAborted: a name matches several members, or none that is or was in the cluster.
         """
-        if not self._policy.remove or self._has_found_named_members or not observation.peer_lists:
+        if not self._policy.remove or self._named_members is not None or not observation.peer_lists:
             return
         known = self._state.table.source_names_by_member_id
         found = {given: find_members(given, observation, known) for given in self._policy.remove}
@@ -246,15 +246,17 @@ class Reconciler:
         problems = [describe_bad_name(given, members, observation) for given, members in found.items()]
         if any(problems):
             raise RoundAborted(f"remove: {'; '.join(filter(None, problems))}. Nothing was changed")
-        self._policy = replace(self._policy, remove=tuple(observation.member_key(one) for (one,) in found.values()))
-        self._has_found_named_members = True
+        self._named_members = {observation.member_key(one): one for (one,) in found.values()}
+        self._policy = replace(self._policy, remove=tuple(self._named_members))
 
     def _fail_if_named_member_stays(self, check_mode: bool) -> None:
         record, plan = self.record, self.record.plan_without_impossible_connects
-        if self._policy.remove and not self._has_found_named_members:
+        if self._policy.remove and self._named_members is None:
             raise RoundAborted("remove: nothing was removed, because no member of the cluster could be read")
-        if self._policy.remove and record.discovery and plan:
-            keys = frozenset(self._policy.remove)
+        if self._named_members and record.discovery and plan:
+            # A wiped server may have joined again under the ID that was removed.
+            gone = record.events.pruned_nodes - record.observation.members
+            keys = {key for key, name in self._named_members.items() if name not in gone}
             kept = list(explain_kept_members(keys, record.discovery, record.observation, plan, check_mode))
             if kept and record.lock_holder:
                 kept = [f"nothing was removed, because {record.lock_holder} is changing this cluster. Run again"]

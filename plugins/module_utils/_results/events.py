@@ -99,6 +99,11 @@ class EventCollector:
                 elif isinstance(outcome, Pending) and outcome.is_change:
                     self._added[node] = action, outcome.progress
 
+    @property
+    def pruned_nodes(self) -> frozenset[str]:
+        """The nodes for which a prune has finished."""
+        return frozenset(self._pruned)
+
     def _has_node_left(self, node: str, observation: Observation) -> bool:
         """Return True if a pruned node and the remaining members no longer list each other.
 

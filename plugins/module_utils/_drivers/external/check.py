@@ -63,7 +63,20 @@ async def check_program(topology: Topology, nodes: Sequence[Node]) -> Findings:
     for name, report in inside.items():
         if (await driver.read_process(name)).run_id != report.reply.get("run_id"):
             problems.append(f"{name}: run_id changed between two reads, but only a restart may change it")
-    return Findings(replies, problems, list(_describe_limits(table, inside)))
+    notes = list(_describe_limits(table, inside))
+    first = max((one.position for one in inside.values() if one.position is not None), default=None)
+    await asyncio.gather(*map(read, nodes))
+    if first is not None and not table.blocker and all((reports[name].position or 0) <= first for name in inside):
+        notes.append(
+            "position does not grow from one read to the next, so only leader and unreachable can show that an idle "
+            "member is cut off. Confirm the quorum by a write"
+        )
+    nameless = [name for name, reply in replies.items() if reply.get("empty") and "id" not in reply]
+    if nameless and ADD in facts_of(table).operations:
+        notes.append(
+            f"{abbreviate_names(nameless)}: id is null. Unless add chooses the id, a duplicate can displace a member"
+        )
+    return Findings(replies, problems, notes)
 
 
 async def _check_address(driver: ExternalDriver, member: Member) -> str:

@@ -84,6 +84,7 @@ class _NotDoneError(ClusterError):
 
 class ExternalDriver(TableDriver[Report]):
     system = "external"
+    needs_second_read = True
     phases = (
         ConnectionPhase(PROGRAM_PHASE, "check the program with selfheal.cluster.external_check", "extending.rst"),
         ConnectionPhase("answer", "check that the server runs, and that the program can log in to it", "extending.rst"),
@@ -193,6 +194,13 @@ class ExternalDriver(TableDriver[Report]):
         harmed = [one.name for one in step.members if one.voter and one != step.member and one.id not in voters]
         if voters and harmed:
             return Unknown(f"{harmed[0]} is no longer a voter, which was not requested. Check the program")
+        addresses = {one.id: one.clients[0] for one in self._members}
+        for one in step.members if not is_shown else ():
+            if addresses.get(one.id, one.clients[0]) != one.clients[0]:
+                return Unknown(
+                    f"member {one.id} has moved from {one.clients[0]} to {addresses[one.id]}, so the two servers seem "
+                    "to have the same id. Keep the data of the first, and give the second another id"
+                )
         if not is_shown:
             return Unknown("the program reports the change as done, but no confirmed member list shows it")
         if step.member:

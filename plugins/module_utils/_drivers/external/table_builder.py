@@ -179,6 +179,11 @@ def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
         needs_leader=bool(lead.leader or not lead.proven),
         blocker=(table.blocker or describe_contradiction(snapshot)) if lead.proven else _describe_no_quorum(table),
         cluster_id=lead.cluster,
+        note="; ".join(
+            f"driver_config.lost: {names[key]} is running. Delete {key} from the option, or the member may be removed "
+            "when it is next down"
+            for key in sorted(snapshot.lost & snapshot.responding_reports.keys())
+        ),
         established=lead.proven and not table.foreign_nodes,
         foreign_nodes={
             name: _describe_foreign_node(snapshot.foreign_nodes[name], lead) for name in table.foreign_nodes
@@ -214,14 +219,14 @@ def _describe_no_quorum(table: MemberTable) -> str:
 def _annotate_entry(entry: MemberEntry, snapshot: Snapshot) -> MemberEntry:
     report = snapshot.responding_reports.get(entry.id)
     advice = f'If its data is gone for good, add "{entry.id}" to driver_config.lost'
-    if report and entry.peer_problem and not report.proven:
-        entry = entry._replace(
-            peer_problem="the member responds, but does not report the confirmed leader. Read its log"
-        )
+    if report and entry.peer_problem:
+        fact = entry.peer_problem if report.proven else "does not report the confirmed leader"
+        entry = entry._replace(peer_problem=f"the member responds, but {fact}. Check its log and its network")
     return entry._replace(
         to_remove="" if report or entry.lost else advice,
         start_instructions="start the server, and run again" if entry.state == UNSTARTED else "",
-        why="the program does not list it as unreachable for a majority of the voters",
+        why="the program does not list it as unreachable for a majority of the voters. Bring it back, or remove "
+        "it with the system's own tools",
     )
 
 
@@ -231,6 +236,8 @@ def _describe_foreign_node(report: Report, lead: Report) -> str:
     else:
         fact = f"belongs to another cluster ({report.cluster})" if report.cluster else "is not known to be empty"
     advice = "Remove it from the source, or save any data that you need and start the node empty"
+    if report.cluster == lead.cluster:
+        advice = f"Check first that no other server has taken its id. {advice}"
     return ". ".join((f"the node {fact}, so it is not added", *report.reply.get("problems", ()), advice))
 
 

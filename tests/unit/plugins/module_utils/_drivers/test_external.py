@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -14,7 +15,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.check import check_program
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.driver import ExternalDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.process import CommandTimeoutError, FinishedCommand
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import MaintenanceRun
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance_members import MaintenanceRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
@@ -48,6 +52,7 @@ class Cluster:
         self.members = {number: entry(number) for number in "123"}
         self.leader, self.version, self.dead = "1", 1, set()
         self.operations = list(protocol.OPERATIONS)
+        self.writes, self.cut_off = None, set()
         self.says, self.instead, self.requests = {}, {}, []
 
     def read(self, number):
@@ -58,6 +63,9 @@ class Cluster:
             reply = {"cluster": "c", "id": number, "members": list(self.members.values()), "leader": self.leader}
             reply.update(confirmed=number == self.leader, position=9, list_version=str(self.version), run_id=number)
             reply.update(unreachable=sorted(self.dead & self.members.keys()), operations=self.operations)
+            if self.writes is not None and number not in self.cut_off:  # the leader writes after reading its position
+                reply["position"] += self.writes
+                self.writes += number == self.leader
         return present({"protocol": 1, **reply, **self.says.get(number, {})})
 
     def change(self, request):
@@ -84,11 +92,12 @@ class Cluster:
             raise reply
         return reply if isinstance(reply, tuple) else FinishedCommand(json.dumps(reply).encode(), b"", None, False)
 
-    def topology(self, lost=(), paused_until=None, **policy):
+    def topology(self, lost=(), paused_until=None, remove=None, **policy):
         policy = {"absent_for": 0, "prune_live": True, "drain": True, "max_prune": "100%", **policy}
         source = {"topology": "db", "strategy": "static", "config": {"nodes": []}, "paused_until": paused_until}
         config = {"argv": ["sh"], "lost": list(lost)}
-        return parse_topology({**source, "driver": "external", "driver_config": config, "policy": policy})
+        topology = parse_topology({**source, "driver": "external", "driver_config": config, "policy": policy})
+        return replace(topology, policy=replace(topology.policy, remove=remove))
 
     def _run(self, numbers, work, check, options):
         async def poll(_attempt, _delay):
@@ -102,8 +111,19 @@ class Cluster:
     def converge(self, numbers, check=False, **options):
         return self._run(numbers, lambda one: one.converge(check, 5), check, options).membership_result()
 
+    def maintain(self, name, begin=True):
+        async def poll():
+            return Discovery.complete(nodes(self.members))
+
+        topology, request = self.topology(), MaintenanceRequest(name, begin, wait_timeout=5)
+        state = open_state(topology, self.memory)
+        virtual_time.run(MaintenanceRun(topology, request, ExternalDriver(topology), state, poll, [].append).run())
+
+    def inspect(self, numbers="123", **options):
+        return self._run(numbers, Reconciler.inspect, False, options)
+
     def may_stop(self, numbers="123", **options):
-        decisions = self._run(numbers, Reconciler.inspect, False, options).info_result()["ok_to_stop"]
+        decisions = self.inspect(numbers, **options).info_result()["ok_to_stop"]
         return "".join(name[1] for name, one in decisions.items() if one["ok"])
 
 
@@ -146,6 +166,63 @@ def test_voter_that_the_leader_cannot_reach_is_not_current(cluster):
     cluster.says["1"] = {"unreachable": ["3"]}
     assert (cluster.converge("123")["verdict"], cluster.may_stop()) == ("not_whole", "3")
     assert refusals(cluster.converge("13")) == {"n2": "no_quorum"}
+
+
+def test_idle_follower_that_is_cut_off_counts_for_no_stop_or_removal(cluster):
+    cluster.writes, cluster.cut_off = 0, {"3"}
+    with pytest.raises(RoundAborted, match="no current data on n3"):
+        cluster.maintain("n2")
+    cluster.writes = 0
+    assert (refusals(cluster.converge("13", confirmations=1)), cluster.requests) == ({"n2": "no_quorum"}, [])
+    cluster.cut_off = set()
+    cluster.maintain("n2")
+
+
+def test_member_is_not_back_until_it_votes_again(cluster):
+    cluster.maintain("n3")
+    cluster.members["3"] = entry("3", voter=False, learner=True)
+    cluster.maintain("n3")  # a resumed run
+    with pytest.raises(RoundAborted, match="has lost its vote"):
+        cluster.maintain("n3", begin=False)
+    with pytest.raises(RoundAborted, match="Wait for the promotion of n3"):
+        cluster.maintain("n2")
+    cluster.members.update({"3": entry("3"), "4": entry("4", voter=False, learner=True)})
+    cluster.maintain("n3", begin=False)
+    cluster.maintain("n4")
+    cluster.maintain("n4", begin=False)
+
+
+def test_last_copy_is_distinguished_from_an_empty_node_without_a_member_list(cluster):
+    del cluster.members["3"]
+    cluster.dead, cluster.says["1"] = {"2"}, {"id": None, "members": [], "confirmed": False, "leader": None}
+    found = virtual_time.run(ExternalDriver(cluster.topology()).observe(nodes("123"), lambda _name: True)).unreachable
+    assert (found["n1"].lacks_quorum, "Keep its data" in found["n1"].reason) == (True, True)
+    assert found["n3"].reason.startswith("the node is empty")
+
+
+def test_run_names_a_member_whose_id_a_new_node_has_taken(cluster, monkeypatch):
+    def displace(_request):
+        cluster.members["2"] = entry("2", address="127.0.0.4:70")
+        return {"protocol": 1, "outcome": "done"}
+
+    monkeypatch.setattr(cluster, "change", displace)
+    (step,) = cluster.converge("1234")["steps"]
+    assert (step["state"], "2 has moved from 127.0.0.2:70 to 127.0.0.4:70" in step["reason"]) == ("unknown", True)
+
+
+def test_wiped_member_may_return_with_its_id_and_the_option_lost_is_then_reported(cluster, monkeypatch):
+    cluster.says = {number: {"unreachable": ["3"]} for number in "12"}
+    cluster.says["3"] = {"cluster": None, "empty": True, "id": None, "members": []}
+    change = cluster.change
+    monkeypatch.setattr(cluster, "change", lambda request: cluster.says.clear() or change(request))
+    assert cluster.converge("123", lost=["3"], remove=("3",))["verdict"] == "whole"
+    assert cluster.requests == ["remove 3", "add 3", "promote 3"]
+    assert "Delete 3 from the option" in "".join(cluster.inspect(lost=["3"]).warnings)
+
+
+def test_check_notes_a_constant_position_and_a_new_node_without_an_id(cluster):
+    position, own_id = virtual_time.run(check_program(cluster.topology(), nodes("1234"))).notes
+    assert (position.startswith("position does not grow"), own_id.startswith("n4: id is null")) == (True, True)
 
 
 def test_any_reply_can_mark_a_member_as_needed(cluster):
@@ -322,6 +399,7 @@ def test_refused_change_needs_no_settling(cluster, outcome, state):
     ],
 )
 def test_check_names_what_is_missing_or_inconsistent(cluster, says, fact):
+    cluster.writes, cluster.says = 0, {"4": {"id": "4"}}
     assert virtual_time.run(check_program(cluster.topology(), nodes("1234")))[1:] == ([], [])
     cluster.says = says
     assert fact in "\n".join(virtual_time.run(check_program(cluster.topology(), nodes("123"))).problems)
