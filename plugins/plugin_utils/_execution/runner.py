@@ -14,8 +14,8 @@ import resource
 import signal
 import tempfile
 import threading
-from collections import deque
-from collections.abc import Mapping, Sequence
+import time
+from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager, nullcontext, redirect_stderr, redirect_stdout, suppress
 from functools import partial
 from multiprocessing import parent_process
@@ -37,6 +37,9 @@ _MAX_OPEN_FILES = 65536
 _OPEN_FILES_PER_RUN = 32
 """An estimate of one file per member, plus a few for the event loop and the state directory."""
 _POLL_SECONDS = 0.5
+_SLICE_SECONDS = 0.005
+_MAX_SLICES = 6
+"""The number of time slices for which one run may delay the start of the next."""
 
 
 def run_topologies(
@@ -80,7 +83,6 @@ def run_in_threads(
     has_loops = any(map(_is_loop_request, requests.values()))
     open_files = _raise_open_files_limit()
     limit = len(requests) if has_loops else max(1, min(_MAX_THREADS, open_files // _OPEN_FILES_PER_RUN))
-    first, waiting = list(requests.items())[:limit], deque(list(requests.items())[limit:])
     with (
         share_instances(),
         _share_kubernetes_watches(has_loops and len(requests) > 1),
@@ -96,17 +98,12 @@ def run_in_threads(
 
         def run_worker(key: str, request: CommandRequest) -> None:
             send(key, run_request(request))
-            with suppress(IndexError):
-                while True:
-                    key, request = waiting.popleft()
-                    send(key, run_request(request))
 
-        threads, without_thread = [], []
-        for key, request in first:
-            thread = threading.Thread(target=run_worker, args=(key, request))
+        threads, without_thread = _RunThreads(), []
+        for key, request in requests.items():
+            threads.wait_until_at_most(limit - 1)
             try:
-                thread.start()
-                threads.append(thread)
+                threads.start(partial(run_worker, key, request))
             except RuntimeError as error:
                 if restart_loops and _is_loop_request(request):
                     advice = "Raise the process or memory limit, or select fewer topologies"
@@ -117,7 +114,7 @@ def run_in_threads(
                     send(key, failed)
                 else:
                     without_thread.append((key, request))
-        _wait_for_threads(threads)
+        threads.wait_until_at_most(0)
         for key, request in without_thread:
             run_worker(key, request)
 
@@ -146,17 +143,39 @@ def _is_loop_request(request: CommandRequest) -> bool:
     return total_loop_duration_seconds(request.params.get("duration")) > 0 and not request.check_mode
 
 
-def _wait_for_threads(threads: Sequence[threading.Thread]) -> None:
-    """Wait for all threads to finish. If the parent process exits first, stop their runs with SIGTERM."""
-    worker = parent_process()
-    parent = worker.pid if worker else os.getppid()
-    for thread in threads:
-        while thread.is_alive():
+class _RunThreads:
+    """The threads of the current runs. If the parent process exits first, the runs are stopped with SIGTERM."""
+
+    def __init__(self) -> None:
+        worker = parent_process()
+        self._parent = worker.pid if worker else os.getppid()
+        self._threads: list[threading.Thread] = []
+
+    def start(self, work: Callable[[], None]) -> None:
+        """Start a run, and return once it has ended or the process has CPU time to spare.
+
+        Only one thread executes Python at a time, and runs that compete for the interpreter waste CPU time.
+        """
+        thread = threading.Thread(target=work)
+        thread.start()
+        self._threads.append(thread)
+        for _slice in range(_MAX_SLICES):
+            used = time.process_time()
+            self._join(thread, _SLICE_SECONDS)
+            if not thread.is_alive() or time.process_time() - used < _SLICE_SECONDS / 2:
+                return
+
+    def wait_until_at_most(self, count: int) -> None:
+        while len(self._threads) > count:
             # Only the main thread runs signal handlers, and a signal delivered to another thread does not wake it.
-            thread.join(_POLL_SECONDS)
-            if os.getppid() != parent:
-                parent = os.getppid()
-                os.kill(os.getpid(), signal.SIGTERM)
+            self._join(self._threads[0], _SLICE_SECONDS if count else _POLL_SECONDS)
+
+    def _join(self, thread: threading.Thread, seconds: float) -> None:
+        thread.join(seconds)
+        self._threads = [one for one in self._threads if one.is_alive()]
+        if os.getppid() != self._parent:
+            self._parent = os.getppid()
+            os.kill(os.getpid(), signal.SIGTERM)
 
 
 def _share_kubernetes_watches(is_needed: bool) -> AbstractContextManager[None]:

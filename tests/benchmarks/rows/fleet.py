@@ -40,7 +40,7 @@ def findings(quick: bool) -> Iterator[Finding]:
         yield Finding("Converge one topology", 1, values, goals={"ping": 1.3})
 
         count = 2 if quick else 100
-        values = seconds(5, {"converge": command(count), _DEBUG: command(count, debug)})
+        values = seconds(15, {"converge": command(count), _DEBUG: command(count, debug)})
         yield Finding("Converge a fleet", count, values, goals={_DEBUG: 2})
 
         ways = {"converge": command(10 * count), _TENTH: command(count)}

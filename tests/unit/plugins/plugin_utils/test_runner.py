@@ -9,6 +9,7 @@ import asyncio
 import os
 import signal
 import threading
+import time
 from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
@@ -37,6 +38,22 @@ def test_queued_run_does_not_start_after_an_interruption(monkeypatch: pytest.Mon
     runner.run_in_threads(Command({}, run), requests, results.__setitem__)
     assert results["first"] == {"verdict": "whole"}
     assert results["second"] == {"failed": True, "msg": "topology 'second': interrupted before the run started"}
+
+
+@pytest.mark.parametrize("pause", [0, 0.1])
+def test_run_that_computes_or_waits_holds_up_no_other(monkeypatch, pause):
+    results = {}
+
+    def run(request):
+        deadline = time.monotonic() + 30
+        while request.topology == "a" and len(results) < 3 and time.monotonic() < deadline:
+            threading.Event().wait(pause)
+        return ModuleResult({})
+
+    monkeypatch.setattr(runner, "_MAX_THREADS", 2)
+    requests = {name: CommandRequest({"topology": name}, False, set()) for name in "abcd"}
+    runner.run_in_threads(Command({}, run), requests, results.__setitem__)
+    assert list(results) == list("bcda")
 
 
 def test_two_simultaneous_signals_count_as_one() -> None:
