@@ -106,11 +106,7 @@ class ActionModule(ActionBase):
             for warning in drop_warnings_already_in_result(result.pop("warnings", ()), result)
         ]
         return {
-            # Ansible copies and scans each value of a result several times, which is slow for thousands of values.
-            "topologies": {
-                host: json.dumps({"changed": False, "failed": False, **one}, ensure_ascii=False)
-                for host, one in fleet.results.items()
-            },
+            "topologies": {host: _encode_result(one) for host, one in fleet.results.items()},
             "changed_topologies": [host for host, one in fleet.results.items() if one.get("changed")],
             "pending": fleet.pending,
             # Return the statistics here too: the report task fails if all topologies failed, and Ansible takes no
@@ -138,3 +134,9 @@ class ActionModule(ActionBase):
         if failure:  # Ansible prints the whole result of a failed task
             return {**{key: value for key, value in written.items() if value}, **failure}
         return {**written, "ansible_stats": custom_stats(results)}
+
+
+def _encode_result(result: Mapping[str, Any]) -> str:
+    """Return a result as JSON, because Ansible copies and scans every value of a task's result several times."""
+    text = json.dumps({"changed": False, "failed": False, **result}, ensure_ascii=False)
+    return text.encode(errors="replace").decode()  # from_json rejects text that is not UTF-8

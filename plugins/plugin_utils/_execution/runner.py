@@ -114,6 +114,7 @@ def run_in_threads(
                     send(key, failed)
                 else:
                     without_thread.append((key, request))
+                    limit = limit if has_loops else max(1, len(threads.running))
         threads.wait_until_at_most(0)
         for key, request in without_thread:
             run_worker(key, request)
@@ -149,7 +150,7 @@ class _RunThreads:
     def __init__(self) -> None:
         worker = parent_process()
         self._parent = worker.pid if worker else os.getppid()
-        self._threads: list[threading.Thread] = []
+        self.running: list[threading.Thread] = []
 
     def start(self, work: Callable[[], None]) -> None:
         """Start a run, and return once it has ended or the process has CPU time to spare.
@@ -158,7 +159,7 @@ class _RunThreads:
         """
         thread = threading.Thread(target=work)
         thread.start()
-        self._threads.append(thread)
+        self.running.append(thread)
         for _slice in range(_MAX_SLICES):
             used = time.process_time()
             self._join(thread, _SLICE_SECONDS)
@@ -166,13 +167,13 @@ class _RunThreads:
                 return
 
     def wait_until_at_most(self, count: int) -> None:
-        while len(self._threads) > count:
+        while len(self.running) > count:
             # Only the main thread runs signal handlers, and a signal delivered to another thread does not wake it.
-            self._join(self._threads[0], _SLICE_SECONDS if count else _POLL_SECONDS)
+            self._join(self.running[0], _SLICE_SECONDS if count else _POLL_SECONDS)
 
     def _join(self, thread: threading.Thread, seconds: float) -> None:
         thread.join(seconds)
-        self._threads = [one for one in self._threads if one.is_alive()]
+        self.running = [one for one in self.running if one.is_alive()]
         if os.getppid() != self._parent:
             self._parent = os.getppid()
             os.kill(os.getpid(), signal.SIGTERM)

@@ -50,6 +50,16 @@ def inventory(directory: Path, **topologies: Any) -> Path:
     return file
 
 
+def test_templates_and_invalid_text_from_a_source_stay_text_in_the_result(ansible, tmp_path):
+    listing = tmp_path / "nodes.json"
+    with beams(1) as nodes:
+        listing.write_text(json.dumps([{"name": nodes[0].name, "attributes": {"a": "caf\udce9", "b": "{{ 6 * 7 }}"}}]))
+        file = inventory(tmp_path, chat=topology(nodes, strategy="command", config={"argv": ["cat", str(listing)]}))
+        run = ansible.playbook("selfheal.cluster.status", "-i", str(file), "-e", f"node={nodes[0].name}").ok()
+    assert "caf?" in run.stdout
+    assert "{{ 6 * 7 }}" in run.stdout
+
+
 def test_failure_of_one_topology_does_not_affect_the_others(ansible: Ansible, tmp_path: Path) -> None:
     with (
         beams(2) as one,

@@ -110,6 +110,27 @@ def test_run_waits_for_other_runs_if_no_thread_is_available(monkeypatch: pytest.
     assert results == dict.fromkeys(requests, {"verdict": "whole"})
 
 
+def test_threads_that_could_start_take_the_remaining_runs(monkeypatch):
+    start, started, refused = threading.Thread.start, [], threading.Event()
+
+    def start_one_at_a_time(thread):
+        if any(one.is_alive() for one in started):
+            refused.set()
+            raise RuntimeError("can't start new thread")
+        started.append(thread)
+        start(thread)
+
+    def run(_request):
+        refused.wait(30)
+        time.sleep(0.1)
+        return ModuleResult({})
+
+    monkeypatch.setattr(threading.Thread, "start", start_one_at_a_time)
+    requests, results = {name: CommandRequest({"topology": name}, False, set()) for name in "abcd"}, {}
+    runner.run_in_threads(Command({}, run), requests, results.__setitem__)
+    assert (len(started), len(results)) == (3, 4)
+
+
 def test_loop_that_cannot_get_a_thread_fails_at_once(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     events = tmp_path / "events"
 
