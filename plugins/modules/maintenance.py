@@ -54,6 +54,7 @@ options:
         leader transfers its leadership, and a RabbitMQ node is drained.
       - V(absent) undoes the drain, connects the node of a mesh again, waits until the member runs and has caught up,
         and deletes the record. A Redis node that has returned empty becomes a replica, if all slots are served.
+        A member of a quorum that had a vote must also vote again.
     type: str
     choices: [present, absent]
     default: present

@@ -440,7 +440,6 @@ def _explain_unusable_report(own: R, reports: Mapping[str, R]) -> Unreachable:
             "the discovered nodes are in different clusters of the same size: list the members of one cluster only"
         )
     return Unreachable(
-        "the node has a cluster's data but no member list, so it is a learner or has no quorum. Keep its data, and "
-        "bring back the voting members",
-        lacks_quorum=not own.id,
+        "the node has a cluster's data but no member list: it has no quorum, is a learner, or was removed. Keep its "
+        "data, and bring back the voting members"
     )

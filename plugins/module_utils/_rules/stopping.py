@@ -206,7 +206,7 @@ class StopRules:
         if tolerance < 0:
             fact = f"without {_list(names)}, {len(staying)} of {len(voters)} voters would run"
             fact += f", and the quorum is {table.quorum}"
-            advice = cause if len(voters - names) >= table.quorum else _advise_on_too_few_voters(table)
+            advice = cause if len(voters - names) >= table.quorum else _advise_on_too_few_voters(table, names)
             yield ReasonToRefuse(Reason.NO_QUORUM, f"{fact}. {advice}")
         elif tolerance < self._policy.min_tolerance:
             yield ReasonToRefuse(
@@ -319,10 +319,12 @@ def _replica_stop_blockers(at_risk: Sequence[ReplicaGroup], names: AbstractSet[s
         )
 
 
-def _advise_on_too_few_voters(table: MemberTable) -> str:
+def _advise_on_too_few_voters(table: MemberTable, stopping: AbstractSet[str]) -> str:
     """Return the next step if a stop would lose the quorum even though all other voters were running."""
-    if joining := [entry.name for entry in table.entries if entry.awaits_vote]:
-        return f"Wait for the promotion of {abbreviate_names(joining)}"
+    joining = [entry.name for entry in table.entries if entry.awaits_vote and entry.state == RUNS]
+    voters = {*joining, *(entry.name for entry in table.voters)}
+    if len(voters - stopping) >= quorum_size(len(voters)):
+        return f"This needs the promotion of {abbreviate_names(joining)}. If the cluster does not do that, run converge"
     if len(table.voters) > table.quorum:
         return "Spread the voters over more machines, or set force: true to accept the outage"
     return _NEVER_SAFE

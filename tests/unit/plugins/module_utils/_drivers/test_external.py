@@ -184,8 +184,12 @@ def test_member_is_not_back_until_it_votes_again(cluster):
     cluster.maintain("n3")  # a resumed run
     with pytest.raises(RoundAborted, match="has lost its vote"):
         cluster.maintain("n3", begin=False)
-    with pytest.raises(RoundAborted, match="Wait for the promotion of n3"):
+    with pytest.raises(RoundAborted, match="promotion of n3"):
         cluster.maintain("n2")
+    cluster.dead = {"3"}
+    with pytest.raises(RoundAborted, match="force: true"):
+        cluster.maintain("n2")
+    cluster.dead = set()
     cluster.members.update({"3": entry("3"), "4": entry("4", voter=False, learner=True)})
     cluster.maintain("n3", begin=False)
     cluster.maintain("n4")
@@ -196,7 +200,7 @@ def test_last_copy_is_distinguished_from_an_empty_node_without_a_member_list(clu
     del cluster.members["3"]
     cluster.dead, cluster.says["1"] = {"2"}, {"id": None, "members": [], "confirmed": False, "leader": None}
     found = virtual_time.run(ExternalDriver(cluster.topology()).observe(nodes("123"), lambda _name: True)).unreachable
-    assert (found["n1"].lacks_quorum, "Keep its data" in found["n1"].reason) == (True, True)
+    assert "Keep its data" in found["n1"].reason
     assert found["n3"].reason.startswith("the node is empty")
 
 
