@@ -65,7 +65,7 @@ class TableDisplay(NamedTuple):
     notices: Mapping[str, str] = MappingProxyType({})
     summary: str = ""
     outage: str = ""
-    bar: Optional[Bar] = None
+    data_bar: Optional[Bar] = None
     samples: Sequence[Sample] = ()
 
 

@@ -71,7 +71,7 @@ class MemberTableDisplayData(NamedTuple):
     votes: list[bool]
     quorum: int
     outlook: Status
-    bar: Bar | None
+    data_bar: Bar | None
 
 
 class ListRow(NamedTuple):
@@ -174,7 +174,7 @@ def _build_member_table(result: TopologyResult, table: MemberList) -> MemberTabl
     quorum = describe_quorum(result, table)
     outlook = quorum._replace(label=quorum.label.rpartition(": ")[2])
     return MemberTableDisplayData(
-        non_empty_column_headings(rows), rows, votes, table.data["quorum"], outlook, table.display.bar
+        non_empty_column_headings(rows), rows, votes, table.data["quorum"], outlook, table.display.data_bar
     )
 
 

@@ -82,8 +82,8 @@ def _member_list_lines(result: TopologyResult, listed: MemberList, width: int) -
             break
     yield TableLine(make_printable(f"{result.topology}: {listed.data['system']} members"))
     yield from map(TableLine, (f"  {text}" for text in texts), (GOOD, *(row.level for row in rows)))
-    if listed.display.bar:
-        yield TableLine(f"  {listed.display.bar.text}")
+    if listed.display.data_bar:
+        yield TableLine(f"  {listed.display.data_bar.text}")
     quorum = describe_quorum(result, listed)
     yield from (TableLine(line, quorum.level) for line in _wrap_text(make_printable(quorum.label), width))
     yield TableLine("")
