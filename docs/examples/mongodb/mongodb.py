@@ -8,7 +8,6 @@ from __future__ import annotations
 import json
 import socket
 import sys
-import time
 from typing import Any
 
 import pymongo
@@ -75,12 +74,11 @@ def read_member(client: Client, server: Json, timeout: float) -> Json:
     own = next(one for one in status["members"] if one.get("self"))
     position, confirmed, problems = own.get("optime", {}).get("ts"), False, []
     if own["stateStr"] == "PRIMARY":  # only a write proves a quorum: a primary keeps its role for seconds without one
-        concern = {"w": "majority", "wtimeout": int(400 * timeout)}
-        noted = client.admin.command("appendOplogNote", data={"selfheal": 1}, writeConcern=concern)
+        noted = write_note(client, "majority", 0.4 * timeout)
         confirmed = "writeConcernError" not in noted
         if not confirmed:
             problems.append("it is primary, but majority writes stall. Start the missing secondary, or rs.remove() it")
-        elif not reaches_all_secondaries(client, noted["operationTime"]):
+        elif not reaches_all_secondaries(client, status):
             position = noted["operationTime"]  # the driver reads a secondary again until it has this write
     stored = client.admin.command("replSetGetConfig", commitmentStatus=confirmed)
     config = stored["config"]
@@ -122,13 +120,15 @@ def read_member(client: Client, server: Json, timeout: float) -> Json:
     }
 
 
-def reaches_all_secondaries(client: Client, written: Any) -> bool:
-    for _attempt in range(10):
-        members = client.admin.command("replSetGetStatus")["members"]
-        if all(one.get("optimeWritten", one["optime"])["ts"] >= written for one in members if "optime" in one):
-            return True
-        time.sleep(0.02)
-    return False
+def write_note(client: Client, members: int | str, seconds: float) -> Json:
+    concern = {"w": members, "wtimeout": max(1, int(1000 * seconds))}
+    return client.admin.command("appendOplogNote", data={"selfheal": 1}, writeConcern=concern)
+
+
+def reaches_all_secondaries(client: Client, status: Json) -> bool:
+    """Check by a write, because ``status`` shows the secondaries' positions only as of their last heartbeats."""
+    others = [one["stateStr"] for one in status["members"] if not one.get("self") and one["stateStr"] != "ARBITER"]
+    return set(others) == {"SECONDARY"} and "writeConcernError" not in write_note(client, 1 + len(others), 0.3)
 
 
 def describe_member(member: Json) -> Json:

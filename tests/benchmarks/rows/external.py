@@ -27,7 +27,7 @@ def _run_program(server: Mongod) -> None:
 
 def findings(quick: bool) -> Iterator[Finding]:
     with TemporaryDirectory() as home, mongods(Path(home), 3) as servers, ThreadPoolExecutor(3) as threads:
-        initiate(servers)
+        initiate(servers, settings={})
 
         def read() -> None:
             assert len(may_stop(servers)) == 3
