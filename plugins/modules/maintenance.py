@@ -54,7 +54,7 @@ options:
         leader transfers its leadership, and a RabbitMQ node is drained.
       - V(absent) undoes the drain, connects the node of a mesh again, waits until the member runs and has caught up,
         and deletes the record. A Redis node that has returned empty becomes a replica, if all slots are served.
-        A member of a quorum that had a vote must also vote again.
+        A voter must also have its vote back, except in Redis, where a replica takes over the vote.
     type: str
     choices: [present, absent]
     default: present

@@ -79,7 +79,7 @@ class Driver:
     listed_as: Mapping[str, str] = MappingProxyType({})
     """The name that discovery last gave each member, by member id. A run sets it before reading the cluster."""
     needs_second_read = False
-    """Whether a member that is cut off may be noticed only because it lacks the write of an earlier observation."""
+    """Whether to read twice before a stop or removal. A member that is cut off then lacks the first read's write."""
 
     _rules: Rules
 

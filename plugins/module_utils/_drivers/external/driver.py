@@ -194,14 +194,14 @@ class ExternalDriver(TableDriver[Report]):
         harmed = [one.name for one in step.members if one.voter and one != step.member and one.id not in voters]
         if voters and harmed:
             return Unknown(f"{harmed[0]} is no longer a voter, which was not requested. Check the program")
-        addresses = {one.id: one.clients[0] for one in self._members}
-        for one in step.members if not is_shown else ():
-            if addresses.get(one.id, one.clients[0]) != one.clients[0]:
-                return Unknown(
-                    f"member {one.id} has moved from {one.clients[0]} to {addresses[one.id]}, so the two servers seem "
-                    "to have the same id. Keep the data of the first, and give the second another id"
-                )
         if not is_shown:
+            addresses = {one.id: one.clients[0] for one in self._members}
+            for one in step.members:
+                if one.id in addresses and addresses[one.id] != one.clients[0]:
+                    return Unknown(
+                        f"member {one.id} has moved from {one.clients[0]} to {addresses[one.id]}, so the two servers "
+                        "seem to have the same id. Keep the data of the first, and give the second another id"
+                    )
             return Unknown("the program reports the change as done, but no confirmed member list shows it")
         if step.member:
             return None
