@@ -37,6 +37,7 @@ from __future__ import annotations
 from types import MappingProxyType
 from typing import AbstractSet, Callable, Mapping, NamedTuple, Optional, Sequence
 
+from .._model.harm import DataLoss
 from .._model.nodes import Node
 from .._model.observation import Observation, Unreachable
 from .._model.outcomes import Done, Failed, Outcome
@@ -114,6 +115,10 @@ class Driver:
         contains either only disconnects or only connects.
         """
         raise NotImplementedError
+
+    def take_losses(self) -> Sequence[DataLoss]:
+        """Return and forget the data losses that :meth:`perform` has found, even if it was cancelled."""
+        return ()
 
     async def settle_change(self, called_member: str) -> None:
         """Keep an unanswered change request from taking effect later. The rules decide whether this is called.
