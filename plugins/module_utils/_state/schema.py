@@ -191,7 +191,7 @@ def encode_state(state: State, now: ClockReading) -> bytes:
         "topology": state.topology,
         "saved": {"boot": now.boot, "monotonic": now.seconds, "time": now.wall},
         "looks": {
-            "counted": round(polls.counted, 3),
+            "counted": polls.counted,
             "last": None if polls.last is None else seconds_ago(polls.last),
             "answers": encode_dns_answers(polls.answers),
             "missing": {
@@ -349,14 +349,17 @@ def _decode_polls(stored: Mapping[str, Any], at: Callable[[Any], float]) -> Poll
         lacking = {all_names[index] for index in indexes}
         return frozenset(name for name in all_names if name not in lacking)
 
+    counted = _decode_number(stored["counted"])
+
+    def decode_absence(counted_from: Any, since: Any, ran: Any) -> MissingMember:
+        # Earlier versions rounded the total, so it can be less than the value at which an absence began.
+        return MissingMember(min(counted, _decode_number(counted_from)), at(since), None if ran is None else bool(ran))
+
     return PollHistory(
-        _decode_number(stored["counted"]),
+        counted,
         None if stored["last"] is None else at(stored["last"]),
         _decode_dns_answers(stored["answers"], at),
-        {
-            str(name): MissingMember(_decode_number(counted_from), at(since), None if ran is None else bool(ran))
-            for name, (counted_from, since, ran) in stored["missing"].items()
-        },
+        {str(name): decode_absence(*absence) for name, absence in stored["missing"].items()},
         [NodeListSnapshot(at(ago), all_names_except(indexes)) for ago, indexes in stored["without"]],
         [OmissionOfRunningMember(str(name), at(since), at(back)) for name, since, back in stored["returns"]],
         None if stored["sampled_until"] is None else at(stored["sampled_until"]),

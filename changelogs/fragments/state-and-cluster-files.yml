@@ -1,0 +1,8 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+bugfixes:
+  - >-
+    A member's first absence is no longer read from the state as slightly negative. That made ``converge_remove`` fail
+    with "-0 s of the 0 s", and an approval omit a member.
