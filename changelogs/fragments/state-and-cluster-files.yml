@@ -6,3 +6,4 @@ bugfixes:
   - >-
     A member's first absence is no longer read from the state as slightly negative. That made ``converge_remove`` fail
     with "-0 s of the 0 s", and an approval omit a member.
+  - A DNS response without a question section now fails the query, instead of raising an exception.

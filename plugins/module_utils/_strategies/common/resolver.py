@@ -307,7 +307,7 @@ def _is_stale(response: Message) -> bool:
 def parse_dns_response(response: Message) -> Union[RecordsAnswer, CnameTarget]:
     """Return the answer in a response, or the alias to follow if the response ends at a CNAME.
 
-    :raises NameserverError: the response is an error, a referral or a CNAME loop.
+    :raises NameserverError: the response is an error, a referral or a CNAME loop, or has no question.
     """
     import dns.rcode
     import dns.rdatatype
@@ -316,6 +316,8 @@ def parse_dns_response(response: Message) -> Union[RecordsAnswer, CnameTarget]:
     if rcode != "NOERROR":
         kind = NoSuchName if rcode == "NXDOMAIN" else NameserverError
         raise kind(f"{rcode}: {_RCODE_ADVICE.get(rcode, 'the server rejected the query')}")
+    if not response.question:
+        raise NameserverError("the response does not repeat the question, so it may belong to another query")
     name, rdtype = response.question[0].name, dns.rdatatype.to_text(response.question[0].rdtype)
     ttls: list[int] = []
     while not (rrsets := _select_rrsets(response.answer, rdtype, name)):

@@ -159,6 +159,12 @@ def test_corrupted_dns_response_is_either_parsed_or_raises_nameserver_error(data
     assert len(cut) == len(good)
 
 
+def test_dns_response_that_is_cut_to_its_header_fails_the_query() -> None:
+    header = QUERY.id.to_bytes(2, "big") + (dns.flags.QR | dns.flags.TC).to_bytes(2, "big") + bytes(8)
+    with pytest.raises(NameserverError, match="does not repeat the question"):
+        resolver.parse_dns_response(parse_response(QUERY, header))
+
+
 ONE_RECORD = response("app.example.test A 10.0.0.1").to_wire()
 
 
