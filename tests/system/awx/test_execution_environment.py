@@ -64,7 +64,8 @@ def test_systemd_accepts_the_example_eda_unit(tmp_path: Path) -> None:
     shown = (ROOT / "docs" / "examples" / "eda" / unit.name).read_text()
     # systemd-analyze requires the program to exist
     unit.write_text(shown.replace("/opt/eda/bin/ansible-rulebook", sys.executable))
-    done = subprocess.run(["systemd-analyze", "verify", unit], check=False, capture_output=True, text=True, timeout=60)
+    command = ["systemd-analyze", "verify", "--recursive-errors=no", str(unit)]  # without other packages' units
+    done = subprocess.run(command, check=False, capture_output=True, text=True, timeout=60)
     assert (done.returncode, done.stderr) == (0, "")
 
 

@@ -39,7 +39,7 @@ def written(schedule: Scheduler) -> dict[str, str]:
 def assert_valid_and_hardened(host: Machine, *units: str) -> None:
     """Assert that systemd-analyze finds no problem in the units, and that their exposure score is low."""
     files = [f"{UNITS}/{unit}" for unit in units]
-    verified = host.run("systemd-analyze", "verify", *files)
+    verified = host.run("systemd-analyze", "verify", "--recursive-errors=no", *files)
     assert (verified.returncode, verified.stdout) == (0, "")
     analysis = host.run("systemd-analyze", "security", "--offline=true", "--no-pager", files[0]).stdout
     (exposure,) = re.findall(r"Overall exposure level for .*: ([\d.]+)", analysis)
