@@ -106,9 +106,10 @@ bench: ## Run the benchmarks and update the docs (an hour, on an idle machine); 
 	@PYTHONPATH=.:.build/collections .venv/ansible-$(NEWEST)/bin/python -m tests.benchmarks $(BENCHMARKS); missed=$$?; \
 	PYTHONPATH=. .venv/ansible-$(NEWEST)/bin/python -m tests.benchmarks.page && exit $$missed
 
-fuzz: ## Fuzz each decoder with FUZZ_EXAMPLES inputs (default 10000)
+fuzz: ## Fuzz each decoder with FUZZ_EXAMPLES random inputs (default 10000), and test the properties with new inputs
 	@scripts/setup test
 	@FUZZ_EXAMPLES=$${FUZZ_EXAMPLES:-10000} scripts/test --timeout 0 --numprocesses $$(nproc) tests/fuzz
+	@FUZZ_EXAMPLES=100 scripts/test -m hypothesis --numprocesses $$(nproc) tests/unit
 
 molecule: ## Test each role on real nodes with Molecule
 	@scripts/setup test

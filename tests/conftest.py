@@ -6,6 +6,19 @@
 from __future__ import annotations
 
 import gc
+import os
+
+from hypothesis import settings
+from hypothesis.internal.conjecture import providers
+from hypothesis.internal.constants_ast import Constants
 
 # With the default threshold, searching the many long-lived objects for cycles takes a tenth of the time.
 gc.set_threshold(100_000)
+
+# Only make fuzz, which sets FUZZ_EXAMPLES, tries new inputs. The profiles of the suites inherit this one.
+_IS_SEEDED = "FUZZ_EXAMPLES" not in os.environ
+settings.register_profile("inputs", settings.get_profile("default"), derandomize=_IS_SEEDED, print_blob=True)
+settings.load_profile("inputs")
+if _IS_SEEDED:
+    # Hypothesis also draws the literals of all imported modules, so any edit or import would change the inputs.
+    providers._get_local_constants = Constants

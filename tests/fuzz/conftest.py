@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The Hypothesis profile for fuzzing: short in ``make test``, long in ``make fuzz``, which sets FUZZ_EXAMPLES."""
+"""The Hypothesis profile for fuzzing: short and seeded in ``make test``, long and random in ``make fuzz``."""
 
 from __future__ import annotations
 
