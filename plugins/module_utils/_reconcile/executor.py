@@ -121,7 +121,7 @@ class PlanExecutor:
 
         def report_outcome(action: Action, outcome: Outcome) -> None:
             reported[action] = outcome
-            if isinstance(outcome, Pending) and outcome.is_partial:
+            if isinstance(outcome, Pending) and outcome.is_partial and outcome.progress:
                 record.record_progress(outcome.progress)
             log_outcome(action, outcome, now() - start)
 
