@@ -7,3 +7,7 @@ bugfixes:
     A member's first absence is no longer read from the state as slightly negative. That made ``converge_remove`` fail
     with "-0 s of the 0 s", and an approval omit a member.
   - A DNS response without a question section now fails the query, instead of raising an exception.
+  - >-
+    A ConfigMap or a state directory that is restored from a backup restarts the ``absent_for`` timers, and
+    ``copy_state`` does not copy them. An old timer could remove a member that had been listed again in between.
+  - A write to the state's ConfigMap whose response is lost is no longer applied twice, which duplicated history lines.

@@ -13,8 +13,9 @@ version_added: 1.0.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:
-  - Copies the timers, the pause, the maintenance records, any unfinished change and the history from the state
-    directory O(src) to the place that O(memory) names. The directory is not changed.
+  - Copies the pause, the maintenance records, any unfinished change and the history from the state directory O(src) to
+    the place that O(memory) names. The directory is not changed.
+  - The absence timers are not copied, because a member may have been listed again since the directory was last used.
   - If runs have already stored state there, the two states are merged, and the timers of those runs stay.
 extends_documentation_fragment:
   - selfheal.cluster.discovery

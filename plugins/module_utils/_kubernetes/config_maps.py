@@ -17,13 +17,15 @@ from typing import Any, Callable, Dict, Mapping, Optional
 from urllib.parse import urlencode
 
 from .._io.http import HttpChannel
-from .auth import ApiConnection
+from .auth import USER_AGENT, ApiConnection
 from .credential_plugin import evict_tokens
 from .diagnostics import http_error_advice, status_message
 from .list_requests import ApiError, ApiResponse, retry_delay, translate_request_errors
 
 ConfigMap = Dict[str, Any]
 
+FIELD_MANAGER = USER_AGENT
+"""The name under which the API server records the fields that this client has written."""
 TIMEOUT = 10.0
 """Seconds for one request, with its retries. A server that has timed out gets no requests for as long again."""
 _MAX_CONNECTIONS = 8
@@ -79,10 +81,11 @@ class ConfigMapClient:
         """
         metadata = content["metadata"]
         body = json.dumps({**content, "apiVersion": "v1", "kind": "ConfigMap"}).encode()
+        query = f"?fieldManager={FIELD_MANAGER}"
         if "resourceVersion" in metadata:
-            stored = self._request("update", "PUT", f"/{metadata['name']}", body)
+            stored = self._request("update", "PUT", f"/{metadata['name']}{query}", body)
         else:
-            stored = self._request("create", "POST", "", body)
+            stored = self._request("create", "POST", query, body)
         if not stored:
             raise ConflictError
         return stored

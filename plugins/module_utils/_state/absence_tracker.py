@@ -20,12 +20,11 @@ from .clock import format_utc, iso_time
 from .identity import hash_topology_on_any_controller
 from .jobs import RunContext
 from .maintenance import source_names_in_maintenance
+from .restores import is_unusual_gap
 from .schema import State
 from .store import StateStore
 
 _KEPT_GAPS = 5
-_OUTAGE_FACTOR = 4
-"""A gap between two runs that is this many times the usual one may hide runs that could not store what they saw."""
 _CLOCK_TOLERANCE = 2.0
 
 
@@ -77,9 +76,9 @@ class AbsenceTracker:
         """Record the run's time, and restart the absence timers if the stored polls do not lead up to this one."""
         if state.ran is None:
             state.began, state.job = now, self._context.job
-        elif self._store.is_remote and not attempt:
+        elif not attempt:
             gap = max(0.0, now - state.ran)
-            if _may_hide_runs(gap, state, self._policy.absent_for_live):
+            if self._store.is_remote and _may_hide_runs(gap, state, self._policy.absent_for_live):
                 state.reset_polls()
             # Without timers most runs write nothing, so the gap is only an upper limit of their interval.
             state.gaps = (
@@ -151,11 +150,6 @@ class AbsenceTracker:
 
 
 def _may_hide_runs(gap: float, state: State, period: float) -> bool:
-    """Return True if the gap since the last stored run is much longer than usual, while absences are being counted.
-
-    The usual gap is the second longest of the last few: one outage does not change it, but a slower schedule does.
-    """
-    if not (state.gaps and period and state.has_running_timers):
-        return False
-    usual = sorted(state.gaps)[-2:][0]
-    return gap > _OUTAGE_FACTOR * usual and seconds_counted_as_absent(gap, period) < gap
+    """Return True if the gap since the last stored run is much longer than usual, while absences are being counted."""
+    is_counting = bool(period) and state.has_running_timers
+    return is_counting and is_unusual_gap(gap, state) and seconds_counted_as_absent(gap, period) < gap

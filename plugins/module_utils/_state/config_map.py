@@ -17,6 +17,7 @@ from .backend import Change, Lock, StateBackend, StateError, StoredState
 from .clock import ClockReading
 from .lease import Lease
 from .namespace import StateNamespace
+from .restores import describe_restore, identify_object, is_restored_object
 from .schema import DamagedStateError, NewerVersionError, State, decode_state, encode_state
 from .state_object import HISTORY_KEY, STATE_KEY, Data, StateObject
 
@@ -52,9 +53,14 @@ class StateConfigMap(StateBackend):
         self._object.expire_cache()
 
     def read(self, now: ClockReading) -> Optional[State]:
-        data = self._object.read()
-        self._lease.describe_current_holder()  # a damaged lock makes the whole object unusable
-        return self._decode(self._newest_document(data), self._on_server_clock(now))
+        with self._object.mutex:
+            data = self._object.read()
+            self._lease.describe_current_holder()  # a damaged lock makes the whole object unusable
+            time = self._on_server_clock(now)
+            state = self._decode(self._newest_document(data), time)
+            if state:
+                self._restart_timers_if_restored(state, time)
+            return state
 
     def update(self, change: Change, now: ClockReading, synced: bool) -> State:
         state = State()
@@ -64,11 +70,13 @@ class StateConfigMap(StateBackend):
             self._lease.check_owner(data)
             time = self._on_server_clock(now)
             state = self._decode(self._newest_document(data), time) or State()
+            is_restored = STATE_KEY in data and self._restart_timers_if_restored(state, time)
             facts = _facts(state, time)
             change(state)
+            state.container = identify_object(self._object.read_metadata())
             document = _encode_to_fit(state, time)
             stored = self._decode(data[STATE_KEY].encode(), time) if STATE_KEY in data else None
-            if synced or not stored or _facts(state, time) != facts or _has_newer_times(stored, state):
+            if synced or is_restored or not stored or _facts(state, time) != facts or _has_newer_times(stored, state):
                 return {**data, STATE_KEY: document.decode()}
             self._delayed = data[STATE_KEY], document
             return None
@@ -102,6 +110,15 @@ class StateConfigMap(StateBackend):
                 location, age = f"{namespace.location}/{name}", partial(self._age, found)
                 yield StoredState(location, document.encode(), age, namespace.delete_command(name))
 
+    def _restart_timers_if_restored(self, state: State, now: ClockReading) -> bool:
+        metadata = self._object.read_metadata()
+        if not is_restored_object(state, metadata, STATE_KEY, _parse_time(metadata["creationTimestamp"]), now):
+            return False
+        if state.has_running_timers:
+            self.warn(describe_restore(self.location))
+        state.reset_polls()
+        return True
+
     def _on_server_clock(self, now: ClockReading) -> ClockReading:
         """Correct a reading that was taken before the API server first responded, for example during an outage."""
         return now._replace(wall=self._object.clock().to_unix_time(now.seconds))
@@ -123,7 +140,11 @@ class StateConfigMap(StateBackend):
     def _age(self, found: ConfigMap) -> float:
         metadata = found["metadata"]
         times = [metadata["creationTimestamp"], *(one.get("time", "") for one in metadata.get("managedFields") or ())]
-        return self.clock().wall - datetime.fromisoformat(max(times).replace("Z", "+00:00")).timestamp()
+        return self.clock().wall - _parse_time(max(times))
+
+
+def _parse_time(timestamp: str) -> float:
+    return datetime.fromisoformat(timestamp.replace("Z", "+00:00")).timestamp()
 
 
 def _encode_to_fit(state: State, now: ClockReading) -> bytes:
@@ -159,6 +180,7 @@ def _facts(state: State, now: ClockReading) -> tuple[Any, ...]:
             **dict.fromkeys(("ran", "scheduled", "verdict")),
             "longest": {},
             "gaps": [],
+            "container": {},
             "polls": replace(polls, counted=0.0, last=None, answers=(), lists=[], returns=[]),
         }
     )

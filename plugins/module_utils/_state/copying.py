@@ -60,8 +60,7 @@ def copy_state(source: StateFiles, target: StateBackend, topology: Topology, che
     if current and current.copied == digest:
         return False
     _move_to_clock(old, local, now)
-    if os.path.basename(source.location) != os.path.basename(topology_directory("/", topology)):
-        old.reset_polls()  # they may be from another source
+    old.reset_polls()  # runs that used another state may have seen a missing member listed again
     if current and current.intent and old.intent and current.intent[:3] != old.intent[:3]:
         raise StateError("both states have an unfinished change. Run converge with each of them, and copy again")
     if check_mode:
@@ -72,6 +71,7 @@ def copy_state(source: StateFiles, target: StateBackend, topology: Topology, che
         state.topology, state.source = topology.name, hash_topology_on_any_controller(topology)
 
     target.update(merge, now, synced=True)
+    warnings.clear()  # either side may have been restored, which does not affect the copy
     known = set(target.read_history().splitlines())
     lines = b"".join(line + b"\n" for line in source.read_history().splitlines() if line not in known)
     if lines:
@@ -90,15 +90,15 @@ def _move_to_clock(state: State, old: ClockReading, new: ClockReading) -> None:
 
 
 def _merge_states(old: State, state: State) -> None:
-    """Add the copied state to the stored one. Whatever makes a run wait survives, and the newer timers win."""
+    """Add the copied state to the stored one. Whatever makes a run wait survives, and only the stored timers go on."""
     pauses = list(filter(None, (old.pause, state.pause)))
     maintenance = {**old.maintenance, **state.maintenance}
     if state.ran is None:
         vars(state).update(vars(old))
     else:
-        polls, unlisted = state.polls, state.unlisted
+        polls, unlisted, known = state.polls, state.unlisted, state.known
         state.merge_unsaved_state(old)
-        state.polls, state.unlisted = polls, unlisted
+        state.polls, state.unlisted, state.known = polls, unlisted, {**old.known, **known}
         state.cluster = old.cluster or state.cluster  # the newer state may have accepted an empty cluster
         state.changed = max((at for at in (old.changed, state.changed) if at is not None), default=None)
     state.pause, state.maintenance = max(pauses, default=None), maintenance

@@ -18,7 +18,8 @@ from .clock import ClockReading, format_utc
 from .clock import now as local_time
 from .directory import create_directory
 from .lock import FileLock
-from .private_files import hold_file_lock, open_private, replace_file, set_modification_time
+from .private_files import NEW_SUFFIX, hold_file_lock, open_private, replace_file, set_modification_time
+from .restores import describe_restore, identify_file, is_restored_file, may_be_from_a_snapshot
 from .schema import DamagedStateError, NewerVersionError, State, decode_state, encode_state
 
 _STATE_FILE, _HISTORY_FILE = "state.json", "changes.jsonl"
@@ -61,16 +62,19 @@ class StateFiles(StateBackend):
     def read(self, now: ClockReading) -> Optional[State]:
         """Return the stored state. A damaged file counts as missing."""
         try:
-            is_outdated = os.stat(self._path).st_mtime == _OUTDATED_MTIME
-            content = read_state(self.location)
+            with open(self._path, "rb") as file:
+                state = self._decode(file.read(_MAX_STATE_BYTES), now)
+                if state:
+                    self._restart_doubtful_timers(state, file.fileno(), now)
+                return state
         except (FileNotFoundError, NotADirectoryError):
             return None
         except OSError as error:
             raise StateError(f"state file {self._path} (option memory) cannot be read: {error.strerror}") from error
-        if not content:
-            return None
+
+    def _decode(self, content: bytes, now: ClockReading) -> Optional[State]:
         try:
-            state = decode_state(content, now)
+            return decode_state(content, now) if content else None
         except DamagedStateError:
             self.warn(
                 f"state file {self._path} (option memory) is damaged. Its content is discarded, and the absence "
@@ -82,9 +86,15 @@ class StateFiles(StateBackend):
                 f"state file {self._path} (option memory) was written by a newer selfheal.cluster ({error}). Update "
                 "the collection, or use another directory"
             ) from error
-        if is_outdated:
+
+    def _restart_doubtful_timers(self, state: State, file: int, now: ClockReading) -> None:
+        """Discard the polls if later runs may have seen what the file does not show."""
+        if os.fstat(file).st_mtime == _OUTDATED_MTIME or may_be_from_a_snapshot(state, now):
             state.reset_polls()
-        return state
+        elif is_restored_file(state, file, now):
+            if state.has_running_timers:
+                self.warn(describe_restore(self.location))
+            state.reset_polls()
 
     def update(self, change: Change, now: ClockReading, synced: bool) -> State:
         """Read, change and write the state under a lock.
@@ -98,6 +108,7 @@ class StateFiles(StateBackend):
             with self._hold_state_lock():
                 state = self.read(now) or State()
                 change(state)
+                state.container = self._create_next_file()
                 replace_file(self._path, encode_state(state, now), synced, self._owner)
             return state
         except StateError:
@@ -162,6 +173,14 @@ class StateFiles(StateBackend):
         finally:
             os.close(file)
         replace_file(path, newer_half + lines, owner=self._owner)
+
+    def _create_next_file(self) -> dict[str, str]:
+        """Create the file that will replace the state file, and return its identity."""
+        file = open_private(f"{self._path}{NEW_SUFFIX}", self._owner)
+        try:
+            return identify_file(file)
+        finally:
+            os.close(file)
 
     def _hold_state_lock(self) -> ContextManager[None]:
         return hold_file_lock(os.path.join(self.location, "state.lock"), self._owner)

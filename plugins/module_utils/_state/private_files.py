@@ -19,6 +19,8 @@ from typing import Iterator, Optional
 
 from .backend import StateError
 
+NEW_SUFFIX = ".new"
+"""Ends the name of the temporary file that :func:`replace_file` writes to. It may already exist."""
 _LOCK_HELD_ERRNOS = (errno.EACCES, errno.EAGAIN)
 _LOCK_TIMEOUT = 2.0
 """Seconds to wait for another process that reads and writes one small file."""
@@ -34,7 +36,7 @@ def open_private(path: str, owner: Optional[int] = None) -> int:
 def replace_file(path: str, content: bytes, synced: bool = False, owner: Optional[int] = None) -> None:
     """Replace a file atomically. With ``synced``, the new content is on the disk when this returns."""
     with _locate(path, owner) as (name, folder):
-        new = f"{name}.new"
+        new = f"{name}{NEW_SUFFIX}"
         try:
             with open(new, "wb", opener=lambda one, flags: _open(one, flags & ~os.O_TRUNC, folder)) as file:
                 file.truncate()

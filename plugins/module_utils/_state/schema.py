@@ -123,6 +123,8 @@ class State:
     ``scheduled``: the time of the last scheduled run.
     ``job``: the ID of the one-off job that created the state, if a job did.
     ``copied``: a digest of the state file that was last copied into this state.
+    ``container``: the identity of the file or object to which the state was written. Earlier versions stored none.
+    ``saved``: when the document was written that this state was read from.
     """
 
     topology: str = ""
@@ -148,6 +150,8 @@ class State:
     scheduled: Optional[float] = None
     job: str = ""
     copied: str = ""
+    container: Dict[str, str] = field(default_factory=dict, compare=False)
+    saved: Optional[ClockReading] = field(default=None, compare=False)
 
     @property
     def has_running_timers(self) -> bool:
@@ -229,6 +233,7 @@ def encode_state(state: State, now: ClockReading) -> bytes:
         "scheduled": None if state.scheduled is None else seconds_ago(state.scheduled),
         "job": state.job,
         "copied": state.copied,
+        "container": state.container,
     }
     return json.dumps(content, separators=(",", ":")).encode()
 
@@ -253,10 +258,9 @@ def decode_state(content: bytes, now: ClockReading) -> State:
 
 
 def _decode_state(stored: Mapping[str, Any], now: ClockReading) -> State:
-    saved = stored["saved"]
-    passed = now.seconds_since(
-        ClockReading(str(saved["boot"]), _decode_number(saved["monotonic"]), _decode_number(saved["time"]))
-    )
+    clocks = stored["saved"]
+    saved = ClockReading(str(clocks["boot"]), _decode_number(clocks["monotonic"]), _decode_number(clocks["time"]))
+    passed = now.seconds_since(saved)
 
     def decode_timestamp(ago: Any) -> float:
         return now.seconds - passed - _decode_number(ago)
@@ -295,6 +299,8 @@ def _decode_state(stored: Mapping[str, Any], now: ClockReading) -> State:
         None if scheduled is None else decode_timestamp(scheduled),
         str(stored.get("job", "")),
         str(stored.get("copied", "")),
+        container={str(key): str(value) for key, value in stored.get("container", {}).items()},
+        saved=saved,
     )
 
 

@@ -6,9 +6,10 @@
 from __future__ import annotations
 
 import random
+import secrets
 import threading
 import time
-from typing import Callable, Dict, Optional
+from typing import Any, Callable, Dict, Mapping, Optional
 
 from .._kubernetes.config_maps import ConfigMap, ConflictError
 from .address import object_name
@@ -20,6 +21,9 @@ FORMAT = 1
 """The version of the object's layout. The document in ``state.json`` has its own version."""
 STATE_KEY, HISTORY_KEY, LOCK_KEY = "state.json", "changes.jsonl", "lock.json"
 _FORMAT_ANNOTATION, _TOPOLOGY_ANNOTATION = "selfheal.cluster/format", "selfheal.cluster/topology"
+_WRITES_ANNOTATION = "selfheal.cluster/writes"
+"""The IDs of the last writes, by which a writer that got no response finds out that its write took effect."""
+_KEPT_WRITES = 16
 _MAX_ATTEMPTS = 10
 _RETRY_DELAY = 0.02
 
@@ -62,12 +66,23 @@ class StateObject:
                 self._cached = self._check_format(found) if found else {"metadata": {"name": self.name}}
             return dict(self._cached.get("data") or {})
 
+    def read_metadata(self) -> Mapping[str, Any]:
+        with self.mutex:
+            self.read()
+            return dict((self._cached or {})["metadata"])
+
     def modify(self, change: Callable[[Data], Optional[Data]]) -> None:
-        """Replace the data with what ``change`` makes of its newest version. If that is None, nothing is written."""
+        """Replace the data with what ``change`` makes of its newest version. If that is None, nothing is written.
+
+        The change takes effect once, even if a response is lost and the repeated request causes a conflict.
+        """
+        write_id = secrets.token_hex(4)
         with self.mutex:
             for attempt in range(_MAX_ATTEMPTS):
+                if write_id in _last_writes(self.read_metadata()):
+                    return
                 data = change(self.read())
-                if data is None or self._try_to_write(data):
+                if data is None or self._try_to_write(data, write_id):
                     return
                 time.sleep(random.uniform(0, _RETRY_DELAY * attempt**2))  # noqa: S311 - spreads the retries
         raise StateError(
@@ -86,7 +101,7 @@ class StateObject:
             "collection on this controller"
         )
 
-    def _try_to_write(self, data: Data) -> bool:
+    def _try_to_write(self, data: Data, write_id: str) -> bool:
         stored = self._cached or {}
         self.expire_cache()  # a write that fails may still take effect
         if stored.get("immutable"):
@@ -102,6 +117,7 @@ class StateObject:
                 **(metadata.get("annotations") or {}),
                 _FORMAT_ANNOTATION: str(FORMAT),
                 _TOPOLOGY_ANNOTATION: self._topology,
+                _WRITES_ANNOTATION: " ".join([*_last_writes(metadata), write_id][-_KEPT_WRITES:]),
             },
         }
         try:
@@ -124,3 +140,7 @@ class StateObject:
             f"the ConfigMap {self.location} (option memory) was not created by selfheal.cluster. If it is meant for "
             "this state, delete it: a run creates it. Otherwise rename the topology, or use another namespace"
         )
+
+
+def _last_writes(metadata: Mapping[str, Any]) -> list[str]:
+    return str((metadata.get("annotations") or {}).get(_WRITES_ANNOTATION, "")).split()

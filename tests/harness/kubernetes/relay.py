@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from email.utils import formatdate, parsedate_to_datetime
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
@@ -15,12 +15,16 @@ from tests.harness.kubernetes.double import RealCluster
 
 
 class Relay:
-    """``ahead``: the seconds to add to the server's clock. ``is_down``: whether requests get no response."""
+    """``ahead``: the seconds to add to the server's clock. ``is_down``: whether requests get no response.
+
+    ``loses_response``: receives the body of a request that took effect, and returns True to drop its response.
+    """
 
     def __init__(self) -> None:
         self.url = ""
         self.ahead = 0.0
         self.is_down = False
+        self.loses_response: Callable[[bytes], bool] = lambda _body: False
         self.requests: list[tuple[str, str]] = []
 
     @property
@@ -43,6 +47,9 @@ def relay_to(cluster: RealCluster, address: str = "127.0.0.1") -> Iterator[Relay
                 return
             relay.requests.append((self.command, self.path))
             response = cluster.send(self.command, self.path, body or None)
+            if response.status < 300 and relay.loses_response(body):
+                self.close_connection = True
+                return
             self.send_response_only(response.status)
             date = parsedate_to_datetime(response.headers["Date"]).timestamp() + relay.ahead
             self.send_header("Date", formatdate(date, usegmt=True))
