@@ -210,7 +210,8 @@ ok_to_stop:
       at a time. The dictionary is empty if the cluster could not be read.
     - C(ok) is the answer. C(reasons) lists what blocks a stop, each with a C(reason) code and a C(detail). C(warnings)
       names what a stop makes unavailable. C(maintenance_until) is when the member's maintenance expires, or V(none).
-      C(names) lists the member's names and addresses.
+      C(names) lists the member's names and addresses, and C(hosts) the hosts at which it is queried and at which its
+      peers reach it.
   returned: always
   type: dict
   sample:
@@ -222,6 +223,7 @@ ok_to_stop:
       warnings: []
       maintenance_until: null
       names: [kv1, 10.0.2.1, "10.0.2.1:2379"]
+      hosts: [10.0.2.1]
 story:
   description:
     - The explanation of O(node). It checks each condition for membership, in the order in which a joining node must

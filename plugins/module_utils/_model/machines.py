@@ -1,28 +1,40 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The one rule that matches a cluster's members and the machines of an inventory, by their names and addresses."""
+"""The rules that decide which members share a machine, and which host of an inventory each member runs on."""
 
 from __future__ import annotations
 
-from collections import defaultdict
-from typing import AbstractSet, Callable, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
+from collections import Counter, defaultdict
+from typing import AbstractSet, Any, Callable, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
 
-from .addresses import canonical_ip, normalize_host
+from .addresses import canonical_ip, normalize_host, usable_addresses
 from .endpoints import try_parse_endpoint
 from .names import has_port
 from .nodes import ADDRESSES, Node
 from .observation import Observation
+
+_MACHINE_ATTRIBUTES = ("host", "k8s_node", "host_uuid")
 
 
 class Identity(NamedTuple):
     """What identifies a member or a machine: the host name or address to connect to, and all its names.
 
     A machine's names may include ``:PORT``, the port of the one node that its inventory host stands for.
+
+    ``advertised``: the hosts at which the other members reach a member.
+    ``machine``: the name of a member's machine, if the source gives it.
     """
 
     address: str
     names: tuple[str, ...]
+    advertised: tuple[str, ...] = ()
+    machine: str = ""
+
+    @property
+    def hosts(self) -> tuple[str, ...]:
+        """The host names and addresses that lead to the member's machine."""
+        return tuple(dict.fromkeys((self.address, *self.advertised)))
 
 
 Keys = Callable[[Identity], AbstractSet[str]]
@@ -31,7 +43,11 @@ Keys = Callable[[Identity], AbstractSet[str]]
 def identify_members(names: Iterable[str], nodes: Sequence[Node], observation: Observation) -> dict[str, Identity]:
     """Return the identity of each member, with the names from the source before those from the member table."""
     by_name = {node.name: node for node in nodes}
-    addresses = {name: _member_address(name, by_name.get(name), observation) for name in names}
+    advertised = {name: _advertised_hosts(name, observation) for name in names}
+    endpoints = _own_endpoints(observation)
+    addresses = {
+        name: _member_address(name, by_name.get(name), endpoints.get(name), hosts) for name, hosts in advertised.items()
+    }
     owners = defaultdict(set)
     for name, address in addresses.items():
         for alias in observation.member_aliases(name):
@@ -40,10 +56,55 @@ def identify_members(names: Iterable[str], nodes: Sequence[Node], observation: O
     for name, address in addresses.items():
         # Members on different machines may all advertise a proxy or 127.0.0.1.
         aliases = [alias for alias in observation.member_aliases(name) if len(owners[alias]) == 1]
-        identities[name] = Identity(
-            address, tuple(dict.fromkeys(filter(None, (*_source_names(by_name.get(name, Node(name))), *aliases))))
-        )
+        node = by_name.get(name, Node(name))
+        all_names = tuple(dict.fromkeys(filter(None, (*_source_names(node), *aliases))))
+        identities[name] = Identity(address, all_names, advertised[name], machine_in_source(node.attributes))
     return identities
+
+
+def machine_in_source(attributes: Mapping[str, Any]) -> str:
+    """Return the name that a node's attributes give its machine, or an empty string."""
+    return normalize_host(str(next(filter(None, map(attributes.get, _MACHINE_ATTRIBUTES)), "")))
+
+
+def group_by_machine(
+    members: Mapping[str, Identity],
+    resolved: Mapping[str, AbstractSet[str]],
+    matches: Optional[Mapping[str, Sequence[str]]] = None,
+) -> dict[str, str]:
+    """Return a name for each member's machine. Members share a machine if they get the same name.
+
+    Members share a machine if they have a host name, an IP address, a machine in the source or an inventory host in
+    common, also through a third member. An address that the source places on several machines, such as that of a load
+    balancer, does not join those machines.
+
+    :param resolved: the IP addresses of the host names, as far as they are known.
+    :param matches: the inventory hosts that match each member.
+    """
+    # A short name that only the members can resolve stands for the full names that begin with it.
+    short = {host for one in members.values() for host in one.hosts if "." not in host and not resolved.get(host)}
+    places, machines_at = {}, defaultdict(set)
+    for name, one in members.items():
+        labels = short.intersection(host.partition(".")[0] for host in one.hosts if not canonical_ip(host))
+        places[name] = {*one.hosts, *labels, *(ip for host in one.hosts for ip in resolved.get(host, ()))}
+        for place in places[name] if one.machine else ():
+            machines_at[place].add(one.machine)
+    members_at = defaultdict(list)
+    for name, one in members.items():
+        if one.machine:
+            places[name] = {one.machine, *(place for place in places[name] if len(machines_at[place]) == 1)}
+        places[name].update(f"inventory {host}" for host in (matches or {}).get(name, ()))
+        for place in places[name]:
+            members_at[place].append(name)
+    machines: dict[str, str] = {}
+    for first in sorted(members, key=lambda name: (not members[name].machine, name)):
+        one, waiting = members[first], [first]
+        while waiting:
+            name = waiting.pop()
+            if name not in machines:
+                machines[name] = one.machine or (*one.advertised, one.address)[0]
+                waiting += [other for place in places[name] for other in members_at.pop(place, ())]
+    return machines
 
 
 def match_machines(
@@ -99,21 +160,11 @@ def match_machines(
     return {member: _own_hosts(member, members[member], hosts, machines) for member, hosts in found.items()}
 
 
-def members_on_same_machine(
-    names: Iterable[str], members: Mapping[str, Identity], matches: Mapping[str, Sequence[str]]
-) -> set[str]:
-    """Return these members and all members that share an address or a machine with them."""
-
-    def places(name: str) -> set[tuple[str, str]]:
-        return {("address", members[name].address), *(("machine", one) for one in matches.get(name, ()))}
-
+def members_on_same_machine(names: Iterable[str], machines: Mapping[str, str]) -> set[str]:
+    """Return these members and all others on their machines. ``machines`` is the result of ``group_by_machine``."""
     found = set(names)
-    while True:
-        shared = {place for name in found & members.keys() for place in places(name)}
-        more = {name for name in members.keys() - found if shared & places(name)}
-        if not more:
-            return found
-        found |= more
+    shared = {machines[name] for name in found & machines.keys()}
+    return found.union(name for name, machine in machines.items() if machine in shared)
 
 
 def _own_hosts(
@@ -127,10 +178,22 @@ def _own_hosts(
     return tuple(host for host in hosts if ports.intersection(machines[host].names)) or hosts
 
 
-def _member_address(name: str, node: Optional[Node], observation: Observation) -> str:
-    table = observation.member_table
-    advertised = table.details[name].endpoint if table and name in table.details and not node else None
-    text = (node and node.address) or advertised or name.rpartition("@")[2]
+def _advertised_hosts(name: str, observation: Observation) -> tuple[str, ...]:
+    """Return the hosts in a member's entry of the member table, or else the host in its Erlang node name."""
+    entry = observation.member_table.by_name.get(name) if observation.member_table else None
+    hosts = (entry and entry.hosts) or filter(None, [name.partition("@")[2]])
+    return tuple(host for host in map(normalize_host, hosts) if not canonical_ip(host) or usable_addresses([host]))
+
+
+def _own_endpoints(observation: Observation) -> dict[str, str]:
+    """Return each member's client endpoint, unless several members advertise it, as they do a proxy."""
+    details = observation.member_table.details if observation.member_table else {}
+    counts = Counter(one.endpoint for one in details.values())
+    return {name: one.endpoint for name, one in details.items() if one.endpoint and counts[one.endpoint] == 1}
+
+
+def _member_address(name: str, node: Optional[Node], client: Optional[str], advertised: Sequence[str]) -> str:
+    text = (node.address if node else client or next(iter(advertised), None)) or name.rpartition("@")[2]
     endpoint = try_parse_endpoint(text)
     return normalize_host(endpoint.host if endpoint else text)
 

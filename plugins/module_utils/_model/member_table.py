@@ -61,6 +61,7 @@ class MemberEntry(NamedTuple):
     ``peer_problem``: a message with advice, for a member that responds but that the other members cannot reach.
     ``awaits_vote``: whether the member is a non-voter that is to be promoted. Other non-voters block no change.
     ``role``: the system's own word for the member's role. By default, the role follows from the vote.
+    ``hosts``: the hosts at which the other members reach the member, unless its name contains the host.
     """
 
     name: str
@@ -79,6 +80,7 @@ class MemberEntry(NamedTuple):
     peer_problem: str = ""
     awaits_vote: bool = False
     role: str = ""
+    hosts: tuple[str, ...] = ()
 
 
 class MemberDetails(NamedTuple):

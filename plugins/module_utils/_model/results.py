@@ -223,6 +223,7 @@ class OkToStop(TypedDict):
 
     ``maintenance_until``: when the member's maintenance expires, if it is in maintenance.
     ``names``: all names and addresses of the member.
+    ``hosts``: the host at which the member is queried, and then the other hosts at which its peers reach it.
     """
 
     ok: bool
@@ -230,6 +231,7 @@ class OkToStop(TypedDict):
     warnings: List[str]
     maintenance_until: Optional[str]
     names: List[str]
+    hosts: List[str]
 
 
 class InfoResult(CommonModuleResultKeys):

@@ -1,29 +1,41 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Matches members and machines, and looks up their host names if the names alone do not match."""
+"""Finds the machines of a cluster's members, and looks up the host names that this needs."""
 
 from __future__ import annotations
 
-from typing import Mapping, Sequence
+from typing import Mapping, NamedTuple, Sequence
 
 from .._io.net import resolve_hosts
-from .._model.machines import Identity, match_machines
+from .._model.machines import Identity, group_by_machine, match_machines
 
 _LOOKUP_TIMEOUT = 5.0
 
 
-async def find_machines(
-    members: Mapping[str, Identity], machines: Mapping[str, Sequence[str]]
-) -> dict[str, tuple[str, ...]]:
-    """Return the inventory hosts that match each member.
+class Placement(NamedTuple):
+    """Where the members run.
+
+    ``hosts``: the inventory hosts that match each member.
+    ``machines``: a name for each member's machine.
+    ``unresolved``: the members whose machine is known only by host names that have no address here.
+    """
+
+    hosts: Mapping[str, tuple[str, ...]]
+    machines: Mapping[str, str]
+    unresolved: frozenset[str]
+
+
+async def find_machines(members: Mapping[str, Identity], machines: Mapping[str, Sequence[str]]) -> Placement:
+    """Match the members to inventory hosts, and find out which members share a machine.
 
     :param machines: for each inventory host, the address to which Ansible connects, and then its other names.
     """
     identities = {host: Identity(names[0], (host, *names)) for host, names in machines.items()}
-    matches = match_machines(members, identities)
-    unmatched = [members[name] for name, hosts in matches.items() if not hosts]
-    if not (unmatched and machines):
-        return matches
-    hosts = {one.address for one in (*unmatched, *identities.values())}
-    return match_machines(members, identities, await resolve_hosts(hosts, _LOOKUP_TIMEOUT))
+    hosts = {host for one in members.values() for host in one.hosts}
+    if not all(match_machines(members, identities).values()):
+        hosts.update(one.address for one in identities.values())
+    resolved = await resolve_hosts(hosts, _LOOKUP_TIMEOUT)
+    matches = match_machines(members, identities, resolved)
+    unresolved = (name for name, one in members.items() if not (one.machine or any(map(resolved.get, one.hosts))))
+    return Placement(matches, group_by_machine(members, resolved, matches), frozenset(unresolved))

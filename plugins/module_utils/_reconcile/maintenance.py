@@ -271,8 +271,14 @@ class MaintenanceRun:
 
     async def _select_members(self, poll: ClusterPoll) -> None:
         identities = identify_members(poll.rules.members, poll.discovery.nodes, poll.observation)
-        matches = await find_machines(identities, self._request.machines)
-        self._selection = select_members(self._request, poll, identities, matches)
+        placement, table = await find_machines(identities, self._request.machines), poll.observation.member_table
+        self._selection = select_members(self._request, poll, placement)
+        unresolved = placement.unresolved.intersection(table.running_member_names if table else ())
+        if unresolved and self._request.is_present:
+            self._warnings.append(
+                f"the host names of {abbreviate_names(unresolved)} do not resolve, so members that share a machine "
+                "under different names are not counted. Give each node the attribute host with the name of its machine"
+            )
         self._members = self._selection.required
         self._names = {name: name for name in (*self._members, *self._selection.neighbours)}
         self._tracked = [poll.records.get(name) or poll.describe_member(name) for name in self._names]

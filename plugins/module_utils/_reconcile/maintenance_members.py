@@ -9,7 +9,7 @@ from types import MappingProxyType
 from typing import Mapping, NamedTuple, Optional, Sequence
 
 from .._model.errors import OptionError
-from .._model.machines import Identity, members_on_same_machine
+from .._model.machines import members_on_same_machine
 from .._model.names import abbreviate_names, natural_sorted
 from .._model.nodes import Discovery
 from .._model.observation import Observation
@@ -18,6 +18,7 @@ from .._results.node_explanation import matching_nodes
 from .._rules.stopping import StopRules
 from .._state.maintenance import pod_of_node
 from .._state.schema import MaintenanceRecord
+from .machines import Placement
 
 
 class MaintenanceRequest(NamedTuple):
@@ -77,18 +78,12 @@ class Selection(NamedTuple):
     batch: frozenset[str]
 
 
-def select_members(
-    request: MaintenanceRequest,
-    poll: ClusterPoll,
-    identities: Mapping[str, Identity],
-    matches: Mapping[str, Sequence[str]],
-) -> Selection:
+def select_members(request: MaintenanceRequest, poll: ClusterPoll, placement: Placement) -> Selection:
     """Return the members that a request is about.
 
-    :param matches: the inventory hosts that match each member.
     :raises OptionError: ``node`` does not specify one member, or with ``unit: machine`` at least one.
     """
-    query, records, rules = request.node, poll.records, poll.rules
+    query, records, rules, matches = request.node, poll.records, poll.rules, placement.hosts
     named = _recorded_members(query, records)
     if not named:
         named = _matching_members(query, poll, matches)
@@ -98,7 +93,7 @@ def select_members(
     # A member that has left the source and is down will not come back with the machine.
     neighbours = [
         name
-        for name in natural_sorted(members_on_same_machine(named, identities, matches))
+        for name in natural_sorted(members_on_same_machine(named, placement.machines))
         if name in poll.discovery.names or not rules.is_down(name)
     ]
     required = tuple(dict.fromkeys((*named, *together, *(neighbours if request.is_machine else ()))))

@@ -162,6 +162,7 @@ class RunRecord:
                 "warnings": list(decision.warnings),
                 "maintenance_until": expiries.get(name),
                 "names": list(identities[name].names),
+                "hosts": list(identities[name].hosts),
             }
             for name, decision in decisions.items()
         }

@@ -11,7 +11,7 @@ from typing import Any
 
 from ...module_utils._model.addresses import normalize_host
 from ...module_utils._model.errors import OptionError
-from ...module_utils._model.machines import Identity, members_on_same_machine
+from ...module_utils._model.machines import Identity, machine_in_source, members_on_same_machine
 from ...module_utils._model.member_table import RUNS
 from ...module_utils._model.names import abbreviate_names, natural_sorted
 from ...module_utils._reconcile.machines import find_machines
@@ -41,11 +41,16 @@ class RollingPlanner:
         self._nodes = {node["name"]: node for node in nodes}
         self._hosts = hosts
         self._identities = {
-            name: Identity(normalize_host(node.get("address") or name.rpartition("@")[2]), tuple(member["names"]))
+            name: Identity(
+                member["hosts"][0],
+                tuple(member["names"]),
+                tuple(member["hosts"][1:]),
+                machine_in_source(self._nodes.get(name, {}).get("attributes") or {}),
+            )
             for name, member in self._members.items()
-            if (node := self._nodes.get(name))
         }
-        self._matches = asyncio.run(find_machines(self._identities, machines))
+        placement = asyncio.run(find_machines(self._identities, machines))
+        self._matches, self._machines = placement.hosts, placement.machines
 
     def plan(self, skip: Sequence[str], by_machine: bool) -> dict[str, Any]:
         """Return the steps in order, why each other node is left out, and the members' names on each inventory host.
@@ -63,15 +68,16 @@ class RollingPlanner:
             **dict.fromkeys(skipped, "skipped: rolling_skip"),
         }
         units: dict[str, tuple[str, ...]] = {}
-        for name in natural_sorted(self._identities.keys() - skipped):
+        listed = self._members.keys() & self._nodes.keys()
+        for name in natural_sorted(listed - skipped):
             if name not in units:
-                unit = natural_sorted(self._whole_machine([name])) if by_machine else (name,)
+                unit = natural_sorted(self._whole_machine([name]) & listed) if by_machine else (name,)
                 units.update(dict.fromkeys(unit, unit))
         steps = [self._build_step(unit) for unit in sorted(dict.fromkeys(units.values()), key=self._rank)]
         machines: dict[str, list[str]] = {}
         for name, hosts in self._matches.items():
-            if len(hosts) == 1:
-                machines.setdefault(hosts[0], [self._identities[name].address]).append(name)
+            for host in hosts if len(hosts) == 1 or name not in listed else ():
+                machines.setdefault(host, [self._identities[name].address]).append(name)
         resumed = [name for name in units if self._members[name]["maintenance_until"]]
         return {"steps": steps, "left_out": left_out, "machines": machines, "resumed": resumed}
 
@@ -80,7 +86,7 @@ class RollingPlanner:
         return [name for name, hosts in self._matches.items() if not hosts] if any(self._matches.values()) else []
 
     def _whole_machine(self, names: Collection[str]) -> set[str]:
-        return members_on_same_machine(names, self._identities, self._matches)
+        return members_on_same_machine(names, self._machines)
 
     def _find_skipped_members(self, query: str) -> list[str]:
         known = {*self._members, *self._nodes}

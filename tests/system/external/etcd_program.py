@@ -25,7 +25,7 @@ def commit(node):
 
 def read(node):
     status = call(node, "v3/maintenance/status")
-    own, confirmed = status["header"]["member_id"], commit(node)
+    own, confirmed = status["header"]["member_id"], "leader" in status and commit(node)
     members = [
         {
             "id": one["ID"],

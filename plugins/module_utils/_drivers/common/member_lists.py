@@ -15,8 +15,10 @@ from typing import AbstractSet, Generic, Iterable, Mapping, NamedTuple, Optional
 
 from ..._model.addresses import canonical_ip, normalize_host
 from ..._model.endpoints import try_parse_endpoint
+from ..._model.machines import group_by_machine, identify_members
 from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberDetails, MemberEntry, MemberTable
 from ..._model.nodes import Node
+from ..._model.observation import Observation
 
 
 class Member(NamedTuple):
@@ -57,6 +59,7 @@ class MemberReport:
     ``leader``: the id of the member that the node considers the leader.
     ``connected``: the ids of the members that the node is connected to, or None if unknown.
     ``blank``: whether the node is in no cluster and has no data, so that it may join.
+    ``peer_ip``: the IP address at which the driver reached the node, if the driver knows it.
     """
 
     id: str
@@ -67,6 +70,7 @@ class MemberReport:
     connected: Optional[AbstractSet[str]] = None
     blank: bool = False
     details: MemberDetails = MemberDetails()  # noqa: RUF009 - it is immutable
+    peer_ip: str = ""
 
     @cached_property
     def member_ids(self) -> frozenset[str]:
@@ -247,6 +251,19 @@ class ClusterSnapshot(Generic[R]):
             },
         )
 
+    def locate_machines(self, table: MemberTable, desired: Mapping[str, Node]) -> dict[str, str]:
+        """Return the machine of each member, and of each desired node that responds and may join.
+
+        No name is looked up for this: the connections have shown the addresses of the nodes that responded.
+        """
+        joining = {name: one for name, one in self.foreign_nodes.items() if one.blank and name in desired}
+        resolved = {normalize_host(host): set(addresses) for host, addresses in self.addresses.items()}
+        reached = [(self.endpoints[key], one) for key, one in self.responding_reports.items() if key in self.endpoints]
+        for node, report in (*reached, *((desired[name], one) for name, one in joining.items())):
+            resolved.setdefault(normalize_host(node_host(node)), set()).update(filter(None, [report.peer_ip]))
+        names, observation = {*table.by_name, *joining}, Observation({}, member_table=table)
+        return group_by_machine(identify_members(names, list(desired.values()), observation), resolved)
+
     def _table_entry(self, member: Member, desired: AbstractSet[str]) -> MemberEntry:
         endpoints = (url.rpartition("://")[2] for url in (*member.peers, *member.clients))
         return MemberEntry(
@@ -259,6 +276,7 @@ class ClusterSnapshot(Generic[R]):
             lost=member.id in self.lost,
             awaits_vote=member.awaits_vote,
             peer_problem="the other members cannot reach it" if member.id in self.isolated_member_ids else "",
+            hosts=hosts_in_urls(member.peers or member.clients[:1]),
         )
 
     def _member_state(self, member: Member) -> str:

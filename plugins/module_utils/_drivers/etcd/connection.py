@@ -62,6 +62,7 @@ class Connection:
         self.host = host
         self.port = port
         self.names = names
+        self.peer_ip = ""  # the IP address to which the connection was last opened
         self._tls = tls
         self._open: Optional[tuple[HttpChannel, http.client.HTTPConnection]] = None
 
@@ -130,6 +131,7 @@ class Connection:
     def _connect(self, channel: HttpChannel, client: http.client.HTTPConnection) -> None:
         try:
             channel.connect(client)
+            self.peer_ip = client.sock.getpeername()[0] if client.sock else ""
         except TIMEOUT_ERRORS:
             raise
         except (OSError, UnicodeError) as error:

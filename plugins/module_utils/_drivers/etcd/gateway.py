@@ -86,6 +86,10 @@ class Gateway:
         self._connection = Connection(host, port, access.tls, names)
         self._token: Optional[str] = None  # empty if authentication is off
 
+    @property
+    def peer_ip(self) -> str:
+        return self._connection.peer_ip
+
     def copy_with_new_connection(self, port: Optional[int] = None) -> Gateway:
         """Return a second client for the same member, with its own connection. The caller must close it."""
         return Gateway(self.host, port or self.port, self._access, self._connection.names)

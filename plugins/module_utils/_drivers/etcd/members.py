@@ -195,6 +195,7 @@ class EtcdMembers:
             leader=status.leader,
             connected=parse_connected_peers(metrics) if metrics and reports_peers else None,
             details=status.details,
+            peer_ip=gateway.peer_ip,
             applied_index=status.applied_index,
             revision=status.revision,
             alarms=alarms or frozenset(),

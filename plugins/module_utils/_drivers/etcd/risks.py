@@ -28,10 +28,10 @@ class SettingsRisks:
 
     def __init__(self, table: MemberTable, snapshot: Snapshot) -> None:
         self._table = table
+        self._snapshot = snapshot
         reports = snapshot.responding_reports
         by_name = {snapshot.member_names_by_id[member_id]: report for member_id, report in reports.items()}
         self._reports = dict(sorted(by_name.items()))
-        self._peer_hosts = {member.id: next(iter(member.hosts), member.id) for member in snapshot.main.members}
         self._voters = [entry.name for entry in table.voters if entry.name in by_name]
         self._quotas = {name: one.settings.quota for name, one in self._reports.items() if one.settings.quota}
         versions = {name: _RELEASE.match(one.details.version or "") for name, one in self._reports.items()}
@@ -144,10 +144,8 @@ class SettingsRisks:
 
     def _shared_host_warnings(self, nodes: Mapping[str, Node]) -> Iterator[str]:
         """Warn if the voters tolerate a failure, but not the failure of one host."""
-        hosts = Counter(
-            str((entry.name in nodes and nodes[entry.name].attributes.get("k8s_node")) or self._peer_hosts[entry.id])
-            for entry in self._table.voters
-        )
+        machines = self._snapshot.locate_machines(self._table, nodes)
+        hosts = Counter(machines[entry.name] for entry in self._table.voters)
         voters = len(self._table.voters)
         for host, count in sorted(hosts.items()):
             if count > voters - self._table.quorum > 0:

@@ -37,6 +37,7 @@ from .table_builder import (
     describe_contradiction,
     facts_of,
     find_lagging_reports,
+    leading_report,
     parse_report,
     position_to_reach,
     with_shared_facts,
@@ -124,11 +125,26 @@ class ExternalDriver(TableDriver[Report]):
         target = position_to_reach(snapshot)
         if target is None or describe_contradiction(snapshot):
             return snapshot
+        snapshot = await self._discount_positions_read_later(snapshot, target)
         lagging = [one for one in find_lagging_reports(snapshot) if one.proven and one.position is not None]
         reached = await asyncio.gather(*(self._reaches(target, snapshot.endpoints[one.id], one) for one in lagging))
         return snapshot.with_reports(
             {one.id: replace(one, position=target) for one, has in zip(lagging, reached) if has}
         )
+
+    async def _discount_positions_read_later(self, snapshot: Snapshot, target: int) -> Snapshot:
+        """Keep a node that copies the data before it joins from looking ahead of the cluster, as a fork's peer does."""
+        lead = leading_report(snapshot)
+        copying = {
+            name: one
+            for name, one in snapshot.foreign_nodes.items()
+            if one.blank and one.cluster == lead.cluster and (one.position or 0) > target
+        }
+        highest = max((one.position or 0 for one in copying.values()), default=None)
+        if highest is None or not await self._reaches(highest, snapshot.endpoints[lead.id], lead):
+            return snapshot
+        level = {name: replace(one, position=target) for name, one in copying.items()}
+        return replace(snapshot, foreign_nodes={**snapshot.foreign_nodes, **level})
 
     async def _reaches(self, target: int, node: Node, earlier: Report) -> bool:
         async def has_reached() -> bool:

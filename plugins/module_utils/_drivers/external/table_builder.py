@@ -12,6 +12,7 @@ from typing import Iterable, Iterator, NamedTuple, Optional
 from ..._model.member_table import RUNS, UNSTARTED, MemberDetails, MemberEntry, MemberTable, quorum_size
 from ..._model.names import abbreviate_names
 from ..._model.reasons import Reason
+from ..common.forks import describe_fork
 from ..common.member_lists import ClusterSnapshot, Member, MemberReport, choose_trusted_report
 from .protocol import PROMOTE, Json
 
@@ -57,7 +58,8 @@ def survives_voter_without_data(table: MemberTable) -> bool:
 def parse_report(reply: Json) -> Report:
     """Build a report from a valid reply to ``read``."""
     if "cluster" not in reply or "id" not in reply:
-        return Report("", (), cluster=reply.get("cluster", ""), blank=reply.get("empty", False), reply=reply)
+        cluster, is_empty = reply.get("cluster", ""), reply.get("empty", False)
+        return Report("", (), cluster=cluster, blank=is_empty, position=reply.get("position"), reply=reply)
     members = tuple(
         Member(
             one["id"],
@@ -172,12 +174,15 @@ def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
     stale = {*(one.id for one in find_lagging_reports(snapshot)), *_cut_off_ids(snapshot)}
     behind = table.running_member_names.intersection(map(names.get, stale))
     current = table.running_member_names - behind - {names.get(key) for key in _ids_without_data(snapshot)}
+    fork = describe_fork(snapshot, lambda report: report.position, "position")
+    blocker = (table.blocker or describe_contradiction(snapshot)) if lead.proven else _describe_no_quorum(table)
     table = replace(
         table,
         system=lead.reply.get("system") or table.system,
         entries=tuple(_annotate_entry(entry, snapshot) for entry in table.entries),
         needs_leader=bool(lead.leader or not lead.proven),
-        blocker=(table.blocker or describe_contradiction(snapshot)) if lead.proven else _describe_no_quorum(table),
+        blocker=fork or blocker,
+        is_partitioned=bool(fork),
         cluster_id=lead.cluster,
         note="; ".join(
             f"driver_config.lost: {names[key]} is running. Delete {key} from the option, or the member may be removed "
@@ -186,7 +191,7 @@ def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
         ),
         established=lead.proven and not table.foreign_nodes,
         foreign_nodes={
-            name: _describe_foreign_node(snapshot.foreign_nodes[name], lead) for name in table.foreign_nodes
+            name: fork or _describe_foreign_node(snapshot.foreign_nodes[name], lead) for name in table.foreign_nodes
         },
         unremovable={
             names[one["id"]]: (Reason.LAST_COPY, f"the cluster needs {names[one['id']]}: {one['needed']}")

@@ -102,7 +102,6 @@ class NodeReport(MemberReport):
     """The state that one Redis node reported.
 
     ``lines``: the node's CLUSTER NODES lines by node id, except those of nodes that are still in the handshake.
-    ``peer_ip``: the IP address at which the driver reached the node.
     ``settings``, ``users``: the replies to CONFIG GET and ACL USERS, or None if the node refused the command.
     ``link``: for a replica, the state of its replication, as ``replication.py`` determines it.
     ``has_keys_of_shard``: for a replica whose primary does not respond, whether the replica's keys are in that
@@ -115,7 +114,6 @@ class NodeReport(MemberReport):
     is_ok: bool = False
     keys: int = 0
     jobs: tuple[MigrationJob, ...] = ()
-    peer_ip: str = ""
     settings: Optional[Mapping[str, str]] = None
     users: Optional[frozenset[str]] = None
     link: str = ""

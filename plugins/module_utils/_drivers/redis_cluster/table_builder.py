@@ -43,8 +43,6 @@ from .shards import (
 
 BATCH = 64
 """The maximum number of slots that a run migrates at a time."""
-_HOST_ATTRIBUTES = ("host", "k8s_node", "host_uuid")
-"""The node attributes in which a source names the machine."""
 _NOT_FLAGGED = (
     "a majority of the primaries has not flagged the node as failed yet. They do so after cluster-node-timeout"
 )
@@ -138,7 +136,7 @@ class TableBuilder:
         self._reports = snapshot.responding_reports
         self._names = snapshot.member_names_by_id
         self._desired = frozenset(desired)
-        self._attributes = {name: node.attributes for name, node in desired.items()}
+        self._nodes = desired
         self._rules = rules
 
     def build_table(self, table: MemberTable) -> MemberTable:
@@ -151,10 +149,11 @@ class TableBuilder:
         known = {
             number for number in self._reports if self._reports[number].blank or self._peer_lines_about_member(number)
         }
+        machines = self._snapshot.locate_machines(table, self._nodes)
         shards = Layout(
-            members={entry.name: self._build_shard_member(entry) for entry in entries},
+            members={entry.name: self._build_shard_member(entry, machines[entry.name]) for entry in entries},
             desired=self._desired,
-            newcomers={name: self._locate(name, one.own_cluster_nodes_line.ip, one) for name, one in blank.items()},
+            newcomers={name: self._locate(name, machines.get(name, name), one) for name, one in blank.items()},
             uncovered=ALL_SLOTS
             & ~_union_of_slot_sets(report.own_cluster_nodes_line.slots for report in self._reports.values()),
             unassigned=ALL_SLOTS & ~_union_of_slot_sets(self._slots_by_member_id.values()),
@@ -234,14 +233,13 @@ class TableBuilder:
     def _server(self, report: NodeReport) -> Server:
         return Server(self._names[report.id], report)
 
-    def _locate(self, name: str, ip: str, report: Optional[NodeReport]) -> ShardMember:
-        """Return a member with only its host and zone, as the source gives them or else as the servers report them."""
-        attributes = self._attributes.get(name, {})
-        host = next(filter(None, map(attributes.get, _HOST_ATTRIBUTES)), ip or (report.peer_ip if report else ""))
+    def _locate(self, name: str, machine: str, report: Optional[NodeReport]) -> ShardMember:
+        """Return a member with only its machine and zone. A zone in the source comes before the server's own."""
+        attributes = self._nodes[name].attributes if name in self._nodes else {}
         zone = attributes.get("zone") or (report.info.get("availability_zone", "") if report else "")
-        return ShardMember(host=str(host), zone=str(zone))
+        return ShardMember(host=machine, zone=str(zone))
 
-    def _build_shard_member(self, entry: MemberEntry) -> ShardMember:
+    def _build_shard_member(self, entry: MemberEntry, machine: str) -> ShardMember:
         report, listed = self._reports.get(entry.id), self._snapshot.main.lines[entry.id]
         primary = report.own_cluster_nodes_line.primary if report else listed.primary
         candidates = [
@@ -260,7 +258,7 @@ class TableBuilder:
             ),
             default=None,
         )
-        return self._locate(entry.name, listed.ip, report)._replace(
+        return self._locate(entry.name, machine, report)._replace(
             slots=self._slots_by_member_id[entry.id],
             primary=self._names.get(primary, primary) if primary else None,
             has_keys=bool(report and report.keys),

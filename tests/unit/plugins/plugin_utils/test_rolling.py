@@ -18,7 +18,12 @@ ADDRESSES = {"a": "10.0.0.1", "b": "10.0.0.1", "c": "10.0.0.3", "d": "10.0.0.4",
 def plan(listed="abcde", skip=(), machines=None, by_machine=False, down="", in_maintenance="") -> dict[str, Any]:
     info = {
         "ok_to_stop": {
-            name: {"ok": True, "maintenance_until": name in in_maintenance, "names": [name, f"{name}:6379"]}
+            name: {
+                "ok": True,
+                "maintenance_until": name in in_maintenance,
+                "names": [name, f"{name}:6379"],
+                "hosts": [ADDRESSES[name]],
+            }
             for name in "abcde"
         },
         "table": {"leader": "a", "members": [{"name": name, "state": "silent"} for name in down]},
@@ -46,6 +51,13 @@ def test_rolling_restart_leaves_out_unlisted_members_non_members_and_skipped_mem
 def test_members_are_skipped_by_any_name_and_with_their_whole_machine() -> None:
     assert order(plan(skip=["c:6379", "web4"], machines={"web4": ["10.0.0.4"]})) == [*"bea"]
     assert order(plan(skip=["b"], by_machine=True)) == [*"cde"]
+
+
+def test_unlisted_member_is_no_step_but_counts_for_its_machine() -> None:
+    assert order(plan("acde", by_machine=True)) == [*"cdea"]
+    assert order(plan("acde", skip=["b"], by_machine=True)) == [*"cde"]
+    planned = plan("cd", machines={"web": ["10.0.0.3", "10.0.0.5"]}, by_machine=True)
+    assert planned["machines"] == {"web": ["10.0.0.3", "c", "e"]}
 
 
 def test_tasks_are_delegated_to_the_users_inventory_host_before_a_discovered_host_or_address() -> None:

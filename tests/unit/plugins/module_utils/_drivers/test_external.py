@@ -267,6 +267,32 @@ def test_node_that_copies_the_data_first_joins_with_its_own_id(cluster):
     assert (cluster.converge("1234")["verdict"], cluster.requests) == ("whole", ["add 4", "promote 4"])
 
 
+@pytest.mark.parametrize(
+    "former_peer",
+    [
+        {"id": None, "position": 10, "may_join": True},
+        {"id": "4", "position": 10, "members": [], "confirmed": False, "leader": None},
+        {"id": "4", "position": 8, "members": [entry(one) for one in "145"], "confirmed": False, "leader": None},
+    ],
+)
+def test_fork_is_not_changed_while_a_former_peer_runs(cluster, former_peer):
+    cluster.says["4"] = {"cluster": "c", "empty": False, **former_peer}
+    assert (cluster.converge("12346")["verdict"], cluster.may_stop("1234"), cluster.requests) == ("partitioned", "", [])
+
+
+def test_removed_member_that_still_runs_is_no_fork(cluster):
+    members = [entry(one) for one in "1234"]
+    cluster.says["4"] = {**cluster.read("2"), "id": "4", "empty": False, "leader": None, "members": members}
+    cluster.converge("12345")
+    assert cluster.requests == ["add 5", "promote 5"]
+
+
+def test_copying_node_that_is_read_after_the_leader_is_no_fork(cluster):
+    cluster.writes = 0
+    cluster.says["4"] = {"cluster": "c", "id": None, "empty": False, "may_join": True, "position": 11}
+    assert cluster.inspect("1234").info_result()["verdict"] != "partitioned"
+
+
 def test_run_stops_and_names_a_voter_that_the_program_removed_by_mistake(cluster, monkeypatch):
     change = cluster.change
     monkeypatch.setattr(cluster, "change", lambda request: cluster.members.pop("2") and change(request))

@@ -30,6 +30,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.readiness import ReplicationState
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import machines
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import MaintenanceRun
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance_members import MaintenanceRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
@@ -43,6 +44,18 @@ from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 from tests.harness.simulation.runs import Runs, pruned, refusals
 
 NAMES = A, B, C, D, E = tuple(f"app@{host}" for host in "abcde")
+
+
+@pytest.fixture(autouse=True)
+def resolved(monkeypatch: pytest.MonkeyPatch) -> dict[str, set[str]]:
+    """Return the addresses of the hosts. No name is sent to a resolver."""
+    addresses = {host: {f"10.0.1.{number}"} for number, host in enumerate("abcde", 1)}
+
+    async def resolve_hosts(hosts: set[str], _seconds: float) -> dict[str, set[str]]:
+        return {host: addresses.get(host, {host}) for host in hosts}
+
+    monkeypatch.setattr(machines, "resolve_hosts", resolve_hosts)
+    return addresses
 
 
 class Brokers(Driver):
@@ -401,3 +414,11 @@ def test_batch_of_a_mesh_leaves_out_the_neighbours_that_would_take_it_below_min_
     assert members(scene.begin(A, holder="play", batch=[A, C])) == [A, B]
     result = scene.begin(C, holder="play", batch=[C, A])
     assert (members(result), result["changed"], len(result["warnings"])) == ([C], True, 1)
+
+
+def test_unlisted_broker_under_another_host_name_stops_with_its_machine(tmp_path: Path, resolved: Any) -> None:
+    scene = Scene(tmp_path, Brokers())
+    scene.listed, resolved["e"], resolved["b"] = NAMES[:4], resolved["a"], set()
+    result = scene.begin(A)
+    assert scene.driver.drained == {A, E}
+    assert f"the host names of {B} do not resolve" in result["warnings"][0]

@@ -1,0 +1,61 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A real etcd member that has started as a cluster of its own, while a former peer has writes that it lacks."""
+
+from __future__ import annotations
+
+import sys
+
+import pytest
+
+from tests.harness.etcd import Member, etcds, hex_ids
+from tests.harness.etcd_runs import heal, operations, start_options, warnings
+from tests.harness.paths import ROOT
+from tests.harness.waiting import wait_until
+
+pytestmark = pytest.mark.long
+
+PROGRAM = [sys.executable, "-S", str(ROOT / "tests" / "system" / "external" / "etcd_program.py")]
+
+
+def write(member: Member, count: int) -> None:
+    for _number in range(count):
+        wait_until(lambda: "header" in member.call("kv/put", key="aw=="), 60, "a write")
+
+
+def test_fork_gets_no_members_until_the_operator_has_stopped_its_former_peer() -> None:
+    with etcds(3) as members:
+        fork, rebooting, current = members
+        if fork.leads():
+            fork.call("maintenance/transfer-leadership", targetID=str(int(current.id, 16)))
+        fork.kill()
+        write(current, 3)
+        rebooting.kill()
+        # The others would exit if they reached its peer port.
+        fork.options = {"listen-peer-urls": f"http://{fork.address}:2390"}
+        fork.variables = {"ETCD_FORCE_NEW_CLUSTER": "true"}
+        fork.start()
+        fork.wait_until_healthy()
+
+        # Clients of the fork can take its revision past the other's.
+        for writes, evidence in ((0, "is ahead of it"), (10, "could form a quorum")):
+            write(fork, writes)
+            result = heal(members)
+            assert (result["verdict"], result["changed"], hex_ids(fork)) == ("partitioned", False, [fork.id])
+            assert evidence in warnings(result)
+            assert "To keep the data of kv3, stop kv1" in warnings(result)
+            assert "was removed" not in str(result)
+        result = heal(members, driver="external", driver_config={"argv": PROGRAM, "timeout": 30})
+        assert (result["verdict"], result["changed"], hex_ids(fork)) == ("partitioned", False, [fork.id])
+
+        fork.kill()
+        fork.options, fork.variables = {}, {}
+        current.kill()
+        for member in (rebooting, current):
+            member.wipe()
+        fork.start()
+        fork.wait_until_healthy()
+        result = heal(members)
+        assert operations(result["steps"]) == ["add_learner"], warnings(result)
+        assert start_options(result)["ETCD_NAME"] == rebooting.name
