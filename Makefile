@@ -81,11 +81,12 @@ faults: ## Inject faults into sources, members and controllers, and check that n
 	@scripts/setup test
 	@CORES=$${CORES:-newest} scripts/test $(PARALLEL) tests/faults
 
-soak: ## Random faults on real etcd, RabbitMQ and Redis clusters; SYSTEMS, SEEDS (1 to 8), API_SEEDS (1 2) and STEPS (25) choose them
+SOAKED = $${SYSTEMS:-erlang etcd rabbitmq redis_cluster valkey}
+soak: ## Random faults on real clusters; SYSTEMS, SEEDS (1 to 8), API_SEEDS (1 2) and STEPS (25) choose them, JOBS run at once
 	@scripts/setup test
-	@scripts/soak $${SYSTEMS:-etcd rabbitmq redis_cluster} --seeds $${SEEDS:-$$(seq 8)} --steps $${STEPS:-25} --jobs $$(nproc)
-	@[ -z "$${API_SEEDS-1}" ] || scripts/with-conda kubernetes-server=1.34 scripts/soak $${SYSTEMS:-etcd rabbitmq redis_cluster} --api \
-		--seeds $${API_SEEDS:-1 2} --steps $${STEPS:-25} --jobs $$(nproc)
+	@scripts/soak $(SOAKED) --seeds $${SEEDS:-$$(seq 8)} --steps $${STEPS:-25} --jobs $${JOBS:-$$((2 * $$(nproc)))}
+	@[ -z "$${API_SEEDS-1}" ] || scripts/with-conda kubernetes-server=1.34 scripts/soak $(SOAKED) --api \
+		--seeds $${API_SEEDS:-1 2} --steps $${STEPS:-25} --jobs $${JOBS:-$$((2 * $$(nproc)))}
 
 systemd: ## Test the schedule role in a container that boots systemd (as root)
 	@scripts/setup test

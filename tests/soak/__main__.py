@@ -23,14 +23,16 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from tests.harness.ansible.background import stat_of
 from tests.harness.paths import ROOT
 from tests.soak.soak import Soak, Violation
 from tests.soak.steps import format_steps, generate_steps, parse_steps
+from tests.soak.systems.erlang import Erlang
 from tests.soak.systems.etcd import Etcd
 from tests.soak.systems.rabbitmq import RabbitMQ
-from tests.soak.systems.redis_cluster import RedisCluster
+from tests.soak.systems.redis_cluster import RedisCluster, Valkey
 
-SYSTEMS = {"etcd": Etcd, "rabbitmq": RabbitMQ, "redis_cluster": RedisCluster}
+SYSTEMS = {"erlang": Erlang, "etcd": Etcd, "rabbitmq": RabbitMQ, "redis_cluster": RedisCluster, "valkey": Valkey}
 _NAMESPACES = ["--net", "--mount", "--uts", "--pid", "--mount-proc", "--fork", "--kill-child"]
 _MOST_STEPS = 500
 """A seed has addresses for 254 servers, and about one step in six needs a new one."""
@@ -43,7 +45,7 @@ def main() -> int:
     parser.add_argument("--steps", type=int, default=25, help="for each seed (default: %(default)s)")
     parser.add_argument("--replay", type=parse_steps, help="perform these steps in place of random ones")
     parser.add_argument("--api", action="store_true", help="keep the state in kube-apiserver, which must be on PATH")
-    parser.add_argument("--jobs", type=int, default=2, help="seeds that run side by side (default: %(default)s)")
+    parser.add_argument("--jobs", type=int, default=4, help="seeds that run side by side (default: %(default)s)")
     parser.add_argument("--timeout", type=int, default=1800, help="seconds after which a seed fails (%(default)s)")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     arguments = parser.parse_args()
@@ -53,6 +55,8 @@ def main() -> int:
         return _run_seed(arguments)
 
     signal.signal(signal.SIGINT, signal.SIG_DFL)  # the seeds end with this process
+    for system in arguments.systems:
+        subprocess.run([*_with_package(system), "true"], check=True)  # installs it once, before the seeds start
     seeds = [(system, seed) for seed in arguments.seeds for system in arguments.systems]
     with ThreadPoolExecutor(arguments.jobs) as threads:
         codes = list(threads.map(lambda one: _run_in_namespaces(*one, arguments), seeds))
@@ -61,12 +65,24 @@ def main() -> int:
     return bool(failed)
 
 
+def _with_package(system: str) -> list[str]:
+    """Return the prefix that runs a command with the system's servers on the PATH."""
+    package = SYSTEMS[system].package
+    return [str(ROOT / "scripts" / "with-conda"), package] if package else []
+
+
+def _processor_time() -> float:
+    """Return the seconds of CPU time that the processes of this seed have used."""
+    ticks = sum(int(word) for process in Path("/proc").glob("[0-9]*") for word in stat_of(int(process.name))[11:15])
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
 def _run_in_namespaces(system: str, seed: int, arguments: argparse.Namespace) -> int:
     unshare = ["setpriv", "--pdeathsig", "KILL", "unshare", *(["--map-root-user"] if os.getuid() else []), *_NAMESPACES]
     options = [f"--seeds={seed}", f"--steps={arguments.steps}", f"--timeout={arguments.timeout}"]
     options += [f"--replay={format_steps(arguments.replay)}"] if arguments.replay else []
     options += ["--api"] if arguments.api else []
-    command = [*unshare, sys.executable, "-m", "tests.soak", system, "--inside", *options]
+    command = [*_with_package(system), *unshare, sys.executable, "-m", "tests.soak", system, "--inside", *options]
     environment = {key: value for key, value in os.environ.items() if not key.lower().endswith("_proxy")}
     return subprocess.run(command, env=environment, check=False, start_new_session=True).returncode
 
@@ -78,7 +94,7 @@ def _run_seed(arguments: argparse.Namespace) -> int:
     (name,), (seed,) = arguments.systems, arguments.seeds
     system = SYSTEMS[name](seed)
     sizes = system.most_servers, system.fewest_servers
-    steps = arguments.replay or generate_steps(seed, arguments.steps, *sizes, arguments.api)
+    steps = arguments.replay or generate_steps(seed, arguments.steps, *sizes, arguments.api, system.rebalances)
     logs = ROOT / ".build" / "soak" / f"{name}-{seed}"
     shutil.rmtree(logs, ignore_errors=True)
     logs.mkdir(parents=True)
@@ -107,7 +123,8 @@ def _run_seed(arguments: argparse.Namespace) -> int:
             log(f"step {begun}: {step}")
             soak.perform(step)
         counts = ", ".join(f"{count} {what}" for what, count in sorted(soak.counts.items()))
-        print(f"{name} seed {seed} passed in {time.monotonic() - start:.0f} s: {counts}", flush=True)
+        seconds = f"{time.monotonic() - start:.0f} s ({_processor_time():.0f} s of CPU)"
+        print(f"{name} seed {seed} passed in {seconds}: {counts}", flush=True)
     except (Exception, SystemExit) as error:
         code = 1
         problem = str(error) if isinstance(error, (Violation, SystemExit)) else traceback.format_exc()

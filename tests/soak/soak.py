@@ -1,17 +1,19 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One soak: it injects the fault of each step, runs the controller, and checks five properties.
+"""One soak: it injects the fault of each step, runs the controller, and checks six properties.
 
 1. No listed member that has its data is removed.
-2. No acknowledged write is lost.
+2. Every acknowledged element is stored, once and in order.
 3. No run, and no stop that the module ``maintenance`` allows, takes away a quorum that the faults have left.
 4. The verdict ``whole`` agrees with the system's own tools.
 5. Once the faults end, runs reach ``whole``, with no other help than the remedies that they state. A rolling
    restart of a whole cluster finishes.
+6. No run costs a link between listed Erlang nodes that are running and can reach each other.
 
 The first and the third follow from the injected faults and the stored member lists, so a slow machine cannot fail them.
-The others wait for their condition.
+The others wait for their condition. Harm can show late, so a step in which a run may have changed something repeats its
+checks once the servers have had the time to notice a failure.
 """
 
 from __future__ import annotations
@@ -20,7 +22,7 @@ import itertools
 import os
 import time
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from pathlib import Path
 from typing import TypeVar
@@ -31,7 +33,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state import lea
 from tests.harness.kubernetes.double import RealCluster
 from tests.harness.kubernetes.own_cluster import own_cluster
 from tests.harness.kubernetes.relay import Relay, relay_to
-from tests.soak.client import Client
+from tests.soak.client import Client, lists_problem
 from tests.soak.controller import Run
 from tests.soak.network import BRIDGE_ADDRESS, CONTROLLER, Network
 from tests.soak.server import Server
@@ -53,7 +55,7 @@ _CONDITION = 60.0
 
 
 class Violation(AssertionError):
-    """One of the five properties does not hold."""
+    """One of the six properties does not hold."""
 
 
 class Soak:
@@ -73,6 +75,8 @@ class Soak:
         self._client = Client(system)
         self._options = self._default_options()
         self._has_faults = False
+        self._last_change: float | None = None  # when a run of this step last may have changed the cluster
+        self._check_last_run: Callable[[], None] = lambda: None
         self._memory, self._api, self._clock_error = str(disks / "state"), Relay(), 0.0
         self._running = ExitStack()  # they end with the soak's namespaces
 
@@ -86,8 +90,7 @@ class Soak:
         self._listed = [self._new_server(name) for name in first_servers(self._system.fewest_servers)]
         self._system.start_first(self._listed)
         self._converge(Step(RECOVER))
-        self._system.create_data(self._listed[0])
-        self._client.write_to(self._listed)
+        self._client.acknowledged += self._system.create_data(self._listed[0])
         self._check_writes()
         self.counts.clear()
 
@@ -98,12 +101,12 @@ class Soak:
         """
         if step.fault != RECOVER:
             self._system.before_fault(step.fault, list(self._servers.values()))
+        if step.unreachable:
+            self._system.before_fault("cut", list(self._servers.values()))
+        self._last_change = None
         if step.fault == RECOVER:
             self._end_faults()
             self._converge(step)
-            self._client.write_to(self._listed)
-            self._check_writes()
-            self._system.after_recovery(self._listed)
         elif step.fault == ROLL:
             self._roll()
         else:
@@ -111,7 +114,29 @@ class Soak:
             self._inject(step)
             if _is_whole(self._run(step, _RUN_UNDER_FAULTS)):
                 self._confirm_whole()
+        self._check_again()
+        if not self._has_faults:
+            self._check_writes()
+        if step.unbalance:
+            self._system.unbalance(step.unbalance, self._listed)
         self.counts["steps"] += 1
+
+    def _check_again(self) -> None:
+        """Repeat the checks of the last run, well after the last change and before the next fault."""
+        if self._last_change is not None:
+            time.sleep(max(0.0, self._last_change + self._system.detection_time - time.monotonic()))
+            self._check_last_run()
+            self.counts["late checks"] += 1
+
+    def _watch(self) -> Callable[[], None]:
+        """Return a function that checks for the harm that is particular to the system, from now on."""
+        harm = self._system.watch(self._listed, list(self._servers.values()), self._network)
+
+        def check() -> None:
+            if found := harm():
+                raise Violation(found)
+
+        return check
 
     def _roll(self) -> None:
         """Reboot the listed servers, those that are down first, until the module ``maintenance`` fails."""
@@ -127,18 +152,20 @@ class Soak:
                 # A record would keep the recovery from changing the cluster.
                 self._maintain(server, is_present=False, force=True)
                 return
-        if not self._has_faults:
-            self._check_writes()
 
     def _maintain(self, server: Server, is_present: bool, force: bool = False) -> bool:
         """Begin or end the maintenance of a server. Return False if that failed because of a fault."""
         request = MaintenanceRequest(server.address, is_present, _GATE, force=force, machines={})  # can be pickled
         deadline = time.monotonic() + _RECOVERY
         while True:
+            self._check_last_run = self._watch()
             run = self._start_run(Step(ROLL), request)
             result = run.result(_GATE + _RECOVERY)
             problem = result.get("msg") if result else "it did not end"
             self._log(f"  maintenance of {server.name} {'begins' if is_present else 'ends'}: {problem or 'ok'}")
+            if not (problem and is_present):
+                self._last_change = time.monotonic()
+            self._check_last_run()
             if not problem or self._has_faults:
                 return not problem
             if time.monotonic() > deadline:
@@ -161,7 +188,7 @@ class Soak:
         elif step.fault == "wrong-clock":
             self._clock_error = 3600.0
         elif step.fault == "wait":
-            time.sleep(self._system.detection_time)
+            self._system.notice_faults(list(self._servers.values()))
         elif step.fault == "kill":
             self._servers[names[0]].kill()
         elif step.fault == "freeze":
@@ -180,27 +207,29 @@ class Soak:
         elif step.fault == "cut-controller":
             self._network.cut(CONTROLLER, names[0])
         elif step.fault == "list":
-            self._list(names[0])
+            self._list(names[0], step.unreachable)
         elif step.fault == "unlist":
             self._listed.remove(self._servers[names[0]])
         else:
-            self._replace(self._servers[names[0]], names[1], with_host=step.fault == "replace-host")
+            self._destroy(self._servers[names[0]], with_host=step.fault == "replace-host")
+            self._list(names[1], step.unreachable)
 
     def _new_server(self, name: str) -> Server:
         self._network.add_host(name)
         self._servers[name] = Server(name, self._disks, self._logs)
         return self._servers[name]
 
-    def _list(self, name: str) -> None:
+    def _list(self, name: str, unreachable: Sequence[str]) -> None:
         self._listed.append(self._new_server(name))
+        for other in unreachable:
+            self._network.cut(name, other)
         self._system.boot(self._listed[-1])
 
-    def _replace(self, old: Server, new: str, with_host: bool) -> None:
+    def _destroy(self, old: Server, with_host: bool) -> None:
         if with_host:
             self._network.unplug(old.name)
         old.wipe()
         self._listed.remove(old)
-        self._list(new)
 
     def _end_faults(self) -> None:
         self._has_faults = False
@@ -242,6 +271,7 @@ class Soak:
 
     def _run(self, step: Step, timeout: float) -> Result | None:
         """Run the controller as the step says, and check what it did. Return the result unless it was killed."""
+        check_harm = self._watch()
         quorums = self._quorums(self._voting_groups())
         runs = [self._start_run(step) for _number in range(2 if step.twice else 1)]
         if step.frozen and runs[0].freezes(timeout):
@@ -253,8 +283,16 @@ class Soak:
             raise Violation("a run changed the cluster although it could not read its state")
         for result in results:
             self._record(result)
-        self._check_members(results)
-        self._check_quorums(quorums)
+        if any(not result or result["changed"] or result["steps"] for result in results):
+            self._last_change = time.monotonic()
+
+        def check() -> None:
+            check_harm()
+            self._check_members(results)
+            self._check_quorums(quorums)
+
+        self._check_last_run = check
+        check()
         for result in filter(None, results):
             self._system.after_run(result, self._listed)
         return results[0]
@@ -266,7 +304,7 @@ class Soak:
             self._log("  run: killed")
             return
         self.counts["changes"] += len(result["pruned"]) + len(result["connected"])
-        steps = [f"{step['operation']} {step['node']} {step['state']}" for step in result["steps"]]
+        steps = [f"{step['operation'] or step['verb']} {step['node']} {step['state']}" for step in result["steps"]]
         refusals = [f"{refusal['node']} refused: {refusal['reason']}" for refusal in result["refused"]]
         self._log(f"  run: {'; '.join([str(result['verdict']), *steps, *refusals])}")
         with (self._logs / "controller.log").open("a") as log:
@@ -323,21 +361,23 @@ class Soak:
 
     def _check_writes(self) -> None:
         """Wait for one more acknowledged write, and then look for all of them."""
+        if not self._system.stores_data:
+            return
+        self._client.write_to(self._listed)
         count = len(self._client.acknowledged)
         if _wait_until_none(lambda: len(self._client.acknowledged) == count):
             raise Violation(f"the verdict is whole, but no write was acknowledged for {_CONDITION:g} s")
-        acknowledged = set(self._client.acknowledged)
+        acknowledged = list(self._client.acknowledged)
 
         def problem() -> str:
             try:
-                lost = acknowledged - self._system.stored_values(self._listed[0])
+                return lists_problem(acknowledged, self._system.stored_lists(self._listed[0]))
             except Exception as error:
                 return f"the acknowledged writes cannot be read: {error!r}"
-            return f"{len(lost)} acknowledged writes are lost, such as {min(lost)}" if lost else ""
 
-        if found := _wait_until_none(problem):
+        if found := _wait_until_none(problem, interval=2):
             raise Violation(found)
-        self.counts["acknowledged writes"] = len(acknowledged)
+        self.counts["acknowledged elements"] = len(acknowledged)
 
     def _default_options(self) -> Options:
         own = self._system.options()
@@ -349,9 +389,9 @@ def _is_whole(result: Result | None) -> bool:
     return result is not None and result["verdict"] == "whole"
 
 
-def _wait_until_none(problem: Callable[[], T]) -> T:
+def _wait_until_none(problem: Callable[[], T], interval: float = 0.2) -> T:
     """Poll until there is no problem, or the time is over. Return the last result."""
     deadline = time.monotonic() + _CONDITION
     while (found := problem()) and time.monotonic() < deadline:
-        time.sleep(0.2)
+        time.sleep(interval)
     return found

@@ -6,6 +6,7 @@
 A step is a fault and a run of the controller. Faults accumulate until the next ``recover``::
 
     freeze s2; replace s1 s4 killed=prune:0.02; source servfail twice; recover
+    list s5 unreachable=s1,s2; recover unbalance=oversized; recover
 
 The sequence depends on the seed alone, not on what the servers do, so the printed steps replay a failure.
 """
@@ -42,26 +43,41 @@ STATE_FAULTS = (
     "api-down",  # the Kubernetes API, which holds the state, does not respond
     "wrong-clock",  # the clock of each run is an hour ahead or behind, in turn
 )
+UNBALANCINGS = (
+    "plain",  # the slots have only their usual keys
+    "tight",  # the primary that is to receive slots has too little memory for them
+    "oversized",  # a crowded slot has one key that is too large to move
+    "skewed",  # a list looks small in a sample, and does not fit into the receiver's memory
+)
+"""The ways in which an operator can leave the slots of a sharded system unbalanced."""
+_ADDS_SERVER = ("list", "replace", "replace-host")
 _DESTRUCTIVE = ("wipe", "replace", "replace-host")
 _ENDS_PROCESS = ("kill", "unlist", *_DESTRUCTIVE)
 _MOST_FAULTS = 4
 _ROLL_CHANCE = 0.08
 _STATE_FAULT_CHANCE = 0.25
+_FIREWALL_CHANCE = 0.4
 
 
 class Step(NamedTuple):
     """``killed``: the phase in which the controller is killed, and after how many seconds of it. ``twice``: two
-    controllers run at the same time. ``frozen``: it is not killed, but frozen until a second one has run."""
+    controllers run at the same time. ``frozen``: it is not killed, but frozen until a second one has run.
+    ``unreachable``: the servers that a firewall separates from the step's new server.
+    ``unbalance``: one of ``UNBALANCINGS``, which follows a recovery."""
 
     fault: str
     arguments: tuple[str, ...] = ()
     killed: tuple[str, float] | None = None
     twice: bool = False
     frozen: bool = False
+    unreachable: tuple[str, ...] = ()
+    unbalance: str = ""
 
     def __str__(self) -> str:
         killed = [f"{'frozen' if self.frozen else 'killed'}={self.killed[0]}:{self.killed[1]:g}"] if self.killed else []
-        return " ".join([self.fault, *self.arguments, *killed, *(["twice"] if self.twice else [])])
+        options = {"unreachable": ",".join(self.unreachable), "unbalance": self.unbalance}
+        given = [f"{name}={value}" for name, value in options.items() if value]
+        return " ".join([self.fault, *self.arguments, *given, *killed, *(["twice"] if self.twice else [])])
 
 
 def format_steps(steps: list[Step]) -> str:
@@ -78,31 +94,58 @@ def parse_steps(text: str) -> list[Step]:
 
 def _parse_step(text: str) -> Step:
     fault, *words = text.split()
-    stops = [word for word in words if word.startswith(("killed=", "frozen="))]
-    kills = [word.partition("=")[2].partition(":") for word in stops]
-    arguments = tuple(word for word in words if word != "twice" and word not in stops)
+    options = dict(word.split("=", 1) for word in words if "=" in word)
+    arguments = tuple(word for word in words if word != "twice" and "=" not in word)
+    frozen = "frozen" in options
+    phase, _colon, seconds = options.pop("frozen" if frozen else "killed", "").partition(":")
+    unreachable = tuple(options.pop("unreachable", "").replace(",", " ").split()) if fault in _ADDS_SERVER else ()
+    unbalance = options.pop("unbalance", "") if fault == RECOVER else ""
     if fault == "source":
         is_valid = len(arguments) == 1 and arguments[0] in SOURCE_FAULTS
     else:
-        are_servers = all(name[0] == "s" and name[1:].isdigit() for name in arguments)
+        are_servers = all(name[0] == "s" and name[1:].isdigit() for name in (*arguments, *unreachable))
         is_valid = are_servers and len(arguments) == (0 if fault in STATE_FAULTS else SERVER_COUNTS.get(fault))
-    if not is_valid:
+    if not is_valid or options or unbalance not in ("", *UNBALANCINGS):
         raise ValueError(f"{text.strip()!r} is not a step; see tests/soak/steps.py")
-    killed = (kills[0][0], float(kills[0][2])) if kills else None
-    return Step(fault, arguments, killed, "twice" in words, "frozen=" in text)
+    killed = (phase, float(seconds)) if phase else None
+    return Step(fault, arguments, killed, "twice" in words, frozen, unreachable, unbalance)
 
 
 def first_servers(count: int) -> list[str]:
     return [f"s{number}" for number in range(1, count + 1)]
 
 
-def generate_steps(seed: int, count: int, most_servers: int, fewest_servers: int = 3, api: bool = False) -> list[Step]:
+def generate_steps(
+    seed: int, count: int, most_servers: int, fewest_servers: int = 3, api: bool = False, rebalances: bool = False
+) -> list[Step]:
     """Return ``count`` random steps, of which the last is a ``recover``."""
     faults = _endless_steps(random.Random(seed), most_servers, fewest_servers)
+    faults = _with_firewalls(random.Random(f"firewall {seed}"), faults, first_servers(fewest_servers))
     steps = _with_rolls(random.Random(f"{ROLL} {seed}"), faults)
+    if rebalances:
+        steps = _with_unbalancings(random.Random(f"unbalance {seed}"), steps)
     if api:
         steps = _with_state_faults(random.Random(f"state {seed}"), steps)
     return [*itertools.islice(steps, count - 1), Step(RECOVER)]
+
+
+def _with_firewalls(rng: random.Random, steps: Iterator[Step], listed: list[str]) -> Iterator[Step]:
+    """Separate some of the new servers from some of the listed ones, but never from all."""
+    for step in steps:
+        if step.fault in ("unlist", "replace", "replace-host"):
+            listed.remove(step.arguments[0])
+        unreachable = []
+        if step.fault in _ADDS_SERVER:
+            if rng.random() < _FIREWALL_CHANCE:
+                unreachable = sorted(rng.sample(listed, rng.randint(1, len(listed) - 1)))
+            listed.append(step.arguments[-1])
+        yield step._replace(unreachable=tuple(unreachable))
+
+
+def _with_unbalancings(rng: random.Random, steps: Iterator[Step]) -> Iterator[Step]:
+    """Unbalance the slots after each recovery, so that the next runs migrate keys under faults."""
+    for step in steps:
+        yield step._replace(unbalance=rng.choice(UNBALANCINGS)) if step.fault == RECOVER else step
 
 
 def _with_rolls(rng: random.Random, steps: Iterator[Step]) -> Iterator[Step]:
@@ -154,7 +197,7 @@ def _endless_steps(rng: random.Random, most_servers: int, fewest_servers: int) -
                 arguments = [] if fault == "list" else rng.sample(listed, SERVER_COUNTS[fault])
             if fault in ("unlist", "replace", "replace-host"):
                 listed.remove(arguments[0])
-            if fault in ("list", "replace", "replace-host"):
+            if fault in _ADDS_SERVER:
                 listed.append(next(new_names))
                 arguments.append(listed[-1])
             yield _with_controller(rng, fault, arguments)

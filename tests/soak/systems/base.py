@@ -6,11 +6,13 @@
 from __future__ import annotations
 
 import random
+import time
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
 from typing import Any
 
+from tests.soak.network import Network
 from tests.soak.server import Server
 
 Result = Mapping[str, Any]
@@ -27,14 +29,22 @@ class System(ABC):
     ``detection_time``: the seconds that a server needs to notice an unresponsive peer.
     ``sees_partitions_at_once``: False if the driver learns of a partition only after ``detection_time``.
     ``recovery_time``: the seconds for the cluster to become whole after the faults have ended.
+    ``package``: the package of conda-forge that has the servers, if they are not installed on the machine.
+    ``stores_data``: False if there is nothing for the client to write to.
+    ``write_interval``: the seconds between two appends through one server.
+    ``rebalances``: whether the system has slots, and the runs of this seed balance them.
     ``settings``: the server settings and policies that the seed has chosen."""
 
     driver: str
+    package = ""
     fewest_servers = 3
     most_servers: int
     detection_time: float
     sees_partitions_at_once = True
     recovery_time = 240.0
+    stores_data = True
+    write_interval = 0.3
+    rebalances = False
 
     def __init__(self, seed: int) -> None:
         self.settings = self.choose_settings(random.Random(f"settings {seed}"))
@@ -45,6 +55,14 @@ class System(ABC):
 
     def before_fault(self, fault: str, servers: Sequence[Server]) -> None:  # noqa: B027 - it is optional
         """Prepare for a step other than ``recover``, for example by checking data that need not survive the fault."""
+
+    def notice_faults(self, servers: Sequence[Server]) -> None:
+        """Return once the servers have noticed which peers do not respond."""
+        time.sleep(self.detection_time)
+
+    def watch(self, listed: Sequence[Server], servers: Sequence[Server], network: Network) -> Callable[[], str]:
+        """Record what the next run must preserve. Return a function that describes the harm since then, if any."""
+        return lambda: ""
 
     def follow_stop_advice(self, refusal: str, servers: Sequence[Server]) -> Iterator[str]:
         """Do what the module ``maintenance`` advises when it refuses a stop. Yield each action."""
@@ -58,12 +76,13 @@ class System(ABC):
     def start_first(self, servers: Sequence[Server]) -> None:
         """Start the first servers. The controller runs until they are whole."""
 
-    @abstractmethod
-    def create_data(self, server: Server) -> None:
-        """Create what the client writes to."""
+    def create_data(self, server: Server) -> list[str]:
+        """Create what the client writes to. Return the elements that it has from the start."""
+        return []
 
-    def after_recovery(self, listed: Sequence[Server]) -> None:  # noqa: B027 - most systems do nothing
-        """Change the whole cluster as an operator would, so that the next runs have more work."""
+    def unbalance(self, kind: str, listed: Sequence[Server]) -> None:
+        """Unbalance the slots of a whole cluster in one of the ways of ``UNBALANCINGS``."""
+        raise NotImplementedError("this system has no slots")
 
     @abstractmethod
     def boot(self, server: Server) -> None:
@@ -89,13 +108,13 @@ class System(ABC):
     def health_problem(self, listed: Sequence[Server]) -> str:
         """Return why the system's own tools do not show a healthy cluster of exactly these servers, or ``""``."""
 
-    @abstractmethod
     def writer(self, server: Server) -> AbstractContextManager[Callable[[str], None]]:
-        """Connect to a server, and give a function that writes a value. It raises unless the write is acknowledged."""
+        """Connect to a server, and give a function that appends an element. It raises unless that is acknowledged."""
+        raise NotImplementedError
 
-    @abstractmethod
-    def stored_values(self, server: Server) -> set[str]:
-        """Return all values that were ever written, as far as the cluster has kept them."""
+    def stored_lists(self, server: Server) -> Iterable[Sequence[str]]:
+        """Return all elements that the cluster has kept, in the lists whose order it guarantees."""
+        raise NotImplementedError
 
 
 def messages_of(result: Result) -> str:

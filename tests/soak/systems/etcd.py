@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""etcd in a soak."""
+"""etcd in a soak. One transaction appends an element to a list, and creates a key for it that may have a lease."""
 
 from __future__ import annotations
 
@@ -20,7 +20,9 @@ from urllib.parse import urlsplit
 from tests.soak.server import Server
 from tests.soak.systems.base import MEMBERS, Options, Result, System, VotingGroups, messages_of
 
-_PREFIX = "soak/"
+_PREFIX, _LISTS = "soak/", "lists/"
+_LIST_LENGTH = 100
+"""etcd keeps every revision of a list, so longer lists would fill its quota."""
 _TTL = 86400
 """Seconds for which a lease lasts, longer than any soak."""
 _CHOICES = {
@@ -64,9 +66,6 @@ class Etcd(System):
                 **({_QUOTA_VARIABLE: self.settings[_QUOTA]} if _QUOTA in self.settings else {}),
             }
             self._start(server)
-
-    def create_data(self, server: Server) -> None:
-        """Keys need no declaration."""
 
     def boot(self, server: Server) -> None:
         """Without data, etcd can start only after it was added as a member."""
@@ -116,15 +115,29 @@ class Etcd(System):
     @contextmanager
     def writer(self, server: Server) -> Iterator[Callable[[str], None]]:
         lease = _call(server, "lease/grant", TTL=_TTL)["ID"]
-        yield lambda value: _call(server, "kv/put", key=_encode(_PREFIX + value), lease=lease if _has_ttl(value) else 0)
 
-    def stored_values(self, server: Server) -> set[str]:
+        def append(element: str) -> None:
+            key = _encode(f"{_LISTS}{_number_of(element) // _LIST_LENGTH}")
+            own_key = {"key": _encode(_PREFIX + element), "lease": lease if _has_ttl(element) else 0}
+            while True:
+                (old,) = _call(server, "kv/range", key=key).get("kvs", [{}])
+                unchanged = {"key": key, "target": "MOD", "mod_revision": old.get("mod_revision", 0)}
+                longer = {"key": key, "value": _encode(f"{_decode(old.get('value', ''))} {element}")}
+                puts = [{"request_put": longer}, {"request_put": own_key}]
+                if _call(server, "kv/txn", compare=[unchanged], success=puts).get("succeeded"):
+                    return
+
+        yield append
+
+    def stored_lists(self, server: Server) -> list[list[str]]:
+        found = _call(server, "kv/range", key=_encode(_LISTS), range_end=_encode(f"{_LISTS}~"))
+        intact = self._intact_keys(server)
+        return [[one for one in _decode(pair["value"]).split() if one in intact] for pair in found.get("kvs", ())]
+
+    def _intact_keys(self, server: Server) -> set[str]:
         """A key that was written with a TTL counts only if it still has a lease that is running."""
         found = _call(server, "kv/range", key=_encode(_PREFIX), range_end=_encode(f"{_PREFIX}~"), keys_only=True)
-        leases = {
-            base64.b64decode(pair["key"]).decode().removeprefix(_PREFIX): pair.get("lease")
-            for pair in found.get("kvs", ())
-        }
+        leases = {_decode(pair["key"]).removeprefix(_PREFIX): pair.get("lease") for pair in found.get("kvs", ())}
         running = {
             lease
             for lease in set(leases.values())
@@ -138,8 +151,12 @@ class Etcd(System):
         server.start(["etcd", "--data-dir=data", "--pre-vote", *flags], self._environments[server.name])
 
 
-def _has_ttl(value: str) -> bool:
-    return int(value.rpartition("-")[2]) % 3 == 0
+def _number_of(element: str) -> int:
+    return int(element.rpartition("-")[2])
+
+
+def _has_ttl(element: str) -> bool:
+    return _number_of(element) % 3 == 0
 
 
 def _client_url(server: Server) -> str:
@@ -156,6 +173,10 @@ def _host_of(member: dict[str, Any]) -> str:
 
 def _encode(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
+
+
+def _decode(text: str) -> str:
+    return base64.b64decode(text).decode()
 
 
 def _call(server: Server, path: str, **content: Any) -> Any:

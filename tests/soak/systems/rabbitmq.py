@@ -100,7 +100,7 @@ class RabbitMQ(System):
         if os.environ.get("TEST_KHEPRI"):
             assert _evaluate(servers[0], _USES_KHEPRI) == "true", "this RabbitMQ does not start with Khepri"
 
-    def create_data(self, server: Server) -> None:
+    def create_data(self, server: Server) -> list[str]:
         with _channel(server) as channel:
             channel.queue_declare(_QUEUE, durable=True, arguments={"x-queue-type": "quorum"}, timeout=60)
         has_mirrors = _evaluate(server, "is_list(code:which(rabbit_mirror_queue_master))") == "true"
@@ -110,6 +110,7 @@ class RabbitMQ(System):
             text = json.dumps(json.dumps({**policy, **({"ha-params": 2} if policy["ha-mode"] == "exactly" else {})}))
             arguments = f'<<"/">>, <<"mirrors">>, <<"^{_BACKLOG}$">>, <<{text}>>, 0, <<"queues">>, <<"soak">>'
             assert _evaluate(server, f"rabbit_policy:parse_set({arguments})") == "ok"
+        return []
 
     def before_fault(self, fault: str, servers: Sequence[Server]) -> None:
         """Keep the backlog only while RabbitMQ promises to keep it, so that any loss is the controller's.
@@ -232,12 +233,13 @@ class RabbitMQ(System):
             channel.confirm_delivery(confirmations.put)
             yield write
 
-    def stored_values(self, server: Server) -> set[str]:
+    def stored_lists(self, server: Server) -> list[list[str]]:
+        """A queue may deliver a message again, so each message counts as a list of its own."""
         with _channel(server) as channel:
             self._consume(channel, _QUEUE)
         self._consume_backlog(server)
         self._is_recovered, self._partitioned_since, self._inactive_since = True, None, {}
-        return self._consumed
+        return [[message] for message in self._consumed]
 
     def _consume(self, channel: Any, name: str) -> None:
         """Consume a queue. A message is acknowledged only after it was recorded."""

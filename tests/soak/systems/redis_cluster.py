@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Redis Cluster in a soak: three shards with one or two replicas each.
+"""Redis Cluster and Valkey in a soak: three shards with one or two replicas each.
 
-Replication is asynchronous, so a write counts as acknowledged only once the replicas have it too. In seeds with
-``rebalance``, an operator unbalances the slots after each recovery, so that the next runs migrate keys under faults.
+Replication is asynchronous, so a write counts as acknowledged only once the replicas have it too. Even seeds use
+``rebalance``. The driver moves the highest slots first, so the last slot holds the data that is hard to move.
 """
 
 from __future__ import annotations
@@ -17,8 +17,10 @@ from contextlib import closing, contextmanager, suppress
 from typing import Any
 
 import redis
+from redis.crc import key_slot
 
-from tests.harness.redis_cluster import SLOTS, ClusterClient, call_on, connect, has_atomic_migration, server_program
+from tests.harness.redis_cluster import SLOTS, ClusterClient, call_on, connect, keys_in_slots
+from tests.harness.waiting import wait_until
 from tests.soak.server import Server
 from tests.soak.systems.base import MEMBERS, Options, Result, System, VotingGroups, messages_of
 
@@ -33,7 +35,7 @@ _SETTINGS = {
     "repl-backlog-size": "64kb",
 }
 _CHOICES = {
-    "maxmemory": ("0", "64mb"),
+    "maxmemory": ("0", "256mb"),
     "maxmemory-policy": ("noeviction", "volatile-lru", "allkeys-lfu"),
     "min-replicas-to-write": ("0", "0", "1"),
     "repl-diskless-sync": ("yes", "no"),
@@ -46,64 +48,124 @@ _CHOICES = {
 _TTL = 100_000
 _BALLAST = frozenset(f"ballast-{number}" for number in range(3000))
 """Keys of 8 kB with a TTL. They give the slots a weight, and an eviction would take them first."""
-_UNBALANCED_SLOTS = 1500
-_ROOM = 1_200_000
-"""The free bytes of a primary with a tight limit: about half of what the unbalanced slots need."""
+_LAST_SLOT = "{39296}"
+"""A hash tag that puts a key into the last slot."""
+_CROWD = 10_000
+"""The number of short lists in the last slot."""
+_SPREAD_LISTS = 500
+_OVERSIZED = f"{_LAST_SLOT}oversized"
+_OVERSIZED_BYTES = 90_000_000
+"""More than the driver moves within the node timeout."""
+_BUSY_WRITE_INTERVAL = 0.04
+"""It applies while a key is oversized, so that some appends fall into the moment in which a migration fails."""
+_SKEWED_ELEMENTS = ["s" * 100] * 1000 + ["L" * 500_000] * 32
+"""``MEMORY USAGE`` samples the start of a list."""
+_UNBALANCED_SLOTS = 600
+_ROOMS = {"tight": 1_200_000, "skewed": 10_000_000}
+"""The free bytes of the receiver: too few for the slots, or enough for all their keys but the skewed list."""
+_READ_KEYS = """
+    local lines = {}
+    for _, key in ipairs(redis.call('KEYS', '*')) do
+        local kind = redis.pcall('TYPE', key).ok
+        if kind == 'list' and not key:find('^skewed') then
+            lines[#lines + 1] = table.concat(redis.call('LRANGE', key, 0, -1), ' ')
+        elseif kind == 'string' and redis.call('TTL', key) > 0 then
+            lines[#lines + 1] = key
+        end
+    end
+    return table.concat(lines, ',')"""
+"""A script that returns the elements of each list, and the name of each string that still has its TTL."""
 
 
 class RedisCluster(System):
     driver = "redis_cluster"
     detection_time = 8.0
     sees_partitions_at_once = False
+    program = "redis"
 
     def __init__(self, seed: int) -> None:
         super().__init__(seed)
         self._servers: dict[str, Server] = {}
         self._rng = random.Random(f"limits {seed}")
+        self._sizes: dict[tuple[str, str], int] = {}  # what a command must return for each large key
         # With min-replicas-to-write, a shard needs a second replica for a rolling restart.
         self._replicas = int(self.settings["min-replicas-to-write"]) + 1
         self._databases = int(self.settings.get("cluster-databases", 1))
-        self._rebalance = seed % 2 == 0
+        self.rebalances = seed % 2 == 0
         self.fewest_servers = 3 * (self._replicas + 1)
         # With rebalance, a further server would become a shard without a replica.
-        self.most_servers = self.fewest_servers + (0 if self._rebalance else 2)
+        self.most_servers = self.fewest_servers + (0 if self.rebalances else 2)
 
     def choose_settings(self, rng: random.Random) -> dict[str, str]:
-        choices = {**_CHOICES, **({"cluster-databases": ("1", "4", "4")} if has_atomic_migration() else {})}
-        return {name: rng.choice(values) for name, values in choices.items()}
+        return {name: rng.choice(values) for name, values in _CHOICES.items()}
 
     def options(self) -> Options:
-        own = {"timeout": 2, "replicas": self._replicas, "create": True, "rebalance": self._rebalance}
+        own = {"timeout": 2, "replicas": self._replicas, "create": True, "rebalance": self.rebalances}
         return {"driver_config": own}
 
     def start_first(self, servers: Sequence[Server]) -> None:
         for server in servers:
             self.boot(server)
 
-    def create_data(self, server: Server) -> None:
-        with closing(ClusterClient(lambda: [(server.address, _PORT)])) as client:
-            for key in _BALLAST:
-                client.call("SET", key, key.ljust(8000), "EX", _TTL)
+    def create_data(self, server: Server) -> list[str]:
+        """Redis 7.0 lists the keys of a slot by age, so the key that will be oversized is created amid the crowd."""
+        listed = list(self._servers.values())
+        for owner, slots in _slots_by_owner(listed).items():
+            own = [key for key in _BALLAST if key_slot(key.encode()) in slots]
+            _pipeline(owner, [("SET", key, key.ljust(8000), "EX", _TTL) for key in own])
+        elements = [f"first-{number}" for number in range(_CROWD)]
+        commands = [("RPUSH", f"{_LAST_SLOT}{number}", element) for number, element in enumerate(elements)]
+        commands.insert(_CROWD // 2, ("SET", _OVERSIZED, ""))
+        _pipeline(_owner_of(_LAST_SLOT, listed), commands)
+        for owner in _slots_by_owner(listed):
+            self._write_and_replicate(owner, [])
+        return elements
 
-    def after_recovery(self, listed: Sequence[Server]) -> None:
-        """Unbalance the slots, and sometimes leave too little memory to undo that."""
-        if not self._rebalance:
-            return
-        owners = {line[0]: server for server in listed for line in _lines(server) if "myself" in line[2] and line[8:]}
-        giver, taker = self._rng.sample(list(owners), 2)
-        options = f"--cluster-from {giver} --cluster-to {taker} --cluster-slots {_UNBALANCED_SLOTS} --cluster-yes"
-        command = [
-            server_program().replace("server", "cli"),
-            "--cluster",
-            "reshard",
-            f"{owners[giver].address}:{_PORT}",
-        ]
-        subprocess.run([*command, *options.split()], check=True, stdout=subprocess.DEVNULL)
-        for server in listed:
+    def unbalance(self, kind: str, listed: Sequence[Server]) -> None:
+        """Give more slots to the owner of the last slot, so that the next run moves that slot to another primary."""
+        taker = _owner_of(_LAST_SLOT, listed)
+        giver = self._rng.choice([server for server in _slots_by_owner(listed) if server is not taker])
+        self._lift_memory_limits(listed)
+        self._shrink_large_keys(listed)
+        self._reshard(giver, taker, listed)
+        if kind == "oversized":
+            self._write_and_replicate(taker, [("SETRANGE", _OVERSIZED, _OVERSIZED_BYTES - 1, "x")])
+            self._sizes["STRLEN", _OVERSIZED] = _OVERSIZED_BYTES
+            self.write_interval = _BUSY_WRITE_INTERVAL
+        if kind == "skewed":
+            # These slots move soon after the crowded one, but in other batches, whose size is estimated separately.
+            slots = set(sorted(_slots_by_owner(listed)[taker])[-300:-100])
+            key = keys_in_slots(slots, 1, "skewed")[0]
+            self._write_and_replicate(taker, [("RPUSH", key, element) for element in _SKEWED_ELEMENTS])
+            self._sizes["LLEN", key] = len(_SKEWED_ELEMENTS)
+        if kind in _ROOMS:
+            used = int(re.findall(r"^used_memory:(\d+)", _call(giver, "INFO", "memory"), flags=re.MULTILINE)[0])
+            _call(giver, "CONFIG", "SET", "maxmemory", used + _ROOMS[kind])
+
+    def _reshard(self, giver: Server, taker: Server, listed: Sequence[Server]) -> None:
+        ids = [_call(server, "CLUSTER", "MYID") for server in (giver, taker)]
+        options = f"--cluster-from {ids[0]} --cluster-to {ids[1]} --cluster-slots {_UNBALANCED_SLOTS} --cluster-yes"
+        command = ["redis-cli", "--cluster", "reshard", f"{giver.address}:{_PORT}", *options.split()]
+        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+
+    def _lift_memory_limits(self, servers: Sequence[Server]) -> None:
+        for server in servers:
             _call(server, "CONFIG", "SET", "maxmemory", self.settings["maxmemory"])
-        if self._rng.random() < 0.5:
-            used = int(re.findall(r"^used_memory:(\d+)", _call(owners[giver], "INFO", "memory"), flags=re.MULTILINE)[0])
-            _call(owners[giver], "CONFIG", "SET", "maxmemory", used + _ROOM)
+
+    def _shrink_large_keys(self, servers: Sequence[Server]) -> None:
+        for query, key in list(self._sizes):
+            command = ("SET", key, "") if key == _OVERSIZED else ("DEL", key)
+            self._write_and_replicate(_owner_of(key, servers), [command])
+            del self._sizes[query, key]
+        self.write_interval = System.write_interval
+
+    def _write_and_replicate(self, primary: Server, commands: Sequence[Sequence[Any]]) -> None:
+        """Run commands, and wait until the replicas have all that the primary has."""
+        _pipeline(primary, commands)
+        offset = _offset(primary)
+        own_id = _call(primary, "CLUSTER", "MYID")
+        for replica in (self._servers[_host_of(line)] for line in _lines(primary) if line[3] == own_id):
+            wait_until(lambda one=replica: _offset(one) >= offset, 60, f"{replica.name} to copy {primary.name}")
 
     def boot(self, server: Server) -> None:
         """As the guide advises, a primary without its disk waits, so that its replica does not copy an empty server."""
@@ -112,13 +174,19 @@ class RedisCluster(System):
         is_primary = any(_host_of(line) == server.address and line[8:] for line in lines)
         if any(server.disk.iterdir()) or not is_primary:
             settings = {**_SETTINGS, **self.settings}
-            server.start([server_program(), *(word for key in settings for word in (f"--{key}", settings[key]))], {})
+            flags = [word for key in settings for word in (f"--{key}", settings[key])]
+            server.start([f"{self.program}-server", *flags], {})
 
     def after_run(self, result: Result, listed: Sequence[Server]) -> None:
         """Redis needs no hook."""
 
     def apply_remedies(self, result: Result, listed: Sequence[Server], options: Options) -> Iterator[str]:
         text = messages_of(result)
+        if "Split or delete the key" in text and ("STRLEN", _OVERSIZED) in self._sizes:
+            with suppress(redis.RedisError):  # the slot may be open, or not served yet
+                self._check_large_keys(listed)
+                self._shrink_large_keys(listed)
+                yield "empty the oversized key"
         for server in listed:
             for mode, names in re.findall(r"CLUSTER FAILOVER (TAKEOVER|FORCE) on ([\d.:]+(?: and [\d.:]+)*)", text):
                 if server.address in re.findall(r"\d+(?:\.\d+){3}", names):
@@ -127,7 +195,7 @@ class RedisCluster(System):
                         yield f"CLUSTER FAILOVER {mode} on {server.name}"
                     break
             if re.search("Raise (the replica's )?maxmemory", text) and server.is_up:
-                _call(server, "CONFIG", "SET", "maxmemory", self.settings["maxmemory"])
+                self._lift_memory_limits([server])
                 yield f"raise maxmemory on {server.name}"
             if "CLUSTER RESET HARD" in result["unreachable_nodes"].get(server.address, ""):
                 _call(server, "CLUSTER", "RESET", "HARD")
@@ -156,43 +224,88 @@ class RedisCluster(System):
         database = int(server.name[1:]) % self._databases
         with closing(ClusterClient(lambda: [(server.address, _PORT)], timeout=3, db=database)) as client:
 
-            def write(value: str) -> None:
-                _done, info = client.call("SET", value, "", then=[("INFO", "replication")])
+            def append(element: str) -> None:
+                command = _command_that_stores(element)
+                _exists, info = client.call("EXISTS", command[1], then=[("INFO", "replication")])
                 replicas = max(1, len(re.findall(r"^slave\d+:", info, flags=re.MULTILINE)))
-                expiry = ("EX", _TTL) if _has_ttl(value) else ()
-                _done, copies = client.call("SET", value, value, *expiry, then=[("WAIT", replicas, 1000)])
+                _done, copies = client.call(*command, then=[("WAIT", replicas, 1000)])
                 assert copies >= replicas
 
-            yield write
+            yield append
 
-    def stored_values(self, server: Server) -> set[str]:
-        owners = [
-            server if "myself" in line[2] else self._servers[_host_of(line)] for line in _lines(server) if line[8:]
+    def stored_lists(self, server: Server) -> list[list[str]]:
+        servers = list(self._servers.values())
+        lists = [
+            line.split()
+            for owner in _slots_by_owner(servers)
+            for database in range(self._databases)
+            for line in _pipeline(owner, [("EVAL", _READ_KEYS, 0)], database)[0].split(",")
         ]
-        stored = {key for owner in owners for number in range(self._databases) for key in _intact_keys(owner, number)}
-        assert stored >= _BALLAST, f"{len(_BALLAST - stored)} keys with a TTL were evicted or lost"
-        return stored
+        missing = _BALLAST.difference(*lists)
+        assert not missing, f"{len(missing)} keys with a TTL were evicted or lost"
+        self._check_large_keys(servers)
+        return lists
+
+    def _check_large_keys(self, servers: Sequence[Server]) -> None:
+        for (query, key), size in self._sizes.items():
+            assert _call(_owner_of(key, servers), query, key) == size, f"the key {key} is lost or incomplete"
 
 
-def _has_ttl(key: str) -> bool:
-    return key in _BALLAST or int(key[-1]) % 2 == 0
+class Valkey(RedisCluster):
+    """Valkey 9 moves slots atomically if the receiver has room, and has several databases in a cluster."""
+
+    program = "valkey"
+    package = "valkey-server=9"
+
+    def choose_settings(self, rng: random.Random) -> dict[str, str]:
+        return {**super().choose_settings(rng), "cluster-databases": rng.choice(("1", "4", "4"))}
+
+    def _reshard(self, giver: Server, taker: Server, listed: Sequence[Server]) -> None:
+        """``valkey-cli`` would take half a minute, because each ``CLUSTER SETSLOT`` waits for the replicas."""
+        slots = sorted(_slots_by_owner(listed)[giver])[:_UNBALANCED_SLOTS]
+        firsts, lasts = ([slot for slot in slots if slot + step not in slots] for step in (-1, 1))
+        bounds = [slot for pair in zip(firsts, lasts) for slot in pair]
+        _call(giver, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", *bounds, "NODE", _call(taker, "CLUSTER", "MYID"))
+        wait_until(lambda: slots[0] not in _slots_by_owner([giver])[giver], 60, "the slots to move")
 
 
-def _intact_keys(server: Server, database: int) -> list[str]:
-    """Return the keys of one database, except those that have lost their TTL."""
-    connection = connect(server.address, _PORT, timeout=10, db=database)
-    try:
-        (keys,) = call_on(connection, ("KEYS", "*"))
-        ttls = call_on(connection, *(("TTL", key) for key in keys)) if keys else []
-    finally:
-        connection.disconnect()
-    return [key for key, ttl in zip(keys, ttls) if ttl > 0 or not _has_ttl(key)]
+def _command_that_stores(element: str) -> tuple[Any, ...]:
+    """Half of the elements go to the crowded slot, a quarter to lists in other slots, and a quarter to new keys."""
+    rng = random.Random(element)
+    crowded = ("RPUSH", f"{_LAST_SLOT}{rng.randrange(_CROWD)}", element)
+    spread = ("RPUSH", f"list-{rng.randrange(_SPREAD_LISTS)}", element)
+    return rng.choice((crowded, crowded, spread, ("SET", element, element, "EX", _TTL)))
+
+
+def _slots_by_owner(servers: Sequence[Server]) -> dict[Server, set[int]]:
+    """Return the slots that each primary reports as its own."""
+    own = {server: line[8:] for server in servers for line in _lines(server) if "myself" in line[2] and line[8:]}
+    ranges = {server: [word.split("-") for word in words if word[0] != "["] for server, words in own.items()}
+    return {
+        server: {slot for bounds in found for slot in range(int(bounds[0]), int(bounds[-1]) + 1)}
+        for server, found in ranges.items()
+    }
+
+
+def _owner_of(key: str, servers: Sequence[Server]) -> Server:
+    for server, slots in _slots_by_owner(servers).items():
+        if key_slot(key.encode()) in slots:
+            return server
+    raise redis.RedisError(f"no running server owns the slot of {key}")
+
+
+def _offset(server: Server) -> int:
+    return int(re.findall(r"^master_repl_offset:(\d+)", _call(server, "INFO", "replication"), flags=re.MULTILINE)[0])
 
 
 def _call(server: Server, *command: Any) -> Any:
-    connection = connect(server.address, _PORT, timeout=10)
+    return _pipeline(server, [command])[0]
+
+
+def _pipeline(server: Server, commands: Sequence[Sequence[Any]], database: int = 0) -> list[Any]:
+    connection = connect(server.address, _PORT, timeout=10, db=database)
     try:
-        return call_on(connection, command)[0]
+        return call_on(connection, *commands)
     finally:
         connection.disconnect()
 
