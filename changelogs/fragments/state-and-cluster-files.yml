@@ -11,3 +11,6 @@ bugfixes:
     A ConfigMap or a state directory that is restored from a backup restarts the ``absent_for`` timers, and
     ``copy_state`` does not copy them. An old timer could remove a member that had been listed again in between.
   - A write to the state's ConfigMap whose response is lost is no longer applied twice, which duplicated history lines.
+  - >-
+    A topology no longer runs if one of its options is indented too little or too much, or is set twice with different
+    values. A ``policy`` that was indented too little left the topology to prune with the defaults.

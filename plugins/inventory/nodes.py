@@ -35,7 +35,9 @@ description:
     itself warns about a group in a later inventory.
   - A node is skipped and reported as an error if its host name is already used by a group, a topology, another node or
     a host from another inventory.
-  - It is an error if two files define the same topology.
+  - It is an error if two files define the same topology, or if a key is set twice with different values.
+  - A topology is invalid if one of its options is indented too little or too much, even if the option then lies outside
+    the topology.
   - A topology that is invalid, or whose discovery fails, keeps its host if possible and does not affect other
     topologies. Each problem is printed as an error after the file is read, and a task that uses C(topology_strategy) of
     an invalid topology fails with the reason. Set E(ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=true) to abort the run
@@ -154,6 +156,7 @@ from ..plugin_utils._inventory.cluster_file import (
     load_host_vars,
 )
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
+from ..plugin_utils._inventory.layout import find_slips
 from ..plugin_utils._inventory.problems import InventoryProblems
 from ..plugin_utils._inventory.raw_text import is_cluster_file, parse_inventory_text
 from ..plugin_utils._inventory.source_options import (
@@ -197,7 +200,9 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         self._problems.print_errors()
 
     def _read_cluster_file(self, path: str, cache: bool) -> None:
-        self._check_top_level_keys(path)
+        text = self.loader.get_text_file_contents(path).rstrip()  # as the lookup ``file`` returns it
+        self._check_top_level_keys(text)
+        self._slips = find_slips(path, text, self.option_definitions)
         self._read_config_data(path)
         check_filters(self.get_option("filters"))
         topologies = self._add_topologies(path)
@@ -207,14 +212,12 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                 if topology in nodes_by_topology:
                     self._call_and_collect_errors(topology, self._add_nodes, topology, nodes_by_topology[topology])
 
-    def _check_top_level_keys(self, path: str) -> None:
+    def _check_top_level_keys(self, text: str) -> None:
         """Reject unknown top-level keys in the inventory file.
 
         This runs before Ansible's own validation, which would report a misspelt key as a missing option.
         """
-        document = parse_inventory_text(
-            self.loader.get_text_file_contents(path).rstrip()
-        )  # as the lookup ``file`` returns it
+        document = parse_inventory_text(text)
         if isinstance(document, Mapping) and document.get("plugin") == self.NAME:
             check_top_level_keys(document, self.option_definitions)
 
@@ -252,6 +255,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         try:
             check_defined_in_one_file(topology, self._register_topology_file(topology, path))
             check_keys(topology, options)
+            if topology in self._slips:
+                raise PluginError(self._slips[topology])
         except PluginError as error:
             problem = self._problems.format_with_location(error, topology)
             self._problems.add_error(problem, reported_on_use=True)

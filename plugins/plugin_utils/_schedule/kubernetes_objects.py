@@ -21,6 +21,7 @@ from ...module_utils._model.errors import OptionError
 from ...module_utils._state.address import POD_CREDENTIALS, SCHEME, KubernetesAddress, object_name, parse_address
 from ...module_utils._strategies import registry as strategies
 from .._inventory.cluster_file import check_keys, check_topology_name
+from .._inventory.layout import find_slips
 from .._inventory.raw_text import TagLoader, VaultEncrypted
 from .._inventory.source_options import PluginError, find_secret_options
 from .plain_secrets import find_secret_argument
@@ -191,6 +192,8 @@ def _parse_inventory_file(file: str, text: str) -> Iterator[tuple[str, Any]]:
             raise PluginError(f"{file}: {error}") from None
         _check_secrets(f"{file}: topology {topology!r}", options)
         yield topology, options
+    for problem in find_slips(file, text).values():
+        raise PluginError(problem)
 
 
 def _check_secrets(subject: str, options: Mapping[str, Any]) -> None:
