@@ -386,7 +386,7 @@ class TableDriver(BaseTableDriver[R]):
         wanted = {node.name for node in desired if node.state != TERMINATING}
         table = snapshot.build_member_table(self.system, wanted, self.needs_leader)
         table = self.annotate_member_table(table, snapshot)
-        blank = {name: (nodes[name], report) for name, report in foreign.items() if report.blank}
+        blank = {name: (nodes[name], report) for name, report in snapshot.foreign_nodes.items() if report.blank}
         members = {snapshot.member_names_by_id[member_id]: one for member_id, one in snapshot.responding.items()}
         for entry in table.entries:
             if entry.state == DEAD and entry.start_instructions and entry.name in unreachable:

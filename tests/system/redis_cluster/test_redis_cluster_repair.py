@@ -93,7 +93,7 @@ def test_cluster_is_reconnected_after_all_pods_get_new_addresses() -> None:
 
         assert cluster.heal(pods())["verdict"] == "whole"
         ids = [node.id for node in cluster]
-        for node in cluster:
+        for node in reversed(cluster):  # so that no replica's snapshot is newer than its primary's
             node.call("SAVE")
         for node in cluster:
             node.kill()
@@ -105,7 +105,7 @@ def test_cluster_is_reconnected_after_all_pods_get_new_addresses() -> None:
             node.address = address
             node.start()
         result = cluster.heal(pods())
-        assert {operation for operation, _node in steps(result)} == {"meet"}, messages(result)
+        assert {operation for operation, _node in steps(result)} - {"replicate"} == {"meet"}, messages(result)
         wait_healthy(cluster)
         assert ([node.id for node in cluster], cluster.missing()) == (ids, [])
         cluster[4].call("CONFIG", "SET", "cluster-replica-no-failover", "no")

@@ -72,11 +72,21 @@ class ClusterChanger:
         self._mover = mover
 
     async def join_empty_node(self, name: str) -> Outcome:
-        """Introduce an empty node to every member with CLUSTER MEET, which is much faster than waiting for gossip."""
+        """Introduce an empty node to every member with CLUSTER MEET, which is much faster than waiting for gossip.
+
+        A half-joined node is reset first, or it would spread the ids of members that were removed since. Redis refuses
+        the reset if the node has keys.
+        """
+        if self._shards.is_half_joined(name):
+            await self._run_with_retry(name, ("CLUSTER", "RESET", "HARD"))
+            self._reports[name] = await self._nodes.read_node_report(self._places[name])
+            if not self._reports[name].blank:
+                return Failed("the node is not empty after CLUSTER RESET HARD")
         await self._connection_to_member(name).run_status_commands(
             await asyncio.gather(*map(self._build_meet_command, self._running))
         )
-        return await self._wait_for_bus_links([*self._running, name])
+        outcome = await self._wait_for_bus_links([*self._running, name])
+        return outcome if isinstance(outcome, Done) else await self._explain_one_way_join(name) or outcome
 
     async def reconnect_members(self) -> Outcome:
         """Reconnect members that cannot reach each other, by sending CLUSTER MEET with their current addresses."""
@@ -189,6 +199,16 @@ class ClusterChanger:
         if name in self._running:
             await self._run_with_retry(name, ("CLUSTER", "RESET", "HARD"))
         return await self._forget_member(name)
+
+    async def _explain_one_way_join(self, name: str) -> Optional[Outcome]:
+        """Return the outcome of a join after which the node knows members, but no member knows the node."""
+        own, *members = await asyncio.gather(*map(self._reread_member, [name, *self._running]))
+        if not own or len(own.lines) == 1 or any(one and own.id in one.lines for one in members):
+            return None
+        return Unknown(
+            f"the node reaches the members, but they cannot connect to its cluster bus port, "
+            f"{own.own_cluster_nodes_line.bus_port}. Open that port, and the next run finishes the join"
+        )
 
     def _connection_to_member(self, name: str) -> NodeConnection:
         return self._nodes.connection_to_node(self._places[name])
@@ -341,7 +361,7 @@ class ClusterChanger:
 
     async def _wait_for_bus_links(self, names: Sequence[str]) -> Outcome:
         if await self._poll_nodes_until(
-            names, lambda reports: not find_unlinked_member_pairs({one.id: one for one in reports.values()})
+            names, lambda reports: not find_unlinked_member_pairs({one.id: one for one in reports.values()}), GOSSIP
         ):
             return Done()
         return Unknown(

@@ -30,6 +30,8 @@ from .connection import ANSWER, CONNECTION, CommandRefusedError, NotConnectedErr
 from .display import COLUMNS, METRICS, build_display
 from .layout import get_layout
 from .maintenance import build_maintenance_readiness
+from .misdirected import find_misdirection
+from .newcomers import is_half_joined
 from .nodes import NodeEndpoint, RedisNodes, check_nodes, node_client_port
 from .repairs import RedisOperation
 from .replication import LinkReader
@@ -165,7 +167,11 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             name: PortsAndHostsForMatching(node_client_port(node, self._config), None)
             for name, node in self.desired.items()
         }
-        return replace(snapshot.with_reports(await links.complete_reports()), ports=ports)
+        outside = {
+            name: replace(report, blank=True) if is_half_joined(report, snapshot.main.member_ids) else report
+            for name, report in snapshot.foreign_nodes.items()
+        }
+        return replace(snapshot.with_reports(await links.complete_reports()), ports=ports, foreign_nodes=outside)
 
     def annotate_member_table(self, table: MemberTable, snapshot: ClusterSnapshot[NodeReport]) -> MemberTable:
         table = TableBuilder(snapshot, self.desired, self._rules).build_table(table)
@@ -197,8 +203,10 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             if not table or not shards or shards.resharding or shards.interrupted:
                 return True
             running = table.running_member_names
-            replicas = [shards.members[name] for name in running if shards.members[name].primary in running]
-            return not shards.unsettled and all(one.is_synced for one in replicas)
+            replicas = [name for name in running if shards.members[name].primary in running]
+            return not shards.unsettled and all(
+                shards.members[name].is_synced or find_misdirection(shards, name) for name in replicas
+            )
 
         self._planned_on = None
         if self._has_changed:
@@ -277,10 +285,13 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         changes, name, interrupted = self._create_cluster_changer(table), action.node, get_layout(table).interrupted
         if action.kind == PRUNE:
             return await changes.remove_member(name)
+        if action.operation == RedisOperation.MEET and action.reason == Reason.REPAIR:
+            return await changes.reconnect_members()
         if action.operation == RedisOperation.MEET:
-            return await (
-                changes.reconnect_members() if action.reason == Reason.REPAIR else changes.join_empty_node(name)
-            )
+            outcome = await changes.join_empty_node(name)
+            if get_layout(table).is_half_joined(name):  # the change is verified with the node's new id
+                await self.observe(list(self.desired.values()), lambda _name: True)
+            return outcome
         if action.operation == RedisOperation.FAILOVER and action.reason != Reason.REPAIR:
             return await changes.fail_over(name)
         if action.operation == RedisOperation.FAILOVER:

@@ -11,6 +11,7 @@ from typing import Callable, Iterator, Optional, Sequence
 from ..._model.member_table import RUNS, MemberEntry, quorum_size
 from ..._model.names import abbreviate_names
 from .layout import Layout
+from .misdirected import find_misdirection
 from .replies import BEHIND, COPYING, DOWN, WRONG_PRIMARY, counted_memory
 from .server import Server, describe_missing_users, why_data_cannot_be_loaded
 from .shards import ShardMember, describe_slots
@@ -56,6 +57,7 @@ def describe_running_change(layout: Layout) -> str:
             if (
                 replica
                 and replica.report.link == COPYING
+                and not find_misdirection(layout, name)
                 and not why_data_cannot_be_loaded(replica, layout.servers[primary])
             ):
                 return (
@@ -88,7 +90,9 @@ def describe_faults(layout: Layout, entries: Sequence[MemberEntry], replicas: Op
             yield f"member {name} is unreachable"
         elif member.slots:
             yield from _describe_shard_faults(layout, name, replicas or 0)
-        elif entry.state == RUNS and member.primary in layout.slot_counts_by_primary:
+        elif entry.state == RUNS and (
+            member.primary in layout.slot_counts_by_primary or find_misdirection(layout, name)
+        ):
             yield from filter(None, [describe_link_fault(layout, name)])
     if describe_open_slots(layout) and not describe_running_change(layout):
         yield describe_open_slots(layout)
@@ -121,7 +125,11 @@ def _describe_shard_faults(layout: Layout, name: str, replicas: int) -> Iterator
 def describe_link_fault(layout: Layout, name: str) -> str:
     """Return why a running replica does not have its primary's data, or nothing if it has or is copying the data."""
     replica, primary = layout.servers[name], str(layout.members[name].primary)
-    link = replica.report.link
+    link, misdirection = replica.report.link, find_misdirection(layout, name)
+    if misdirection and link == WRONG_PRIMARY and not misdirection.may_have_only_copy:
+        return f"{misdirection.cause}. Do not promote it, because it has copied another server. {misdirection.remedy}"
+    if misdirection:
+        return misdirection.message
     if link == WRONG_PRIMARY:
         return (
             f"replica {name} has copied another server than its primary {primary}. Do not promote this replica, or "

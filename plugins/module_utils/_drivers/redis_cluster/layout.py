@@ -27,7 +27,7 @@ class Layout:
     ``resharding``: a description of a slot migration that another tool is performing.
     ``unsettled``: a description of any disagreement between members that gossip has not resolved yet.
     ``servers``: the responding members and empty nodes. They change with every write, so comparisons ignore them.
-    ``accept_eviction``: the user's option of the same name.
+    ``accept_eviction``, ``accept_loss``: the user's options of the same names.
     ``older_copies``: for a primary that is down and has no heir, a replica that has an older copy of the shard.
     """
 
@@ -43,6 +43,7 @@ class Layout:
     servers: Mapping[str, Server] = field(default_factory=dict, compare=False)
     accept_eviction: bool = False
     older_copies: Mapping[str, str] = field(default_factory=dict)
+    accept_loss: tuple[str, ...] = ()
 
     @cached_property
     def slot_counts_by_primary(self) -> Mapping[str, int]:
@@ -53,6 +54,10 @@ class Layout:
     def is_cluster_being_created(self) -> bool:
         """Whether the cluster is still being created: it has slots without an owner, and no keys."""
         return bool(self.unassigned) and not any(member.has_keys for member in self.members.values())
+
+    def is_half_joined(self, newcomer: str) -> bool:
+        """Return True if a node that may join already lists members, after a join that did not finish."""
+        return len(self.servers[newcomer].report.lines) > 1
 
     def replicas_of_primary(self, primary: str) -> list[str]:
         return [name for name, member in self.members.items() if member.primary == primary]

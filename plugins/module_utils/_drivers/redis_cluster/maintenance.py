@@ -13,6 +13,7 @@ from ..._model.readiness import ReplicaGroup, ReplicationState, StopRisk
 from ..._model.reasons import Reason
 from .health import describe_link_fault, describe_open_slots
 from .layout import Layout, get_layout
+from .misdirected import find_misdirected_replicas
 from .replies import BEHIND
 from .server import describe_missing_users, describe_unread_settings
 from .shards import describe_slots
@@ -42,9 +43,19 @@ def build_maintenance_readiness(table: MemberTable) -> ReplicationState:
         problem=problem,
         problem_reason=Reason.CHANGING if describe_open_slots(layout) else Reason.NO_ANSWER,
         lag_causes={name: describe_link_fault(layout, name) for name in replicas},
-        risks=tuple(risks),
+        risks=(*risks, *_misdirection_risks(layout)),
         joint_risks=partial(_joint_risks, layout, owners),
     )
+
+
+def _misdirection_risks(layout: Layout) -> Iterator[StopRisk]:
+    """Yield a risk for each replica that a restart would rob of keys, and for both ends of a chained replication."""
+    for name, found in find_misdirected_replicas(layout).items():
+        above = str(layout.members[name].primary)
+        if layout.members[above].primary:
+            yield from (StopRisk(one, found.message, Reason.DATA) for one in (name, above))
+        elif found.may_have_only_copy:
+            yield StopRisk(name, found.message, Reason.DATA)
 
 
 def _joint_risks(layout: Layout, owners: AbstractSet[str], names: AbstractSet[str]) -> Iterator[StopRisk]:

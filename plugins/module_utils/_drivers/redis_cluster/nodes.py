@@ -25,6 +25,7 @@ from .connection import (
     NoReplyError,
     raise_first_refusal,
 )
+from .misdirected import ADDRESS_SETTINGS
 from .replies import (
     NodeReport,
     build_node_report,
@@ -44,10 +45,17 @@ READS = (
     ("INFO", "server", "replication", "keyspace", "memory", "persistence", "stats", "modules"),
     ("CLUSTER", "NODES"),
     ("CLUSTER", "INFO"),
-    ("CONFIG", "GET", *SETTINGS),
+    (
+        "CONFIG",
+        "GET",
+        *dict.fromkeys(re.sub("^cluster-.*", "cluster-*", one) for one in (*SETTINGS, *ADDRESS_SETTINGS)),
+    ),
     ("ACL", "USERS"),
 )
-"""The commands that read one node. The account may lack the permission for the last two."""
+"""The commands that read one node. The account may lack the permission for the last two.
+
+None may have over ten words, or a server at which the login has failed closes the connection instead of saying so.
+"""
 
 
 class NodeEndpoint(NamedTuple):

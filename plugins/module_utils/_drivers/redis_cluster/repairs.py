@@ -12,6 +12,7 @@ from ..._model.plan import CONNECT, Action
 from ..._model.reasons import BaseOperation, Reason
 from ..._rules.base import ReasonToRefuse
 from .layout import get_layout
+from .misdirected import find_misdirected_replicas, why_reconnect_would_lose_keys
 from .shards import describe_slots
 
 
@@ -26,13 +27,14 @@ class RedisOperation(BaseOperation):
 
 
 def plan_most_urgent_repair(table: MemberTable) -> list[Action]:
-    """Return the actions of the most urgent repair: reconnecting members, a failover, or finishing a migration.
+    """Return the actions of the most urgent repair.
 
-    A repair never adds or removes a member.
+    The order is: reconnect members, fail over, finish a migration, and attach misdirected replicas. A repair never adds
+    or removes a member.
     """
     shards = get_layout(table)
     cut_off = [name for name in shards.cut_off if name in shards.desired]
-    if cut_off:
+    if cut_off and not why_reconnect_would_lose_keys(shards):
         detail = f"some members cannot reach {', '.join(cut_off)}"
         return [
             connect_action(
@@ -55,13 +57,24 @@ def plan_most_urgent_repair(table: MemberTable) -> list[Action]:
         if heir
     ]
     if failovers or not shards.interrupted or shards.uncovered or _refusal_if_member_is_unresponsive(table):
-        return failovers
+        return failovers or _plan_reattachments(table)
     source, _target, slots = shards.interrupted
     detail = f"an interrupted run left {describe_slots(slots)} open"
     return [
         connect_action(
             RedisOperation.FINISH_MIGRATION, source, choose_member_to_call(table, source), detail, Reason.REPAIR
         )
+    ]
+
+
+def _plan_reattachments(table: MemberTable) -> list[Action]:
+    shards = get_layout(table)
+    if shards.unsettled:  # a primary may be about to learn that it has been replaced
+        return []
+    return [
+        connect_action(RedisOperation.REPLICATE, name, found.primary, found.cause, Reason.REPAIR)
+        for name, found in find_misdirected_replicas(shards).items()
+        if found.primary
     ]
 
 

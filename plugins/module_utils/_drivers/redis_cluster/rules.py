@@ -3,9 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The rules of a cluster whose primaries own hash slots, and whose replicas take over when a primary fails.
 
-Repairs come first: disconnected members are reconnected, a replica replaces a primary that lost its disk, and an
-interrupted migration is finished. Then dead members are removed, empty nodes join and get a role, and last a running
-primary fails over to a listed replica or is drained. A member that owns slots is never removed.
+Repairs come first: disconnected members are reconnected, a replica replaces a primary that lost its disk, an
+interrupted migration is finished, and misdirected replicas are attached to their primaries. Then dead members are
+removed, empty nodes join and get a role, and last a running primary fails over to a listed replica or is drained. A
+member that owns slots is never removed.
 """
 
 from __future__ import annotations
@@ -21,8 +22,9 @@ from ..._model.plan import CONNECT, PRUNE, REFUSE, Action
 from ..._model.reasons import BaseOperation, Operation, Reason
 from ..._rules.base import ReasonToRefuse, refuse_connect, why_removal_would_lose_data
 from ..._rules.tables.voting import VotingRules
-from .health import advise_promotion
+from .health import advise_promotion, describe_link_fault
 from .layout import Layout, eligible_slot_receivers, empty_primaries, get_layout, spare_nodes
+from .misdirected import find_misdirected_replicas, may_have_only_copy
 from .move_checks import why_slots_may_not_move
 from .placement import (
     all_draining_moves,
@@ -98,7 +100,11 @@ class ShardedRules(VotingRules):
                 or (self._why_drain_is_unsafe(name, table) if _is_running_owner(name, table) else None)
             )
         if action.reason == Reason.REPAIR:
-            is_planned = any((one.node, one.operation) == (name, operation) for one in plan_most_urgent_repair(table))
+            is_planned = any(
+                (one.node, one.operation) == (name, operation)
+                and (operation != RedisOperation.REPLICATE or one.observer == action.observer)
+                for one in plan_most_urgent_repair(table)
+            )
             return None if is_planned else refusal_because_shard_changed(name)
         if operation == RedisOperation.MEET:
             return why_changes_are_blocked(table) if name in table.joinable else refusal_because_shard_changed(name)
@@ -139,7 +145,7 @@ class ShardedRules(VotingRules):
         repairs = plan_most_urgent_repair(table)
         yield from repairs
         for node in sorted(wanted.intersection(table.foreign_nodes)):
-            yield refuse_connect(node, Reason.OTHER_CLUSTER, table.foreign_nodes[node])
+            yield refuse_connect(node, *table.unjoinable[node])
         for node in sorted(wanted & table.missing - table.joinable):
             yield refuse_connect(node, Reason.NO_ANSWER, "the node is not a member, and can join only when it responds")
         shards, joining = get_layout(table), sorted(wanted & table.joinable)
@@ -151,10 +157,21 @@ class ShardedRules(VotingRules):
             waiting = sorted(wanted & table.running_member_names) if is_new else []
             yield from (refuse_connect(node, *obstacle) for node in (*waiting, *joining))
             return
-        for node in joining:
-            yield connect_action(
-                RedisOperation.MEET, node, choose_member_to_call(table, node), "the node is empty and is not a member"
-            )
+        # A join that has failed before may fail again and end the run, so it must not come before other steps.
+        retried = [] if is_new else [node for node in joining if shards.is_half_joined(node)]
+        others = [node for node in joining if node not in retried]
+        actions = list(self._plan_joins(discovery, table, wanted, others, is_new))
+        if retried and not any(action.kind == CONNECT for action in actions):
+            yield from self._plan_joins(discovery, table, wanted, joining, is_new)
+        else:
+            yield from (*actions, *(_meet_action(node, table) for node in retried))
+
+    def _plan_joins(
+        self, discovery: Discovery, table: MemberTable, wanted: frozenset[str], joining: Sequence[str], is_new: bool
+    ) -> Iterator[Action]:
+        """Yield the actions that add these nodes, and that give a role to them and to the members without one."""
+        shards = get_layout(table)
+        yield from (_meet_action(node, table) for node in joining)
         members = {**shards.members, **{node: shards.newcomers[node] for node in joining}}
         available = wanted & table.running_member_names.union(joining)
         if is_new:
@@ -257,6 +274,9 @@ class ShardedRules(VotingRules):
         primaries += [name for name in empty if self.rebalance and shards.replicas_of_primary(name)]
         # A desired replica counts while it is down, so that a restart does not move other replicas.
         replicas = {name: shards.listed_replicas(name) for name in primaries}
+        for name, found in find_misdirected_replicas(shards).items():
+            if found.primary in replicas and found.primary != members[name].primary:
+                replicas[str(found.primary)].append(name)
         free = [name for name in empty if not shards.replicas_of_primary(name)]
         for primary, reserved in self._plan_successions(table, free).items() if is_complete else ():
             free = [name for name in free if name not in reserved]
@@ -268,6 +288,7 @@ class ShardedRules(VotingRules):
             and table.running_member_names >= shards.desired.intersection(table.by_name)
         )
         movable = [one for names in replicas.values() for one in sorted(names)[limit:] if may_move and one in available]
+        movable = [one for one in movable if not may_have_only_copy(shards, one)]
         while True:
             for candidates in (free, movable):
                 for node, primary in assign_replicas_to_primaries(members, replicas, candidates, limit).items():
@@ -376,6 +397,9 @@ class ShardedRules(VotingRules):
                 Reason.LAST_COPY,
                 f"this replica's primary {primary} is down, so the replica may have the only copy of the shard",
             )
+        for one in (name, *shards.replicas_of_primary(name)):  # a removal resets the member, and moves its replicas
+            if may_have_only_copy(shards, one):
+                return ReasonToRefuse(Reason.LAST_COPY, describe_link_fault(shards, one))
         if entry.state == DEAD:
             return self._why_dead_primary_must_stay(entry, table)
         if name in shards.slot_counts_by_primary and not self.drain:
@@ -501,6 +525,12 @@ def _advise_on_other_copies(primary: str, table: MemberTable) -> str:
         return advise_promotion(shards, [primary], "FORCE")
     stopped = [name for name in shards.replicas_of_primary(primary) if name not in table.running_member_names]
     return f"Replica {stopped[0]} may have a copy of the data: start it first" if stopped else ""
+
+
+def _meet_action(node: str, table: MemberTable) -> Action:
+    is_retry = get_layout(table).is_half_joined(node)
+    detail = "the node is empty, and its join has not finished" if is_retry else "the node is empty and is not a member"
+    return connect_action(RedisOperation.MEET, node, choose_member_to_call(table, node), detail)
 
 
 def _replicate_action(node: str, primary: str) -> Action:

@@ -27,6 +27,8 @@ from .health import (
     describe_warnings,
 )
 from .layout import Layout
+from .misdirected import why_reconnect_would_lose_keys
+from .newcomers import why_node_may_not_join
 from .replies import UP, WRONG_PRIMARY, ClusterNodesLine, NodeReport
 from .rules import ShardedRules
 from .server import Server, why_replica_cannot_take_over
@@ -145,9 +147,13 @@ class TableBuilder:
         interrupted, resharding = self._find_unfinished_migration()
         blank = {name: report for name, report in self._snapshot.foreign_nodes.items() if report.blank}
         joinable = {report.id: name for name, report in sorted(blank.items(), reverse=True) if name in table.missing}
-        # A member that no other member lists was forgotten, and meeting it could bring back its old slots.
+        refused = {name: why_node_may_not_join(self._snapshot.foreign_nodes[name]) for name in table.foreign_nodes}
+        # A member that no other member lists may have been forgotten, and meeting it could bring back its old slots.
         known = {
-            number for number in self._reports if self._reports[number].blank or self._peer_lines_about_member(number)
+            number
+            for number, report in self._reports.items()
+            if self._peer_lines_about_member(number)
+            or not (report.keys or any(line.slots for line in report.lines.values()))
         }
         machines = self._snapshot.locate_machines(table, self._nodes)
         shards = Layout(
@@ -166,6 +172,7 @@ class TableBuilder:
                 **{self._names[number]: self._server(report) for number, report in self._reports.items()},
             },
             accept_eviction=self._rules.accept_eviction,
+            accept_loss=self._rules.accept_loss,
             older_copies=dict(self._find_older_copies()),
         )
         roles = {name: "replica" if member.primary else "primary" for name, member in shards.members.items()}
@@ -173,13 +180,14 @@ class TableBuilder:
         return replace(
             table,
             entries=tuple(entry._replace(role=roles[entry.name]) for entry in entries),
-            blocker=self._describe_partition(pairs) or describe_missing_quorum(entries, shards),
+            blocker=why_reconnect_would_lose_keys(shards)
+            or self._describe_partition(pairs)
+            or describe_missing_quorum(entries, shards),
             is_partitioned=bool(pairs),
             missing=table.missing.difference(blank).union(joinable.values()),
             joinable=frozenset(joinable.values()),
-            foreign_nodes={
-                name: _describe_non_member(self._snapshot.foreign_nodes[name]) for name in table.foreign_nodes
-            },
+            foreign_nodes={name: why.detail for name, why in refused.items()},
+            unjoinable=refused,
             faults=tuple(describe_faults(shards, entries, self._rules.replicas)),
             in_progress=describe_running_change(shards),
             cluster_id="",
@@ -384,17 +392,3 @@ class TableBuilder:
 
 def _union_of_slot_sets(sets: Iterable[int]) -> int:
     return reduce(or_, sets, 0)
-
-
-def _describe_non_member(report: NodeReport) -> str:
-    facts = {
-        f"knows {len(report.lines) - 1 or 'some'} other nodes": len(report.lines) > 1
-        or not (report.keys or report.own_cluster_nodes_line.slots),
-        f"owns {describe_slots(report.own_cluster_nodes_line.slots)}": report.own_cluster_nodes_line.slots,
-        f"has {report.keys} keys": report.keys,
-    }
-    return (
-        f"the node is not a member, and it {' and '.join(fact for fact, holds in facts.items() if holds)}. "
-        "Adding it could merge two clusters and lose data. Remove it from the discovery source, or, if its data "
-        "is not needed, run FLUSHALL and CLUSTER RESET HARD on it"
-    )

@@ -10,7 +10,11 @@ from dataclasses import dataclass, field
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import placement, replies
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import (
+    placement,
+    replication,
+    replies,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.driver import RedisClusterDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.layout import Layout
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.shards import (
@@ -263,9 +267,126 @@ def test_new_redis_nodes_become_replicas_or_primaries_as_configured(config, role
     assert planned({**healthy(), 7: empty(), 8: empty()}, range(1, 9), **config) == [("meet", 7), ("meet", 8), *roles]
 
 
-def test_removed_node_that_still_lists_the_members_is_not_added_again():
-    nodes = {**healthy(), 7: Fake(knows=set(range(1, 7)))}
-    assert planned(nodes, [1, 7], {"prune": False})[-1] == ("other_cluster", 7)
+@pytest.mark.parametrize(
+    ("data", "expected"),
+    [
+        ({}, "meet"),
+        ({"keys": 1}, "other_cluster"),
+        ({"slots": "5"}, "other_cluster"),
+        ({"primary": 1}, "other_cluster"),
+    ],
+)
+def test_node_that_lists_the_members_but_is_unknown_to_them_is_added_only_if_it_is_empty(data, expected):
+    nodes = {**healthy(), 7: Fake(knows=set(range(1, 7)), **data)}
+    assert (expected, 7) in planned(nodes, [1, 7], {"prune": False})
+
+
+@pytest.mark.parametrize(
+    ("knows", "flags", "expected"),
+    [({1, 8}, "fail?", "meet"), ({1, 8}, "", "other_cluster"), ({8}, "fail?", "other_cluster")],
+    ids=["a removed member", "a link to another cluster", "another cluster that is down"],
+)
+def test_empty_node_that_lists_a_stranger_is_added_only_if_its_links_are_to_members(knows, flags, expected):
+    nodes = {**healthy(), 7: Fake(knows=knows), 8: Fake(knows={7}, flags=flags)}
+    assert planned(nodes, range(1, 8)) == [(expected, 7)]
+
+
+def test_node_in_a_handshake_is_left_alone_until_that_has_ended():
+    nodes = {**healthy(), 7: Fake(knows={8}), 8: Fake(knows=set(), flags="handshake")}
+    assert planned(nodes, range(1, 8)) == [("changing", 7)]
+
+
+def test_join_that_has_failed_before_comes_after_all_other_steps():
+    nodes = {**healthy(), 6: Fake(knows=set(range(1, 6)))}
+    assert planned(nodes, range(1, 7)) == [("meet", 6), ("replicate", 6)]
+    assert planned({**nodes, 7: empty()}, range(1, 8)) == [("meet", 7), ("replicate", 7), ("meet", 6)]
+
+
+STALE = {"master_host": "10.9.9.9", "master_port": "6379", "master_link_status": "down", "master_replid": "old"}
+RESTARTED = {"master_replid2": "old", "second_repl_offset": "2"}
+AOF = {"aof_enabled": "1"}
+
+
+@pytest.mark.parametrize(
+    ("replica", "primary", "is_repaired"),
+    [
+        ({"master_replid": "1"}, {}, True),
+        ({"master_replid": "2"}, {}, True),
+        ({"db0": "keys=0"}, {}, True),
+        ({}, RESTARTED, True),
+        ({"master_repl_offset": "2"}, RESTARTED, False),
+        ({"master_repl_offset": "2"}, {**RESTARTED, **AOF}, False),
+        ({}, {"db0": "keys=99"}, False),
+        ({}, AOF, True),
+        ({}, {**AOF, "db0": "keys=8"}, False),
+        ({"db0": "keys=12,expires=3"}, AOF, True),
+        ({"db0": "keys=9,expires=9"}, {**AOF, "db0": "keys=0"}, False),
+        ({"master_replid": "1", "master_host": "10.0.0.1"}, {}, False),
+    ],
+    ids=[
+        "the primary has kept running",
+        "the replica has copied another shard",
+        "the replica is empty",
+        "the primary's snapshot is as new",
+        "the primary's snapshot is older",
+        "the primary's snapshot is older, and it has an append-only file",
+        "the primary came back empty and has new keys",
+        "append-only file",
+        "append-only file with fewer keys",
+        "append-only file and expired keys",
+        "empty append-only file",
+        "the address is right",
+    ],
+)
+def test_replica_that_dials_an_old_address_is_attached_only_if_it_loses_nothing(
+    replica, primary, is_repaired, monkeypatch
+):
+    monkeypatch.setattr(replication, "_CATCH_UP", 0.0)
+    nodes = healthy()
+    nodes[1].info, nodes[4].info = primary, {**STALE, **replica}
+    assert planned(nodes, range(1, 7)) == [("replicate", 4)] * is_repaired
+
+
+def test_replica_that_may_have_the_only_copy_stays_as_it_is_unless_the_loss_is_accepted(monkeypatch):
+    monkeypatch.setattr(replication, "_CATCH_UP", 0.0)
+    nodes = healthy()
+    nodes[4].info = STALE
+    assert planned(nodes, [1, 2, 3, 5, 6]) == [("last_copy", 4)]
+    assert planned(nodes, range(1, 7), {"accept_loss": ["slots:0-5460"]}) == [("replicate", 4)]
+    assert planned({**nodes, 6: Fake(primary=1, keys=9, info=STALE)}, range(1, 7), replicas=1) == []
+
+
+@pytest.mark.parametrize(
+    ("keys", "accepted", "expected"), [(1, [], [("meet", 1)]), (0, [], []), (0, ["slots:*"], [("meet", 1)])]
+)
+def test_members_are_not_reconnected_if_a_replica_would_copy_an_emptied_primary(keys, accepted, expected, monkeypatch):
+    monkeypatch.setattr(replication, "_CATCH_UP", 0.0)
+    nodes = {**healthy(), 1: Fake(THIRDS[0], flags="fail?", keys=keys)}
+    nodes[4].info = STALE
+    assert planned(nodes, range(1, 7), {"accept_loss": accepted}) == expected
+
+
+@pytest.mark.parametrize(("host", "expected"), [("10.0.0.7", [("replicate", 4)]), ("10.9.9.9", [])])
+def test_replica_in_sync_is_attached_again_only_if_it_dials_another_member(host, expected):
+    nodes = {**healthy(), 7: Fake(primary=1)}
+    nodes[4].info = {"master_host": host, "master_port": "6379"}
+    assert planned(nodes, range(1, 8)) == expected
+
+
+def test_chain_of_replicas_is_straightened_and_counts_for_its_primary():
+    chained = {"master_replid": "1"}
+    nodes = {**healthy(), 7: Fake(primary=4, keys=9, info=chained), 8: Fake(primary=7, keys=9, info=chained)}
+    assert planned(nodes, range(1, 9)) == [("replicate", 7), ("replicate", 8)]
+    topology, driver, desired, observation = observed({**nodes, 9: Fake()}, range(1, 10), {}, {"replicas": 3})
+    actions = plan(Discovery.complete(desired), observation, topology.policy, driver.rules).connects
+    assert [one.observer for one in actions] == [name(1), name(1), name(2)]
+
+
+def test_replicas_that_follow_each_other_are_reported_and_left_alone():
+    info = {"master_replid": "1"}
+    nodes = {**healthy(), 7: Fake(primary=8, info=info), 8: Fake(primary=7, info=info)}
+    assert planned(nodes, range(1, 9)) == []
+    assert ["circle" in fault for fault in observed(nodes, range(1, 9), {}, {})[3].member_table.faults] == [True, True]
 
 
 def test_partial_discovery_creates_no_cluster():
