@@ -14,6 +14,7 @@ sections:
   - title: Safety
     toctree:
       - policy
+      - holds
       - memory
       - faults
   - title: Sources

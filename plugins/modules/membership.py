@@ -26,6 +26,11 @@ extends_documentation_fragment:
   - selfheal.cluster.attributes.action_group
   - selfheal.cluster.attributes.in_process
 options:
+  clear_holds:
+    description:
+      - Ends all holds (RV(memory.holds)) before the run, so that it may repeat the steps that did harm.
+    type: bool
+    default: false
   lock_timeout:
     description:
       - How long to wait for the lock while another run with the same state (O(memory)) is changing the
@@ -326,6 +331,13 @@ memory:
     paused:
       description: A description of the current pause, or V(none) if the topology is not paused.
       type: str
+    holds:
+      description:
+        - The steps that did harm, and that runs refuse with the reason C(held).
+        - Each has the keys C(action), C(operation), C(nodes), C(since), C(until) and C(detail). C(until) is V(none) if
+          only O(clear_holds) ends the hold.
+      type: list
+      elements: dict
     changed:
       description: When a run last changed the cluster, in UTC, or V(none) if unknown.
       type: str
@@ -337,6 +349,7 @@ memory:
     missing:
       chat@10.0.0.4: "2026-11-22T14:03:07Z"
     paused:
+    holds: []
     changed: "2026-11-22T13:50:00Z"
 picture:
   description: A text diagram of the cluster's links or member table, as a list of lines.
@@ -589,6 +602,7 @@ events:
         - V(joined) - a desired node was linked into the largest island.
         - V(added) - a node was added to the member list and has not started yet.
         - V(left) - a node was pruned, and no member lists it any more.
+        - V(held) - a step for this node did harm, and is now held. C(reason) says what was lost.
         - V(came_back) - a node that had left earlier reappeared and was pruned again.
         - V(connect_failed) - a node could not be connected and still lacks a link.
         - V(prune_refused) - the policy prevented the removal of a node.
@@ -681,6 +695,8 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
     )
     if params["memory_settle"]:
         state.table.override_pending_change(for_later_runs=not request.check_mode)
+    if params["clear_holds"]:
+        state.holds.clear(for_later_runs=not request.check_mode)
     events = EventsFile(topology.name, params["events_file"], request.mask_secrets)
     if request.check_mode or not timing.duration:
         return converge(topology, request.check_mode, params["max_rounds"], params["full"], state, events.append)
@@ -695,6 +711,7 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
 COMMAND = Command(
     {
         **TOPOLOGY_SPEC,
+        "clear_holds": {"type": "bool", "default": False},
         "fail_on": {"type": "list", "elements": "str", "default": []},
         "full": {"type": "bool", "default": False},
         "lock_timeout": {"type": "str", "default": "30"},

@@ -27,6 +27,21 @@ tests:
       - {eval_time: 20m, alertname: ClusterNotWhole, exp_alerts: []}
       - {eval_time: 20m, alertname: ClusterRunFails, exp_alerts: []}
 
+  - name: A held step is reported at once
+    interval: 1m
+    input_series:
+      - series: selfheal_cluster_holds{topology="chat"}
+        values: "0 0 1"
+    alert_rule_test:
+      - {eval_time: 1m, alertname: ClusterStepHeld, exp_alerts: []}
+      - eval_time: 2m
+        alertname: ClusterStepHeld
+        exp_alerts:
+          - exp_labels: {severity: critical, topology: chat}
+            exp_annotations:
+              summary: A step did harm to cluster chat, and is held
+              description: See the status page for what was lost. Fix the cause, and run converge with converge_clear_holds=true.
+
   - name: Nodes that are kept apart on purpose are no split
     interval: 1m
     input_series:

@@ -58,6 +58,13 @@ groups:
         annotations:
           summary: "Runs for cluster {{ $labels.topology }} fail, so the cluster is not being healed"
 
+      - alert: ClusterStepHeld
+        expr: selfheal_cluster_holds > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A step did harm to cluster {{ $labels.topology }}, and is held"
+          description: "See the status page for what was lost. Fix the cause, and run converge with converge_clear_holds=true."
+
       - alert: ClusterDiscoveryDoubtful
         expr: selfheal_cluster_discovery_status{status="partial"} == 1
         for: 15m

@@ -35,9 +35,9 @@ the members confirm it, ``Failed`` if no part of it can still take effect, ``Pen
 from __future__ import annotations
 
 from types import MappingProxyType
-from typing import AbstractSet, Callable, Mapping, NamedTuple, Optional, Sequence
+from typing import AbstractSet, Callable, Iterable, Mapping, NamedTuple, Optional, Sequence
 
-from .._model.harm import DataLoss
+from .._model.harm import BrokenPath, DataLoss
 from .._model.nodes import Node
 from .._model.observation import Observation, Unreachable
 from .._model.outcomes import Done, Failed, Outcome
@@ -92,6 +92,16 @@ class Driver:
         """
         return self._rules
 
+    @property
+    def tests_paths(self) -> bool:
+        """Whether linking nodes that cannot all reach each other does harm, so that runs call find_broken_paths."""
+        return False
+
+    @property
+    def undoes_connects(self) -> bool:
+        """Whether the driver can disconnect a listed node so that nothing but that node's links is lost."""
+        return False
+
     def start_run(self) -> None:
         """Discard data left from the previous run. A long-running loop calls this method before each run."""
 
@@ -108,6 +118,13 @@ class Driver:
         """Observe the cluster until ``done`` returns True or the driver times out, and return the last observation."""
         raise NotImplementedError
 
+    async def find_broken_paths(self, pairs: Iterable[tuple[str, str]]) -> Sequence[BrokenPath]:
+        """Have the two nodes of each pair connect to each other, and return the pairs that fail in both directions.
+
+        This method changes nothing and does not raise. A pair that cannot be tested is not returned.
+        """
+        return ()
+
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         """Perform the actions of one stage of the plan, and report the outcome of each action that was started.
 
@@ -119,6 +136,13 @@ class Driver:
     def take_losses(self) -> Sequence[DataLoss]:
         """Return and forget the data losses that :meth:`perform` has found, even if it was cancelled."""
         return ()
+
+    async def undo_connects(self, nodes: Sequence[str], mesh: Sequence[str]) -> Sequence[str]:
+        """Disconnect the nodes from ``mesh``, whose links their connect has cost. Return the nodes that left.
+
+        Runs call this method only if ``undoes_connects`` is True.
+        """
+        raise NotImplementedError
 
     async def settle_change(self, called_member: str) -> None:
         """Keep an unanswered change request from taking effect later. The rules decide whether this is called.

@@ -118,6 +118,11 @@ class NodeConnection(asyncio.Protocol):
                 failure = error
         raise failure
 
+    @property
+    def creation(self) -> int:
+        """The number that the member drew when it started."""
+        return self._handshake.peer_creation
+
     async def _connect(self, dial: Dial, target: Address, port: int, deadline: float, timeout: float) -> None:
         try:
             sock = await dial(target, port, deadline)

@@ -73,6 +73,7 @@ class Handshake:
         self._step = self._on_status
         self.own_name = own_name or ""
         self.creation = 0 if own_name is None else int.from_bytes(os.urandom(4), "big") | 4
+        self.peer_creation = 0
         self.done = False
 
     def start(self) -> bytes:
@@ -124,7 +125,7 @@ class Handshake:
     def _on_challenge(self, frame: bytes) -> bytes:
         if frame[:1] != b"N":
             raise self._protocol_error("something other than a challenge")
-        _flags, challenge, _creation = struct.unpack_from(">QII", frame, 1)
+        _flags, challenge, self.peer_creation = struct.unpack_from(">QII", frame, 1)
         name, _extra = _read_name(frame, 17)
         if name != self._peer:
             text = f"{self._where} answers as {name!r}, which is not the expected node"

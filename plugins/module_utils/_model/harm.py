@@ -1,13 +1,21 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Data types for the harm that a step did."""
+"""Data types for the harm that a step would do or did, and for the holds that keep it from being repeated."""
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import Mapping, NamedTuple, Optional
 
 from .plan import Action
+
+
+class BrokenPath(NamedTuple):
+    """Two nodes of which neither can open a connection to the other. ``cause`` describes both attempts."""
+
+    one: str
+    other: str
+    cause: str
 
 
 class DataLoss(NamedTuple):
@@ -20,3 +28,73 @@ class DataLoss(NamedTuple):
     action: Action
     description: str
     is_certain: bool = True
+
+
+class StepKey(NamedTuple):
+    """What identifies a step across runs: ``connect`` or ``prune``, the node, and the operation on a member table."""
+
+    kind: str
+    node: str
+    operation: Optional[str] = None
+
+
+class Baseline(NamedTuple):
+    """What a cluster had before ``steps`` were taken at the Unix time ``at``.
+
+    ``meshes``: groups of listed nodes in which every pair was linked, largest first.
+    ``running``: the running voters and listed nodes, each with its incarnation (see ``Observation``), if it has one.
+    ``voters``: the names of the running voters, by id.
+    ``has_quorum``: whether those voters were a majority.
+    ``is_complete``: whether a run has seen that the steps took full effect and cost nothing.
+    """
+
+    at: float
+    steps: tuple[StepKey, ...]
+    meshes: tuple[tuple[str, ...], ...]
+    running: Mapping[str, str]
+    voters: Mapping[str, str]
+    has_quorum: bool
+    is_complete: bool = False
+
+
+class Harm(NamedTuple):
+    """What a cluster has lost since ``steps`` were taken.
+
+    ``loss``: what was lost, with counts.
+    ``doubt``: why something else may be the cause. Empty if the steps are the cause.
+    ``mesh``: if links were lost, the largest group of nodes that were linked before. Otherwise empty.
+    """
+
+    steps: tuple[StepKey, ...]
+    loss: str
+    doubt: str = ""
+    mesh: tuple[str, ...] = ()
+
+
+class Hold(NamedTuple):
+    """A step that did harm at the Unix time ``since``, and that runs do not take for any of ``nodes``.
+
+    ``until``: the Unix time of the next attempt, or None if only a person can clear the hold.
+    ``attempts``: how often in a row the step has done harm.
+    ``mesh``: for a connect that cost links, the nodes from which ``nodes`` are kept apart.
+    """
+
+    kind: str
+    nodes: tuple[str, ...]
+    operation: Optional[str]
+    loss: str
+    since: float
+    until: Optional[float] = None
+    attempts: int = 1
+    mesh: tuple[str, ...] = ()
+
+    def covers(self, step: StepKey) -> bool:
+        return (self.kind, self.operation) == (step.kind, step.operation) and step.node in self.nodes
+
+
+class HoldStatus(NamedTuple):
+    """A hold as the planner sees it. ``is_due``: whether its time is over. ``detail``: the text of its refusals."""
+
+    hold: Hold
+    is_due: bool
+    detail: str

@@ -74,11 +74,13 @@ class Observation:
 
     ``views``: the links that each node reports. Empty if the nodes report only a member table.
     ``member_table``: the cluster's member table, for systems that keep one.
+    ``incarnations``: for each node that reports one, a value that changes when the node restarts.
     """
 
     views: Mapping[str, View]
     unreachable: Mapping[str, Unreachable] = field(default_factory=dict)
     member_table: Optional[MemberTable] = None
+    incarnations: Mapping[str, str] = field(default_factory=dict, compare=False)
 
     def member_aliases(self, member: str) -> tuple[str, ...]:
         """Return all names of a member. The policy's patterns may match any of them."""

@@ -93,6 +93,17 @@ class PastChange(RunEvent):
     run: str
 
 
+class HoldResult(TypedDict):
+    """A step that did harm. ``until`` is None if only a person can clear the hold."""
+
+    action: str
+    operation: Optional[str]
+    nodes: List[str]
+    since: str
+    until: Optional[str]
+    detail: str
+
+
 class StateSummary(TypedDict):
     """The result key ``memory``: a summary of the topology's stored state.
 
@@ -106,6 +117,7 @@ class StateSummary(TypedDict):
     scheduled: Optional[str]
     missing: Dict[str, str]
     paused: Optional[str]
+    holds: List[HoldResult]
     changed: Optional[str]
 
 

@@ -1,13 +1,14 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The checks that can block a planned change: a pause, a pending change, a new cluster, and too many reconnects."""
+"""The checks that can block a planned change: a pause, a hold, a pending change, a new cluster and others."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import Mapping, Optional
+from typing import Mapping, Optional, Sequence
 
+from .._model.harm import BrokenPath, HoldStatus, StepKey
 from .._model.plan import CONNECT, PRUNE, REFUSE, Action
 from .._model.reasons import Reason
 
@@ -30,6 +31,8 @@ class ChangeBlockers:
     ``table_maintenance``: a message about a member whose maintenance blocks all changes to the member table.
     ``out_of_reach``: why this run cannot use the state that other controllers share.
     ``is_mesh``: whether a connect only adds a link, which is safe without the stored state.
+    ``holds``: the steps that did harm.
+    ``broken_paths``: the pairs of nodes that cannot reach each other, and so must not be linked.
     """
 
     paused: Optional[str] = None
@@ -40,6 +43,15 @@ class ChangeBlockers:
     table_maintenance: Optional[str] = None
     out_of_reach: Optional[str] = None
     is_mesh: bool = True
+    holds: Sequence[HoldStatus] = ()
+    broken_paths: Sequence[BrokenPath] = ()
+
+    def refuse_action_if_held(self, action: Action) -> Action:
+        """Return a refusal if a hold covers the action, which must have its operation. Otherwise return the action."""
+        for hold, is_due, detail in self.holds:
+            if not (is_due or hold.mesh) and hold.covers(StepKey(action.kind, action.node, action.operation_name)):
+                return Action(REFUSE, action.node, Reason.HELD, None, action.kind, detail, operation=action.operation)
+        return action
 
     def refuse_action_if_blocked(self, action: Action) -> Action:
         """Return the action unchanged, or a refusal if one of the blocking conditions applies to it."""

@@ -5,17 +5,18 @@
 
 from __future__ import annotations
 
-from typing import Iterator, Sequence
+from typing import Iterable, Iterator, Sequence
 
 from .._model.nodes import COMPLETE, FAILED, NOT_READY, READY, TERMINATING, Discovery
 from .._model.observation import Observation
-from .._model.plan import KEEP, PRUNE, Action, Plan
+from .._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
 from .._model.policy import AbsenceEvidence, Policy
 from .._model.reasons import Reason
-from .._rules.base import Rules
+from .._rules.base import ReasonToRefuse, Rules, refuse_connect
 from .gates import ChangeBlockers
 from .other_membership import describe_embedded_database_faults, refuse_harmful_connects
 from .prune import prune_actions, undesired_members
+from .separation import find_nodes_to_keep_out
 
 
 def plan(
@@ -46,7 +47,7 @@ def plan(
     leaving = frozenset(action.node for action in prunes if action.kind == PRUNE)
     # Every member of a table takes part in its votes, whatever the scope.
     staying = members.union(observation.member_table.by_name if observation.member_table else ()) - leaving
-    connects = _plan_connects(discovery, observation, policy, rules, staying)
+    connects = _plan_connects(discovery, observation, policy, rules, staying, gates)
     linked = refuse_harmful_connects(connects, observation, rules)
     blockers = (
         *filter(None, [gates.new_cluster]),
@@ -56,11 +57,18 @@ def plan(
     actions = tuple(
         rules.label_actions_with_operations(map(gates.refuse_action_if_blocked, (*prunes, *linked)), observation)
     )
+    if gates.holds:
+        actions = tuple(map(gates.refuse_action_if_held, actions))
     return Plan(actions, members, blockers, rules.group_into_stages)
 
 
 def _plan_connects(
-    discovery: Discovery, observation: Observation, policy: Policy, rules: Rules, staying: frozenset[str]
+    discovery: Discovery,
+    observation: Observation,
+    policy: Policy,
+    rules: Rules,
+    staying: frozenset[str],
+    gates: ChangeBlockers,
 ) -> Iterator[Action]:
     """Select the discovered nodes that should be members now, and yield the actions that connect them.
 
@@ -88,7 +96,27 @@ def _plan_connects(
             )
         else:
             wanted.add(node.name)
+    if gates.holds or gates.broken_paths:
+        # The other nodes are planned without these nodes, so that they do not wait for them or connect through them.
+        additions = rules.plan_additions(discovery, observation, frozenset(wanted), staying)
+        connects = [action for action in additions if action.kind == CONNECT]
+        members = observation.member_table.by_name if observation.member_table else {}
+        new = (action for action in connects if action.node not in members)
+        kept_out = {
+            **find_nodes_to_keep_out(connects, observation, gates.broken_paths, gates.holds, gates.is_mesh),
+            **_find_held_actions(new, observation, rules, gates),
+        }
+        yield from (refuse_connect(name, *kept_out[name]) for name in sorted(wanted.intersection(kept_out)))
+        wanted.difference_update(kept_out)
     yield from rules.plan_additions(discovery, observation, frozenset(wanted), staying)
+
+
+def _find_held_actions(
+    actions: Iterable[Action], observation: Observation, rules: Rules, gates: ChangeBlockers
+) -> dict[str, ReasonToRefuse]:
+    """Return the refusal for each node whose action is held."""
+    checked = map(gates.refuse_action_if_held, rules.label_actions_with_operations(actions, observation))
+    return {one.node: ReasonToRefuse(one.reason, one.detail) for one in checked if one.reason == Reason.HELD}
 
 
 def _describe_health_problems(discovery: Discovery, observation: Observation, policy: Policy) -> Iterator[str]:

@@ -20,6 +20,7 @@ from .._model.policy import REJOIN_WINDOW
 from .._results.record import RunRecord
 from .._state.topology_state import TopologyState
 from .debug_log import log_duration, log_outcome
+from .harm_watch import HarmWatch
 
 Outcomes = Mapping[Action, Outcome]
 
@@ -28,6 +29,7 @@ class PlanExecutor:
     def __init__(self, driver: Driver, state: TopologyState) -> None:
         self._driver = driver
         self._state = state
+        self.harm = HarmWatch(driver, state)
         self._connects: list[tuple[float, str]] = []
 
     def recent_connects(self) -> Mapping[str, int]:
@@ -65,7 +67,10 @@ class PlanExecutor:
     async def apply_plan(
         self, plan: Plan, desired: Sequence[Node], record: RunRecord, observe: Callable[[], Awaitable[Observation]]
     ) -> Outcomes:
-        """Apply the stages until one does not finish. Return the outcomes of the actions that were started."""
+        """Apply the stages until one does not finish. Return the outcomes of the actions that were started.
+
+        :param record: its observation must be the one from which the plan was made.
+        """
         outcomes: dict[Action, Outcome] = {}
         for number, planned in enumerate(plan.stages):
             stage = planned
@@ -80,8 +85,11 @@ class PlanExecutor:
                 continue
             if not self._store_pending_change(stage, record):
                 break
-            outcomes.update(await self._perform_stage(stage, desired, record))
-            if pending_nodes(outcomes):
+            try:
+                await self._perform_stage(stage, desired, record, outcomes)
+            finally:
+                has_lost_data = self.harm.record_steps(record.observation, desired, outcomes, record)
+            if has_lost_data or pending_nodes(outcomes):
                 break
         return outcomes
 
@@ -113,8 +121,10 @@ class PlanExecutor:
             return False
         return True
 
-    async def _perform_stage(self, stage: Stage, desired: Sequence[Node], record: RunRecord) -> Outcomes:
-        """Have the driver perform a stage. If the run is interrupted, what the driver finished is still recorded."""
+    async def _perform_stage(
+        self, stage: Stage, desired: Sequence[Node], record: RunRecord, all_outcomes: dict[Action, Outcome]
+    ) -> None:
+        """Have the driver perform a stage, and add its outcomes to ``all_outcomes``, even if the run is interrupted."""
         reported: dict[Action, Outcome] = {}
         now = asyncio.get_running_loop().time
         start = now()
@@ -141,8 +151,8 @@ class PlanExecutor:
         finally:
             outcomes = {action: reported[action] for action in stage if action in reported}
             record.record_outcomes(outcomes)
+            all_outcomes.update(outcomes)
             self._record_outcomes(outcomes, now())
-        return outcomes
 
     def _record_outcomes(self, outcomes: Outcomes, now: float) -> None:
         """Update the counts of recent prunes and connects, and the stored pending change, after a stage has run.

@@ -68,11 +68,12 @@ class ReconcileLoop:
         self._changed = asyncio.Event()
         self._retries = Backoff()
         self._has_succeeded = False
+        self._harm = ""
 
     async def run(self) -> None:
         """Converge repeatedly until the duration is over.
 
-        :raises RoundAborted: the last run was aborted, or did not finish in time.
+        :raises RoundAborted: the last run was aborted or did not finish in time, or any run did harm.
         """
         self._history.emit_loop_event("started", self._timing.description)
         heartbeat = asyncio.ensure_future(self._emit_heartbeats())
@@ -104,8 +105,8 @@ class ReconcileLoop:
             ) from None
         except OptionError as error:
             raise RoundAborted(str(error)) from error
-        if self._history.problem:
-            raise RoundAborted(self._history.problem)
+        if self._history.problem or self._harm:
+            raise RoundAborted(self._history.problem or self._harm)
 
     async def _run_with_watch(self) -> None:
         if not self._timing.watch:
@@ -149,6 +150,7 @@ class ReconcileLoop:
                 raise
             problem = str(error)
         finally:
+            self._harm = "; ".join(self._reconciler.record.harm) or self._harm
             self._history.record_run_end(problem, self._reconciler.state_problems)
 
     def _next_run_delay(self) -> float:

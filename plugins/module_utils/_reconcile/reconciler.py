@@ -16,6 +16,7 @@ from typing import Awaitable, Callable, NamedTuple, Optional, Sequence
 
 from .._drivers.base import Driver
 from .._model.errors import RoundAborted
+from .._model.harm import BrokenPath
 from .._model.machines import identify_members
 from .._model.nodes import COMPLETE, FAILED, READY, Discovery, Node
 from .._model.observation import Observation
@@ -41,6 +42,7 @@ from .._state.topology_state import TopologyState
 from .._strategies.registry import get_declared_options
 from .debug_log import log_discovery, log_duration, log_observation, log_plan
 from .executor import Outcomes, PlanExecutor, failed_nodes, pending_nodes, pruned_nodes
+from .paths import find_broken_paths
 
 log = logging.getLogger(__name__)
 
@@ -93,11 +95,13 @@ class Reconciler:
         self._poll_source = poll
         self._state = state or TopologyState(topology)
         self._executor = PlanExecutor(driver, self._state)
+        self._harm = self._executor.harm
+        self._broken_paths: tuple[BrokenPath, ...] = ()
         self._nodes: Sequence[Node] = ()  # from the last non-empty discovery; observed if the next is empty
         self._named_members: Optional[dict[str, str]] = None  # the name of each member in ``remove``, by ID
 
     async def inspect(self) -> None:
-        self.driver.start_run()
+        self._start_run(is_read_only=True)
         try:
             await self._reconcile(RunMode.INSPECT)
             await self._record_ok_to_stop()
@@ -108,7 +112,7 @@ class Reconciler:
             self._record_state_summary()
 
     async def converge(self, check_mode: bool, max_rounds: int) -> None:
-        self.driver.start_run()
+        self._start_run(check_mode)
         try:
             for number in range(1, max_rounds + 1):
                 log.debug("round %d of at most %d", number, max_rounds)
@@ -128,18 +132,25 @@ class Reconciler:
                 )
             self._record_state_summary()
         self._executor.trim_connect_history(self.record.nodes_with_pending_actions)
+        if self.record.harm:
+            raise RoundAborted("; ".join(self.record.harm))
         self._fail_if_named_member_stays(check_mode)
         if self._policy.on_unreachable == "fail" and self.record.has_unreachable_desired_node(READY):
             raise RoundAborted("policy.on_unreachable is 'fail': " + self.record.describe_unreachable_nodes())
 
+    def _start_run(self, is_read_only: bool) -> None:
+        self.driver.start_run()
+        self._harm.start_run(is_read_only)
+        self._broken_paths = ()
+
     async def _reconcile(self, mode: RunMode) -> bool:
-        """Run one round: discover, observe, plan, confirm, lock, apply, verify.
+        """Run one round: discover, observe, plan, confirm, test, lock, apply, verify.
 
         Return True if another round may make progress. The caller releases the lock.
 
         :raises RoundAborted: the discovery failed, or no desired node responded.
         """
-        may_settle = True
+        may_settle = may_undo = True
         while True:
             discovery = await self._discover()
             observation = await self._observe(discovery)
@@ -155,13 +166,28 @@ class Reconciler:
                 discovery, earlier = await self._repeat_discovery_before_pruning(discovery)
                 draft = self._build_plan(discovery, earlier, await self._wait_for_mesh_to_complete(discovery, earlier))
 
+            harm = await self._harm.find_harm(draft.observation)
+            if harm and (harm.doubt or mode is not RunMode.APPLY):
+                self._harm.conclude(harm, self.record)
+                draft, harm = self._build_plan(discovery, draft.earlier, draft.observation), None
+            to_undo = self._harm.find_connects_to_undo(draft.observation) if may_undo else ()
+            draft = await self._test_paths(draft)
+
             # A round with nothing to change waits for no other run.
-            may_change = mode is RunMode.APPLY and bool(draft.plan.stages or self._state.table.has_pending_change)
+            has_work = draft.plan.stages or harm or to_undo or self._state.table.has_pending_change
+            may_change = mode is RunMode.APPLY and bool(has_work)
             if may_change and not await self._acquire_lock():
                 self.record.record_plan(draft.discovery, draft.observation, draft.plan, self.driver.rules)
                 return False
             if may_change and self._state.lock.was_contended:
                 log.debug("another run may have changed the cluster, so it is read again under the lock")
+                continue
+            if harm:
+                self._harm.conclude(harm, self.record)
+                continue
+            if may_change and to_undo:
+                await self._harm.undo_connects(to_undo, self.record)
+                may_undo = False
                 continue
             may_settle = may_settle and (may_change or mode is RunMode.CHECK)
             if not (
@@ -191,7 +217,9 @@ class Reconciler:
             final.plan, discovery.nodes, self.record, lambda: self._read_views(discovery)
         )
         remaining = await self._verify_changes(final, outcomes)
-        return _may_another_round_make_progress(remaining, outcomes)
+        return _may_another_round_make_progress(remaining.plan, outcomes) or bool(
+            self._harm.find_connects_to_undo(remaining.observation)
+        )
 
     async def _discover(self) -> Discovery:
         self._state.store.start_round()
@@ -289,6 +317,8 @@ class Reconciler:
             table_maintenance=min(maintenance.values(), default=None) if rules.keeps_table else None,
             out_of_reach=state.store.problem if state.store.is_out_of_reach else None,
             is_mesh=not (rules.keeps_table or rules.comes_back),
+            holds=state.holds.statuses(),
+            broken_paths=self._broken_paths,
         )
         pruned, absence = state.prune_budget.recently_pruned_nodes(), state.absence.absence_evidence(state.claims.found)
         planned = plan(discovery, observation, policy or self._policy, rules, earlier, pruned, absence, gates)
@@ -364,6 +394,12 @@ class Reconciler:
         union = merge_partial_discoveries(discoveries)
         return (union, ()) if union else (discoveries[-1], tuple(discoveries[:-1]))
 
+    async def _test_paths(self, draft: PlanWithInputs) -> PlanWithInputs:
+        """Return the plan without the connects that would link nodes which cannot reach each other."""
+        broken = await find_broken_paths(self.driver, self._state, draft.plan, draft.observation)
+        self._broken_paths += broken
+        return self._build_plan(draft.discovery, draft.earlier, draft.observation) if broken else draft
+
     async def _acquire_lock(self) -> bool:
         """Acquire the cluster lock. Return False if another run holds it for longer than ``lock_timeout``."""
         holder = None
@@ -404,7 +440,7 @@ class Reconciler:
         log_plan(final.plan)
         return final
 
-    async def _verify_changes(self, applied: PlanWithInputs, outcomes: Outcomes) -> Plan:
+    async def _verify_changes(self, applied: PlanWithInputs, outcomes: Outcomes) -> PlanWithInputs:
         """Wait until the members report the completed changes, and return a plan of the remaining work."""
         discovery, earlier = applied.discovery, applied.earlier
         self._state.cluster.record_removal(pruned_nodes(outcomes))
@@ -420,7 +456,10 @@ class Reconciler:
                 observation.member_table, lambda entry: entry.name in pending, is_over
             )
             self._state.cluster.record_cluster(observation.member_table, may_replace=True)
-        return self._make_final_plan(discovery, earlier, observation).plan
+        harm = await self._harm.find_harm(observation)
+        if harm:
+            self._harm.conclude(harm, self.record)
+        return self._make_final_plan(discovery, earlier, observation)
 
     async def _record_ok_to_stop(self) -> None:
         """Record whether each observed member can be stopped safely."""

@@ -5,9 +5,10 @@
 
 from __future__ import annotations
 
-from typing import Iterable
+from typing import Iterable, Sequence
 
 from .._drivers.base import Driver
+from .._model.harm import BrokenPath
 from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.outcomes import Done
@@ -19,6 +20,7 @@ from .._planner.plan import plan
 from .._results.record import RunRecord
 from .._state.topology_state import TopologyState
 from .executor import PlanExecutor
+from .paths import find_broken_paths
 
 _LOCK_TIMEOUT = 0.5
 
@@ -31,12 +33,19 @@ class Reconnector:
         self._driver = driver
         self._state = state
         self._executor = PlanExecutor(driver, state)
+        self._record = RunRecord("", False)
+        self._has_connected = False
 
     async def plan_mesh_links(self, name: str, discovery: Discovery, observation: Observation) -> list[Action]:
         """Return the actions that connect a node of a mesh to the responding nodes, including refused ones."""
 
-        def plan_links(observed: Observation) -> list[Action]:
-            gates = ChangeBlockers(self._state.pause.pause_message(), recent_connects=self._executor.recent_connects())
+        def plan_links(observed: Observation, broken: Sequence[BrokenPath] = ()) -> list[Action]:
+            gates = ChangeBlockers(
+                self._state.pause.pause_message(),
+                recent_connects=self._executor.recent_connects(),
+                holds=self._state.holds.statuses(),
+                broken_paths=broken,
+            )
             return [
                 action
                 for action in self._plan_without_prunes(discovery, observed, gates)
@@ -49,7 +58,12 @@ class Reconnector:
         if not needs_no_rejoin(observation):  # a mesh that is completing itself must not be torn by a rejoin
             in_scope = self._policy.with_resolved_scope(discovery).is_member_in_scope
             observation = await self._driver.settle(discovery.nodes, in_scope, needs_no_rejoin)
-        return plan_links(observation)
+        harm = await self._executor.harm.find_harm(observation) if self._has_connected else None
+        if harm:
+            self._executor.harm.conclude(harm, self._record)
+        self._record.observation = observation
+        planned = Plan(tuple(plan_links(observation)))
+        return plan_links(observation, await find_broken_paths(self._driver, self._state, planned, observation))
 
     def plan_new_replica(self, name: str, discovery: Discovery, observation: Observation) -> list[Action]:
         """Return the actions that make an empty node a replica, including refused ones.
@@ -60,7 +74,8 @@ class Reconnector:
         pending = self._state.table.pending_change(
             lambda member: self._driver.rules.is_timed_out_change_over(member, observation)
         )
-        gates = ChangeBlockers(self._state.pause.pause_message(), pending)
+        gates = ChangeBlockers(self._state.pause.pause_message(), pending, holds=self._state.holds.statuses())
+        self._record.observation = observation
         may_join = bool(table and table.fails_over and not table.outage)
         return [
             action
@@ -79,10 +94,11 @@ class Reconnector:
         try:
             if await lock.acquire(_LOCK_TIMEOUT) or lock.was_contended:
                 return ""
+            self._has_connected = True
             outcomes = await self._executor.apply_plan(
                 Plan(tuple(connects), order=self._driver.rules.group_into_stages),
                 discovery.nodes,
-                RunRecord("", False),
+                self._record,
                 lambda: self._driver.observe(discovery.nodes, in_scope),
             )
         finally:

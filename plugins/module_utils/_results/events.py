@@ -11,9 +11,11 @@ from __future__ import annotations
 import time
 from typing import Callable, Iterator, Mapping, Optional, cast
 
+from .._model.harm import Hold
 from .._model.observation import Observation
 from .._model.outcomes import Done, Failed, Outcome, Pending
 from .._model.plan import CONNECT, PRUNE, Action, Plan
+from .._model.reasons import Reason
 from .._model.results import RunEvent, TimedEvent
 from .islands import Islands
 
@@ -41,6 +43,7 @@ class EventCollector:
     ``islands``: the groups of connected nodes as last observed, or as they were before the run.
     ``returned``: a message for each undesired node that left earlier and came back. Pruning such a node gives the event
     ``came_back`` instead of a second ``left``.
+    ``holds``: the holds that the run has set.
 
     :param before: the groups of connected nodes at the end of an earlier run, so that nodes which connected between the
         runs are also reported as joined.
@@ -59,6 +62,7 @@ class EventCollector:
         self._unconfirmed_observers: dict[str, frozenset[Optional[str]]] = {}
         self._left: frozenset[str] = frozenset()
         self.returned: Mapping[str, str] = {}
+        self.holds: list[Hold] = []
 
     def record_observation(
         self, desired: frozenset[str], observation: Observation, plan: Plan, islands: Islands
@@ -126,6 +130,7 @@ class EventCollector:
             *self._build_leave_events(),
             *self._failure_events(),
             *self._refusal_events(),
+            *self._hold_events(),
         ]
 
     def _build_join_events(self) -> Iterator[RunEvent]:
@@ -151,6 +156,14 @@ class EventCollector:
         for node, (action, problem) in sorted(self._failed.items()):
             if any(_repeats_failed_connect(action, other) for other in self._plan.actions):
                 yield build_event("connect_failed", node, problem, action)
+        for action in self._plan.refusals:
+            if action.reason == Reason.NO_PATH:  # the test that precedes a connect has failed
+                yield build_event("connect_failed", action.node, action.detail, action)
+
+    def _hold_events(self) -> Iterator[RunEvent]:
+        for hold in self.holds:
+            for node in hold.nodes:
+                yield {**build_event("held", node, hold.loss), "operation": hold.operation}
 
     def _refusal_events(self) -> Iterator[RunEvent]:
         for action in sorted(self._plan.refusals, key=lambda action: action.node):

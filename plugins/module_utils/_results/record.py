@@ -12,6 +12,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Iterator, Mapping, NamedTuple, Optional, Sequence, Union, cast
 
+from .._model.harm import Hold
 from .._model.machines import Identity
 from .._model.member_table import MemberDetails, MemberEntry, MemberTable
 from .._model.names import abbreviate_names
@@ -76,6 +77,7 @@ class RunRecord:
 
     ``discovery``, ``observation``: the latest results from the source and from the cluster.
     ``lock_holder``: the other run that is changing the cluster.
+    ``harm``: a message for each step that made the cluster worse. The run fails with them.
     ``removable``: the refused members that a person may name for removal.
     ``unknown_names``: the names in the option ``remove`` that match no present or former member.
     ``confirmation_notes``: the notes of the discoveries that confirmed a prune. Only those make the cross-check.
@@ -113,8 +115,10 @@ class RunRecord:
             "scheduled": None,
             "missing": {},
             "paused": None,
+            "holds": [],
             "changed": None,
         }
+        self.harm: list[str] = []
         self.removable: list[str] = []
         self.unknown_names: list[str] = []
         self.past_changes: Sequence[PastChange] = ()
@@ -171,6 +175,11 @@ class RunRecord:
         if text not in self._warnings:
             log.debug("warning: %s", text)
             self._warnings.append(text)
+
+    def record_harm(self, message: str, holds: Sequence[Hold]) -> None:
+        log.debug("harm: %s", message)
+        self.harm.append(message)
+        self.events.holds += holds
 
     def record_returned_members(self, names: Mapping[str, str]) -> None:
         """Warn about members that left the cluster earlier and have rejoined, although the source does not list them.

@@ -13,6 +13,7 @@ import json
 from dataclasses import dataclass, field
 from typing import Any, Callable, Dict, FrozenSet, Iterable, List, Mapping, NamedTuple, Optional, Sequence
 
+from .._model.harm import Baseline, Hold, StepKey
 from .._model.nodes import DnsAnswerMetadata
 from .._planner.absence import MissingMember, NodeListSnapshot, OmissionOfRunningMember, PollHistory
 from .clock import ClockReading
@@ -122,6 +123,8 @@ class State:
     ``gaps``: the seconds between the last few runs.
     ``scheduled``: the time of the last scheduled run.
     ``job``: the ID of the one-off job that created the state, if a job did.
+    ``holds``, ``baseline``: the steps that did harm, and what the cluster had before the last steps. Both have Unix
+    times.
     ``copied``: a digest of the state file that was last copied into this state.
     ``container``: the identity of the file or object to which the state was written. Earlier versions stored none.
     ``saved``: when the document was written that this state was read from.
@@ -150,6 +153,8 @@ class State:
     scheduled: Optional[float] = None
     job: str = ""
     copied: str = ""
+    holds: List[Hold] = field(default_factory=list)
+    baseline: Optional[Baseline] = None
     container: Dict[str, str] = field(default_factory=dict, compare=False)
     saved: Optional[ClockReading] = field(default=None, compare=False)
 
@@ -176,6 +181,8 @@ class State:
         self.added_members |= own.added_members
         self.known = {**self.known, **own.known}
         self.cluster = self.cluster or own.cluster
+        self.holds = list(dict.fromkeys([*self.holds, *own.holds]))
+        self.baseline = own.baseline or self.baseline
 
 
 def encode_state(state: State, now: ClockReading) -> bytes:
@@ -233,6 +240,8 @@ def encode_state(state: State, now: ClockReading) -> bytes:
         "scheduled": None if state.scheduled is None else seconds_ago(state.scheduled),
         "job": state.job,
         "copied": state.copied,
+        "holds": state.holds,
+        "baseline": state.baseline,
         "container": state.container,
     }
     return json.dumps(content, separators=(",", ":")).encode()
@@ -299,8 +308,39 @@ def _decode_state(stored: Mapping[str, Any], now: ClockReading) -> State:
         None if scheduled is None else decode_timestamp(scheduled),
         str(stored.get("job", "")),
         str(stored.get("copied", "")),
+        [_decode_hold(*one) for one in stored.get("holds", ())],
+        _decode_baseline(*stored["baseline"]) if stored.get("baseline") else None,
         container={str(key): str(value) for key, value in stored.get("container", {}).items()},
         saved=saved,
+    )
+
+
+def _decode_hold(
+    kind: Any, nodes: Any, operation: Any, loss: Any, since: Any, until: Any, attempts: Any, mesh: Any
+) -> Hold:
+    return Hold(
+        str(kind),
+        tuple(map(str, nodes)),
+        None if operation is None else str(operation),
+        str(loss),
+        _decode_number(since),
+        None if until is None else _decode_number(until),
+        int(_decode_number(attempts)),
+        tuple(map(str, mesh)),
+    )
+
+
+def _decode_baseline(
+    at: Any, steps: Any, meshes: Any, running: Any, voters: Any, has_quorum: Any, is_complete: Any
+) -> Baseline:
+    return Baseline(
+        _decode_number(at),
+        tuple(StepKey(str(kind), str(node), None if word is None else str(word)) for kind, node, word in steps),
+        tuple(tuple(map(str, mesh)) for mesh in meshes),
+        {str(name): str(incarnation) for name, incarnation in running.items()},
+        {str(member_id): str(name) for member_id, name in voters.items()},
+        bool(has_quorum),
+        bool(is_complete),
     )
 
 

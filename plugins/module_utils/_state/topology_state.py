@@ -15,6 +15,7 @@ from .absence_tracker import AbsenceTracker
 from .backend import Lock, StateBackend, StateError
 from .claims import OtherTopologyNodeFinder
 from .clock import ClockReading, iso_time, now
+from .holds import Holds
 from .intents import MembershipChangeState
 from .jobs import RunContext, detect_run_context, ends_with_container
 from .known_cluster import ClusterIdentity
@@ -58,6 +59,7 @@ class TopologyState:
         self.absence = AbsenceTracker(self.store, topology, context, self.why_temporary)
         self.claims = OtherTopologyNodeFinder(backend, self.store, self.warn)
         self.pause = PauseSwitch(self.store, topology.paused_until)
+        self.holds = Holds(self.store)
         self.maintenance = MaintenanceRecords(self.store)
         self.prune_budget = PruneBudget(self.store)
         self.run_log = RunLog(self.store)
@@ -80,6 +82,7 @@ class TopologyState:
             "scheduled": None if scheduled is None else iso_time(self.store.clock().to_unix_time(scheduled)),
             "missing": self.absence.missing_since(observation),
             "paused": self.pause.pause_message(),
+            "holds": self.holds.summarize(),
             "changed": self.run_log.last_change_time(),
         }
 

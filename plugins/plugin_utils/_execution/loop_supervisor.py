@@ -64,8 +64,8 @@ def supervise_loop(
             time.sleep(_POLL_SECONDS)
         if due >= end or is_interrupted():
             return result
-        # memory_settle applies only to a change that was pending at the start.
-        earlier, params = result, {**params, "memory_settle": False}
+        # These options apply only to what was pending or held at the start.
+        earlier, params = result, {**params, "memory_settle": False, "clear_holds": False}
 
 
 def _merge_results(earlier: Mapping[str, Any], result: Mapping[str, Any]) -> dict[str, Any]:

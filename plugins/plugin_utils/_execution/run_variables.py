@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads the variables that change one run of a topology: ``converge_remove`` and ``converge_policy_override``."""
+"""Reads the variables that change one run of a topology, such as ``converge_remove``."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from ...module_utils._model.names import abbreviate_names
 from ...module_utils._model.suggestions import did_you_mean
 
 REMOVE = "converge_remove"
-RUN_VARIABLES = {"remove": REMOVE, "policy_override": "converge_policy_override"}
+RUN_VARIABLES = {"remove": REMOVE, "policy_override": "converge_policy_override", "clear_holds": "converge_clear_holds"}
 """The variable for each module option that a cluster file cannot set."""
 _STRUCTURED_TEXT = re.compile(r"""\s*(\[\s*["']|\{|[\w.-]+:\s)""")
 DEFAULT_MEMORY = "converge_default_memory"

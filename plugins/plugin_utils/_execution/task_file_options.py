@@ -25,6 +25,7 @@ from .task_file_steps import next_step
 
 _OPTIONS_SPEC: dict[str, dict[str, Any]] = {
     "check_mode": {"type": "bool", "default": False},
+    "clear_holds": {"type": "bool", "default": False},
     "facts": {"type": "dict", "default": {}, "apply_defaults": True, "options": FACTS_SPEC},
     "fail_on": {"type": "list", "elements": "str", "default": []},
     "full": {"type": "bool", "default": False},

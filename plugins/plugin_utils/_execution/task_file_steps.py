@@ -48,6 +48,7 @@ def next_step(
     fail_on: Collection[str] = (),
     full: bool = False,
     inspect: bool = False,
+    clear_holds: bool = False,
     memory: str | None = None,
     learned: Sequence[Any] = (),
 ) -> ModuleResult:
@@ -68,6 +69,8 @@ def next_step(
     check_max_rounds(max_rounds)
     replay = Replay(learned)
     state = replay.open_state(topology, memory, converges=not (inspect or check_mode))
+    if clear_holds:
+        state.holds.clear(for_later_runs=not check_mode)
     record = RunRecord(
         topology.name, full, check_mode, PreviousRunEndState(verdict=None if inspect else state.run_log.verdict)
     )

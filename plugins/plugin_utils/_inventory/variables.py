@@ -62,7 +62,7 @@ ROLE_VARIABLES: Mapping[str, frozenset[str]] = {
         f"converge_{word}"
         for word in (
             *("action", "default_memory", "down", "event", "failure", "nodes", "policy_override", "remove", "result"),
-            *("together", "unreachable", "views"),
+            *("clear_holds", "together", "unreachable", "views"),
         )
     ),
     "report": frozenset(

@@ -12,6 +12,7 @@ from ...module_utils._io.text import make_printable
 from ...module_utils._model.reasons import Reason
 from ...module_utils._results.causes import group_by_cause
 from ...module_utils._results.findings import PARTIAL_DISCOVERY
+from ...module_utils._results.operations import verb_for_action
 from .markup import format_time
 from .topology_result import ActionRow, TopologyResult
 from .words import describe_reason
@@ -60,12 +61,19 @@ def refusal_findings(result: TopologyResult) -> Iterator[Finding]:
         yield Finding(f"{subject}: {why}{missing}", why)
 
 
+def describe_holds(result: TopologyResult) -> Iterator[str]:
+    for hold in result.memory["holds"]:
+        verb = verb_for_action(hold["action"], hold["operation"]).infinitive
+        yield f"{verb} {result.abbreviate_display_names(hold['nodes'])}: {hold['detail']}"
+
+
 def explain_action(row: ActionRow, result: TopologyResult) -> str:
     """Return an action's reason code and its explanation.
 
     If the action's own detail is missing or is shown elsewhere in the report, the code's standard description is used.
     """
-    if not row.detail or row.detail == result.memory["paused"] or row.detail in result.data["reasons"]:
+    elsewhere = (result.memory["paused"], *(hold["detail"] for hold in result.memory["holds"]), *result.data["reasons"])
+    if not row.detail or row.detail in elsewhere:
         return describe_reason(row.reason)
     return f"{row.reason}: {row.detail}"
 

@@ -39,6 +39,7 @@ _HELP = {
     "connected_nodes": "Nodes that the last run connected.",
     "pruned_nodes": "Nodes that the last run pruned.",
     "paused": "1 if changes are paused, else 0.",
+    "holds": "Steps that did harm, and that runs do not repeat for now.",
     "ok_to_stop": "1 if the member can be stopped safely now, else 0.",
     "maintenance": "1 for each member that is in maintenance.",
     _ABSENCE_METRIC: "Seconds for which a member has been missing from the source.",
@@ -113,6 +114,7 @@ def _topology_samples(result: TopologyResult) -> Iterator[Sample]:
             yield build_sample("maintenance", 1, ("node", node))
     if "memory" in result.returned:
         yield build_sample("paused", int(bool(result.memory["paused"])))
+        yield build_sample("holds", len(result.memory["holds"]))
     if (changed := _parse_timestamp(result.memory["changed"] or "")) is not None:
         yield build_sample("changed_timestamp_seconds", changed)
     for key in ("connected", "pruned"):

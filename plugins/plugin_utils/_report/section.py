@@ -16,7 +16,7 @@ from ...module_utils._model.results import RunEvent
 from ...module_utils._results.causes import group_by_cause
 from ...module_utils._results.operations import event_display_name
 from . import mesh_drawing as graph
-from .findings import explain_action
+from .findings import describe_holds, explain_action
 from .legend import LegendItem, legend_items
 from .markup import format_time, truncate
 from .matrix import draw_matrix
@@ -147,6 +147,8 @@ def _summary_statistics(result: TopologyResult) -> Iterator[SummaryStatistic]:
         yield _numeric_summary_statistic("may stop", sum(answer["ok"] for answer in result.data["ok_to_stop"].values()))
     if result.memory["paused"]:
         yield SummaryStatistic("changes", "paused", "text wrong")
+    if result.memory["holds"]:
+        yield _numeric_summary_statistic("held steps", len(result.memory["holds"]), True)
     if status := result.data["status"]:
         yield SummaryStatistic("discovery", status, "text" if status == "complete" else "text wrong")
     if result.data["time"]:
@@ -216,6 +218,7 @@ def _titled_lists(result: TopologyResult, command: str) -> Iterator[TitledList]:
     )
     if result.memory["paused"]:
         yield _build_titled_list("Paused", [ListRow(truncate(result.memory["paused"], _MAX_REASON_LENGTH))])
+    yield _build_titled_list("Held steps", map(ListRow, describe_holds(result)))
     stops = [(result.display_name(name), answer) for name, answer in result.data["ok_to_stop"].items()]
     in_maintenance = ((name, one["maintenance_until"]) for name, one in stops if one["maintenance_until"])
     yield _build_titled_list(

@@ -162,6 +162,8 @@ def _change_and_problem_lines(result: TopologyResult, would: bool, with_quorum: 
         yield describe_quorum(result, result.table).label
     if result.memory["paused"]:
         yield f"paused: {truncate(result.memory['paused'], _MAX_TEXT_LENGTH)}"
+    if not any(event["event"] == "held" for event in result.data["events"]):  # otherwise the failure has the same facts
+        yield from (f"held: {text}" for text in findings.describe_holds(result))
     for name, answer in result.data["ok_to_stop"].items():
         if answer["maintenance_until"]:
             yield f"{result.display_name(name)} is in maintenance until {format_time(answer['maintenance_until'])}"

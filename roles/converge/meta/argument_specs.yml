@@ -82,6 +82,9 @@ argument_specs:
         description: Removes these members, by name or ID, and no others. It is a list, or a dictionary of lists by
           topology. See O(selfheal.cluster.membership#module:remove).
         type: raw
+      converge_clear_holds:
+        description: Ends all holds before the run, so that it may repeat the steps that did harm.
+        type: bool
       converge_policy_override:
         description: Keys of O(topology_policy) to change for this run. The other keys stay as they are.
         type: dict

@@ -152,6 +152,11 @@ class Network:
                 self.sites[-1].append(host)
 
     @property
+    def prefix(self) -> list[str]:
+        """The prefix that makes a command run on the router."""
+        return self._router.prefix
+
+    @property
     def hosts(self) -> list[Host]:
         return [host for site in self.sites for host in site]
 

@@ -266,6 +266,17 @@ def _node_explanation(block: Block, ansible: Ansible) -> None:
     assert not [label for label in labels if f'"{label}"' not in source]
 
 
+def _message(block: Block, ansible: Ansible) -> None:
+    """Check that each clause without a name or a number is in the source."""
+    source = "".join(path.read_text() for path in (ROOT / "plugins").rglob("*.py"))
+    joined = re.sub(r'"\s+f?"', "", source)
+    clauses = [
+        one for one in re.split(r"[:.,] | \(|\)", " ".join(block.text.split())) if re.fullmatch("[A-Za-z ]+", one)
+    ]
+    assert len(clauses) > 1
+    assert not [clause for clause in clauses if clause not in joined]
+
+
 def _inventory_error(block: Block, ansible: Ansible) -> None:
     """Check that the error is one that a unit test provokes."""
     (problem,) = re.findall(r"^\[ERROR\]: topology '\w+': (.+) \(app\.cluster\.yml:\d+\)$", block.text)
@@ -323,6 +334,7 @@ KINDS: dict[str, tuple[Callable[[Block], bool], Callable[[Block, Ansible], None]
     "a node explanation": (lambda block: "\n  discovery  " in block.text, _node_explanation),
     "mistake in an inventory": (lambda block: block.text.startswith("[ERROR]: topology "), _inventory_error),
     "lines of a check": (lambda block: (block.page, block.language) == ("monitoring.rst", "text"), _check_lines),
+    "a message": (lambda block: block.text.startswith(("chat: refused to ", "chat: the step to ")), _message),
     "a soak replay": (lambda block: block.text.startswith("scripts/soak "), _soak_replay),
     "hosts of Erlang": (lambda block: block.file == ".hosts.erlang", _hosts),
     "options of Erlang's TLS": (

@@ -41,6 +41,10 @@ class EjabberdDriver(BeamDriver):
         )
         super().__init__(BeamMembers(topology.driver_config, ConnectionOpener(topology), EjabberdQuery))
 
+    @property
+    def tests_paths(self) -> bool:
+        return True
+
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         if stage[0].kind == PRUNE:
             await NodeRemover(self._members).prune(stage, desired, report)

@@ -27,6 +27,7 @@ from ..common.beam.forms import (
     erlang_variable,
     eval_call,
 )
+from ..common.beam.members import watch_removal
 from ..common.polling import poll_until
 from .fence import LEAVE, FencedNodeOpener, is_global_disconnect_unsupported
 from .members import ErlangMembers
@@ -62,6 +63,8 @@ _LEAVE_TIMEOUT = 5.0
 """Seconds to wait for all desired nodes to stop listing a node that left."""
 _RECONNECT_DELAY = 15.0
 """Seconds after which a node that was made to leave reconnects by itself. The delay lets other nodes rejoin first."""
+_UNDO_ATTEMPTS = 4
+_UNDO_WATCH_SECONDS = 3.0
 
 
 class ErlangConnector:
@@ -96,6 +99,17 @@ class ErlangConnector:
             report_action_outcomes({**problems, **tried}, report)
 
         await run_with_protected_final_step(prepare_nodes, connect_and_report)
+
+    async def undo_connects(self, names: Sequence[str], mesh: Sequence[str]) -> Sequence[str]:
+        """Make the nodes leave, and return those that stay out. An unfinished ``global`` can bring a node back."""
+        leaving = listed = frozenset(filter(self._members.is_responding, names))
+        for _attempt in range(_UNDO_ATTEMPTS):
+            if not listed:
+                break
+            for name in sorted(listed):
+                await run_uninterrupted(partial(self._pruner.disconnect_from_all_peers, name))
+            listed = (await watch_removal(self._members, leaving, list(map(Node, mesh)), _UNDO_WATCH_SECONDS)).listed
+        return sorted(leaving - listed)
 
     async def _connect_with_retry(self, actions: Sequence[Action], unfenced: Collection[str]) -> Problems:
         tried = await self._connect_all(actions)

@@ -73,6 +73,18 @@ class ErlangDriver(BeamDriver):
             return ConnectEveryPairRules
         return LeaveAndRejoinMeshRules if self._mesh.exclusive else AutoConnectMeshRules
 
+    @property
+    def tests_paths(self) -> bool:
+        # The peers that a custom function lists need not use the distribution port.
+        return self._mesh.exclusive and "list_nodes" in self._by_link
+
+    @property
+    def undoes_connects(self) -> bool:
+        return self._mesh.exclusive and self._by_link == frozenset(CALLS)
+
+    async def undo_connects(self, nodes: Sequence[str], mesh: Sequence[str]) -> Sequence[str]:
+        return await self._connector.undo_connects(nodes, mesh)
+
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         if stage[0].kind == PRUNE:
             await self._pruner.prune(stage, desired, self.rules.leaves_itself, report)

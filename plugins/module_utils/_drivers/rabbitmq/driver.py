@@ -10,9 +10,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from functools import partial
-from typing import AbstractSet, Callable, Mapping, Sequence, Union, cast
+from typing import AbstractSet, Callable, Iterable, Mapping, Sequence, Union, cast
 
 from ..._erldist.errors import BadRpc
+from ..._model.harm import BrokenPath
 from ..._model.nodes import Node
 from ..._model.observation import Observation, Unreachable
 from ..._model.options import DriverOptions, Option, Topology
@@ -22,6 +23,7 @@ from ..base import NOT_QUERIED, max_undesired_members_to_query
 from ..common.beam.driver import BEAM_OPTIONS, check_transport_fits_strategy, warn_of_overridden_ports
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
+from ..common.beam.paths import find_broken_paths
 from ..common.member_lists import Member, MemberReport
 from ..table_driver import BaseTableDriver, ClusterReading, MembershipChange
 from .changes import MembershipChanger
@@ -62,6 +64,13 @@ class RabbitDriver(BaseTableDriver[RabbitReport]):
         queries = ClusterQueries(self._beam, config)
         self._observer = ClusterObserver(queries, topology, self.phases)
         self._changes = MembershipChanger(self._beam, queries, config["grow"], rules.accepts_data_loss)
+
+    @property
+    def tests_paths(self) -> bool:
+        return True
+
+    async def find_broken_paths(self, pairs: Iterable[tuple[str, str]]) -> Sequence[BrokenPath]:
+        return await find_broken_paths(self._beam, pairs)
 
     async def read_member(self, node: Node) -> RabbitReport:
         view = cast(RabbitNodeStatus, await self._beam.read_peer_list_closing_on_error(node))

@@ -5,9 +5,10 @@
 
 from __future__ import annotations
 
-from typing import Any, Callable, Mapping, Sequence
+from typing import Any, Callable, Iterable, Mapping, Sequence
 
 from ...._model.errors import OptionError
+from ...._model.harm import BrokenPath
 from ...._model.names import check_node_name
 from ...._model.nodes import Node
 from ...._model.observation import Observation
@@ -25,6 +26,7 @@ from ..polling import observe_until_settled
 from ..tls_config import TLS
 from .members import BeamMembers
 from .node_transports import PORT_FORWARD
+from .paths import find_broken_paths
 
 BEAM_OPTIONS: Mapping[str, Option] = {
     "cookie": Option(no_log=True),
@@ -78,6 +80,9 @@ class BeamDriver(Driver):
         return await observe_until_settled(
             lambda: self._observe(desired, in_scope, retry_unreachable=False), done, self._poll
         )
+
+    async def find_broken_paths(self, pairs: Iterable[tuple[str, str]]) -> Sequence[BrokenPath]:
+        return await find_broken_paths(self._members, pairs)
 
     async def read_process(self, member: str) -> ServerProcess:
         return await self._members.read_process(member)

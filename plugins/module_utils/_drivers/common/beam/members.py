@@ -43,7 +43,7 @@ class BeamMembers:
         query_for: Callable[[frozenset[str]], PeerListQuery],
     ) -> None:
         self.phases = connection_phases(config)
-        self._timeout: float = config["timeout"]
+        self.timeout: float = config["timeout"]
         self._parallel: int = config["parallel"]
         self._opener = opener
         self._query_for = query_for
@@ -74,7 +74,11 @@ class BeamMembers:
         relevant = names.union(undesired)
         if retry_unreachable:
             self.close_connections_except(relevant)
-        return Observation(views, {name: why for name, why in self._unreachable.items() if name in relevant})
+        return Observation(
+            views,
+            {name: why for name, why in self._unreachable.items() if name in relevant},
+            incarnations={name: str(one.creation) for name, one in self._connections.items() if name in views},
+        )
 
     async def read_views(self, nodes: Sequence[Node], desired: frozenset[str]) -> dict[str, View]:
         """Query the nodes, and return the peer list of each node that responds."""
@@ -136,7 +140,7 @@ class BeamMembers:
         connection = self._connections.get(name)
         if not connection:
             raise ConnectionLost(f"the driver has no connection to {name}")
-        (answer,) = await connection.call_all([call], self._timeout + extra)
+        (answer,) = await connection.call_all([call], self.timeout + extra)
         if isinstance(answer, BadRpc):
             raise answer
         return answer
@@ -179,10 +183,10 @@ class BeamMembers:
         query = self._query
         if self.is_responding(node.name):
             connection = self._connections[node.name]
-            answers = await connection.call_all(query.calls, self._timeout)
+            answers = await connection.call_all(query.calls, self.timeout)
         else:
             connection = self._connections[node.name] = await self._open_connection(node, query.calls, slots)
-            answers = await connection.results_of_calls_sent_with_handshake(self._timeout)
+            answers = await connection.results_of_calls_sent_with_handshake(self.timeout)
         return await query.build_view(connection, answers)
 
     def _fill_in_node_address_and_port(self, node: Node) -> Node:

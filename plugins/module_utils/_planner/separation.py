@@ -1,0 +1,103 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decides which nodes stay out of the cluster, because linking them to its members would cost links.
+
+A connect links every node of one island to every node of the other, so islands are accepted or kept out as a whole.
+"""
+
+from __future__ import annotations
+
+from typing import AbstractSet, Iterator, Mapping, Optional, Sequence
+
+from .._model.graph import find_connected_groups
+from .._model.harm import BrokenPath, HoldStatus
+from .._model.observation import Observation
+from .._model.plan import Action
+from .._model.reasons import Reason
+from .._rules.base import ReasonToRefuse
+
+_MAX_PATHS_SHOWN = 3
+
+
+def find_pairs_to_be_linked(connects: Sequence[Action], observation: Observation) -> Iterator[tuple[str, str]]:
+    """Yield each pair of responding nodes that the connects would link. The node of the smaller island is first."""
+    views = observation.views
+    earlier: list[str] = []
+    for island in _find_islands_to_merge(connects, observation):
+        visible = [name for name in island if name in views and not views[name].hidden]
+        yield from ((name, other) for name in visible for other in earlier)
+        earlier += visible
+
+
+def find_nodes_to_keep_out(
+    connects: Sequence[Action],
+    observation: Observation,
+    broken: Sequence[BrokenPath],
+    holds: Sequence[HoldStatus],
+    is_mesh: bool,
+) -> Mapping[str, ReasonToRefuse]:
+    """Return the nodes that the connects may not bring into the cluster, each with the reason.
+
+    :param holds: of the islands whose hold is over, only one is accepted, so that a new loss shows its cause.
+    :param is_mesh: whether any island can be the cluster. Otherwise nodes join the island of the connects' observer.
+    """
+    held = frozenset(name for status in holds if status.hold.mesh for name in status.hold.nodes)
+    observers = frozenset(() if is_mesh else (action.observer for action in connects))
+
+    def rank(island: frozenset[str]) -> tuple[bool, bool, int, int]:
+        paths = sum(path.one in island or path.other in island for path in broken)
+        return observers.isdisjoint(island), not held.isdisjoint(island), -len(island), paths
+
+    accepted: set[str] = set()
+    kept_out: dict[str, ReasonToRefuse] = {}
+    on_trial = ""
+    for island in sorted(map(frozenset, _find_islands_to_merge(connects, observation)), key=rank):
+        separating = [one for one in holds if _are_split(one.hold.nodes, one.hold.mesh, island, accepted)]
+        obstacle = _why_hold_applies(separating, on_trial) or _why_paths_are_broken(broken, island, accepted)
+        if obstacle:
+            kept_out.update(dict.fromkeys(island, obstacle))
+        else:
+            accepted |= island
+            on_trial = min(island) if separating else on_trial
+    return kept_out
+
+
+def _find_islands_to_merge(connects: Sequence[Action], observation: Observation) -> list[tuple[str, ...]]:
+    """Return the islands that the connects involve, largest first. A node that must rejoin is an island of its own."""
+    involved = {name for action in connects for name in (action.node, str(action.observer))}
+    rejoining = {action.node for action in connects if action.rejoin}
+    hidden = {name for name, view in observation.views.items() if view.hidden}
+    islands = find_connected_groups(observation.views, observation.members - rejoining - hidden)
+    alone = sorted(involved.difference(*islands))
+    return [*(island for island in islands if not involved.isdisjoint(island)), *((name,) for name in alone)]
+
+
+def _are_split(some: Sequence[str], others: Sequence[str], island: AbstractSet[str], rest: AbstractSet[str]) -> bool:
+    """Return True if ``island`` has a node of one of the two groups, and ``rest`` has a node of the other."""
+    return any(not island.isdisjoint(one) and not rest.isdisjoint(two) for one, two in ((some, others), (others, some)))
+
+
+def _why_hold_applies(separating: Sequence[HoldStatus], on_trial: str) -> Optional[ReasonToRefuse]:
+    for status in separating:
+        if not status.is_due:
+            return ReasonToRefuse(Reason.HELD, status.detail)
+    if separating and on_trial:
+        return ReasonToRefuse(Reason.HELD, f"held nodes are connected one at a time, and {on_trial} is first")
+    return None
+
+
+def _why_paths_are_broken(
+    broken: Sequence[BrokenPath], island: AbstractSet[str], accepted: AbstractSet[str]
+) -> Optional[ReasonToRefuse]:
+    paths = [path for path in broken if _are_split([path.one], [path.other], island, accepted)]
+    if not paths:
+        return None
+    shown = [f"{path.one} and {path.other} cannot reach each other ({path.cause})" for path in paths[:_MAX_PATHS_SHOWN]]
+    if len(paths) > len(shown):
+        shown.append(f"nor can {len(paths) - len(shown)} more pairs")
+    return ReasonToRefuse(
+        Reason.NO_PATH,
+        f"{'; '.join(shown)}. Connecting could split the cluster. This clears when the firewall and name resolution "
+        "let these nodes connect to each other",
+    )

@@ -1,0 +1,142 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Notices when a run's own steps have made the cluster worse, and keeps them from being repeated.
+
+Each stage leaves a baseline in the state. The same run and later runs compare the cluster with it, because a mesh can
+break seconds after a run has ended.
+"""
+
+from __future__ import annotations
+
+from typing import Mapping, Optional, Sequence
+
+from .._drivers.base import Driver
+from .._model.harm import Baseline, Harm, Hold, StepKey
+from .._model.names import abbreviate_names
+from .._model.nodes import Node
+from .._model.observation import Observation
+from .._model.outcomes import Failed, Outcome, Unknown
+from .._model.plan import PRUNE, Action
+from .._planner.harm import (
+    doubt_harm_of_repair,
+    find_connects_to_undo,
+    find_harm,
+    find_lost_links,
+    find_nodes_back_in_mesh,
+    have_links_settled,
+    take_baseline,
+)
+from .._results.operations import verb_for_action
+from .._results.record import RunRecord
+from .._state.topology_state import TopologyState
+
+_DAMAGE_SHOWS_WITHIN = 60.0
+"""Seconds after a step at which an unharmed cluster ends the watch. Erlang gives up on a connection after 7 s."""
+_MAX_AGE = {True: 600.0, False: 7200.0}
+"""Seconds after which a baseline proves nothing, by whether its steps were seen to complete."""
+
+
+class HarmWatch:
+    def __init__(self, driver: Driver, state: TopologyState) -> None:
+        self._driver = driver
+        self._state = state
+        self._holds = state.holds
+        self._has_unknown_outcome: Optional[bool] = None  # None: this run has taken no step
+        self._concluded: Optional[Baseline] = None  # it can remain in a state that cannot be written
+
+    def start_run(self, is_read_only: bool) -> None:
+        self._holds.is_read_only = is_read_only
+        self._has_unknown_outcome = None
+
+    def record_steps(
+        self, before: Observation, desired: Sequence[Node], outcomes: Mapping[Action, Outcome], record: RunRecord
+    ) -> bool:
+        """Store the baseline for the steps just taken, and hold those that lost data. Return True if any did.
+
+        :param before: the cluster before the first stage of the plan.
+        """
+        # A connect that failed has changed nothing, unless the node had to leave first.
+        actions = [
+            action
+            for action, outcome in outcomes.items()
+            if action.kind == PRUNE or action.rejoin or not isinstance(outcome, Failed)
+        ]
+        if actions:
+            last = self._holds.baseline
+            earlier = last.steps if last and not last.is_complete else ()
+            listed, now = frozenset(node.name for node in desired), self._state.store.clock().wall
+            self._holds.replace_baseline(None, take_baseline(before, listed, actions, earlier, now))
+            self._has_unknown_outcome = any(isinstance(outcome, Unknown) for outcome in outcomes.values())
+        losses = self._driver.take_losses()
+        for action, loss, is_certain in losses:
+            doubt = "" if is_certain else "clients or expiry may be the cause"
+            self._report(Harm((StepKey(action.kind, action.node, action.operation_name),), loss, doubt), record)
+        return any(loss.is_certain for loss in losses)
+
+    async def find_harm(self, observation: Observation) -> Optional[Harm]:
+        """Compare the cluster with the stored baseline, and end the watch or the holds that are no longer needed."""
+        self._holds.release(lambda hold: find_nodes_back_in_mesh(hold, observation))
+        baseline = self._holds.baseline
+        if not baseline or baseline == self._concluded:
+            return None
+        age = abs(self._state.store.clock().wall - baseline.at)
+        harm = None
+        if age < _MAX_AGE[baseline.is_complete]:
+            lost = find_lost_links(baseline, observation) if self._driver.tests_paths else ()
+            harm = find_harm(baseline, observation, await self._driver.find_broken_paths(lost) if lost else ())
+        if harm:
+            return doubt_harm_of_repair(harm, self._active_holds())
+        if age > _DAMAGE_SHOWS_WITHIN and self._has_unknown_outcome is None:
+            self._holds.replace_baseline(baseline, None)
+        elif not baseline.is_complete and (
+            self._has_unknown_outcome is False
+            if observation.member_table
+            else have_links_settled(baseline, observation)
+        ):
+            self._holds.replace_baseline(baseline, baseline._replace(is_complete=True))
+        return None
+
+    def conclude(self, harm: Harm, record: RunRecord) -> None:
+        """End the watch with the harm that :meth:`find_harm` has returned: report it, and hold its steps."""
+        self._concluded = self._holds.baseline
+        self._holds.replace_baseline(self._concluded, None)
+        self._report(harm, record)
+
+    def find_connects_to_undo(self, observation: Observation) -> Sequence[Hold]:
+        """Return the held connects whose nodes are still linked to a broken mesh, which blocks its repair."""
+        holds = self._active_holds()
+        if not holds or not self._driver.undoes_connects or self._state.pause.pause_message():
+            return ()
+        return find_connects_to_undo(holds, observation)
+
+    async def undo_connects(self, holds: Sequence[Hold], record: RunRecord) -> None:
+        for hold in holds:
+            undone = await self._driver.undo_connects(hold.nodes, hold.mesh)
+            if undone:
+                record.record_progress("")
+                record.warn(f"{abbreviate_names(undone)} was disconnected again, so that the mesh can be repaired")
+
+    def _active_holds(self) -> Sequence[Hold]:
+        return [status.hold for status in self._holds.statuses() if not status.is_due]
+
+    def _report(self, harm: Harm, record: RunRecord) -> None:
+        groups: dict[str, list[str]] = {}
+        for step in harm.steps:
+            groups.setdefault(verb_for_action(step.kind, step.operation).infinitive, []).append(step.node)
+        steps = " and ".join(f"{verb} {abbreviate_names(nodes)}" for verb, nodes in groups.items())
+        if harm.doubt:
+            record.warn(f"after the step to {steps}, {harm.loss}. The step is not held, because {harm.doubt}")
+            return
+        holds = self._holds.hold_steps(harm)
+        problem = f"the step to {steps} did harm: {harm.loss}"
+        if self._holds.is_read_only:
+            record.warn(f"{problem}. The next converge run will hold the step and fail")
+        elif self._state.location and not self._state.why_temporary:
+            record.record_harm(f"{problem}. {self._holds.describe_release(holds[0])}", holds)
+        else:
+            record.record_harm(
+                f"{problem}. No hold could be stored, so the next run may repeat the step. Stop the schedule, or give "
+                "the runs a lasting state (option memory)",
+                holds,
+            )

@@ -1,0 +1,38 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Drops packets between addresses with nftables, inside a network namespace that the test has made."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import contextmanager
+
+
+@contextmanager
+def dropping(pairs: Iterable[tuple[str, str]], prefix: Sequence[str] = (), spare_port: int = 0) -> Iterator[None]:
+    """Drop new TCP connections from the first address of each pair to the second. Existing connections keep working.
+
+    :param prefix: runs a command in the namespace. Without it, the test must be marked ``isolated``.
+    :param spare_port: a port that stays open.
+    """
+    assert prefix or "TEST_IS_ISOLATED" in os.environ, "this would change the firewall of the machine"
+    rules = [
+        f"add rule ip test drops ip saddr {source} ip daddr {target} tcp dport != {spare_port} tcp flags == syn drop"
+        for source, target in pairs
+    ]
+
+    def nft(*commands: str) -> None:
+        subprocess.run([*prefix, "nft", "-f", "-"], input="\n".join(commands), text=True, check=True)
+
+    nft("add table ip test", "add chain ip test drops { type filter hook prerouting priority 0; }", *rules)
+    try:
+        yield
+    finally:
+        nft("delete table ip test")
+
+
+def both_ways(address: str, others: Iterable[str]) -> list[tuple[str, str]]:
+    return [pair for other in others for pair in ((address, other), (other, address))]
