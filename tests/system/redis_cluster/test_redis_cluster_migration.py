@@ -25,44 +25,21 @@ from tests.harness.redis_cluster import (
     keys_in_slots,
     messages,
     redis_cluster,
-    server_program,
     server_version,
     wait_healthy,
+)
+from tests.harness.redis_migration import (
+    FIRST_BATCH,
+    has_redis_imports,
+    move_key_by_key,
+    open_slots,
+    use_earlier_account,
 )
 
 pytestmark = pytest.mark.long
 
-FIRST_BATCH = range(536, 600)
 LIBRARY = "#!lua name=shop\nredis.register_function('answer', function() return %d end)"
 DEBIAN_SERVER = "/usr/bin/redis-server"
-EARLIER_ACL = (
-    "on >secret +info +cluster|nodes +cluster|info +client|setname +client|list +cluster|meet +cluster|replicate "
-    "+cluster|failover +cluster|forget +cluster|reset +cluster|addslotsrange +cluster|delslotsrange +cluster|bumpepoch "
-    "~* +cluster|setslot +cluster|getkeysinslot +cluster|countkeysinslot +migrate +restore-asking +select"
-)
-"""The rule that accounts of earlier releases have."""
-
-
-def has_redis_imports() -> bool:
-    return server_program() == "redis-server" and server_version() >= (8, 4)
-
-
-def use_earlier_account(cluster: Cluster) -> None:
-    extra = ["+cluster|getslotmigrations"] * has_atomic_migration() + ["+cluster|migration"] * has_redis_imports()
-    for node in cluster.running:
-        node.call("ACL", "SETUSER", "earlier", *EARLIER_ACL.split(), *extra)
-    cluster.driver_config |= {"username": "earlier", "password": "secret"}
-
-
-def move_key_by_key(cluster: Cluster) -> None:
-    """Make Valkey 9 refuse atomic migrations, as it does with a module that does not support them."""
-    for node in cluster if has_atomic_migration() else ():
-        node.call("ACL", "SETUSER", "default", "-cluster|migrateslots")
-
-
-def open_slots(source: RedisNode, target: RedisNode, slots) -> None:
-    target.pipeline([("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id) for slot in slots])
-    source.pipeline([("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id) for slot in slots])
 
 
 def assert_drain_failed_cleanly(cluster: Cluster, result, cause: str) -> None:
@@ -120,34 +97,30 @@ def test_drain_stops_when_the_receiver_starts_to_evict() -> None:
         assert len(cluster[0].slots) >= FIRST_BATCH.start
 
 
-def test_keys_return_if_the_receiver_fills_up_in_the_middle_of_a_batch() -> None:
+def test_slot_stays_open_if_the_receiver_fills_up_in_the_middle_of_it() -> None:
     with cheap_drain(replicas=1) as cluster:
         move_key_by_key(cluster)
         receivers, staying = cluster[1:3], [node for node in cluster if node not in cluster[::3]]
         (tag,) = keys_in_slots([599], 1)
         crowded = [f"{{{tag}}}{number}" for number in range(150)]  # more than one call moves
         cluster[0].pipeline([("SET", key, key) for key in crowded])
-        before = [node.call("DBSIZE") for node in cluster[:3]]
         with at_call("MIGRATE", lambda: [node.configure(maxmemory=1) for node in receivers], is_after=True):
             result = cluster.heal(staying, LIVE)
-        assert_drain_failed_cleanly(cluster, result, "OOM")
-        assert ([node.call("DBSIZE") for node in cluster[:3]], cluster.missing(crowded)) == (before, [])
+        assert (result["verdict"], result["pruned"]) == ("not_whole", []), messages(result)
+        assert re.search("OOM.* slots 598-599 stays open", messages(result)), messages(result)
+        assert [len(node.open_slots) for node in cluster[:3]] == [2, 2, 0]
 
         for node in receivers:
             node.configure(maxmemory=0)
         with Writer(cluster) as writer:
             cluster.heal_until_whole(staying, LIVE)
-        assert writer.lost() == []
+        assert writer.lost() + cluster.missing(crowded) == []
 
 
-def test_listing_a_node_again_cancels_a_drain_that_is_stuck_with_open_slots() -> None:
+def test_listing_a_node_again_cancels_a_drain_whose_open_slots_have_not_begun_to_move() -> None:
     with cheap_drain() as cluster:
         source, target = cluster[:2]
-        moved, on_both = keys_in_slots([590], 2)
-        source.pipeline([("SET", key, key) for key in (moved, on_both)])
         open_slots(source, target, FIRST_BATCH)
-        source.call("MIGRATE", target.address, target.port, moved, 0, 60000)
-        target.pipeline([("ASKING",), ("SET", on_both, "outdated")])
         target.configure(maxmemory=1)
         status = cluster.status()
         assert (status["verdict"], status["ok_to_stop"][source.name]["reasons"][0]["reason"]) == (
@@ -157,7 +130,6 @@ def test_listing_a_node_again_cancels_a_drain_that_is_stuck_with_open_slots() ->
         result = cluster.heal(cluster, LIVE)
         assert (result["verdict"], "keeps slots 536-599" in messages(result)) == ("whole", True), messages(result)
         assert (len(source.slots), source.open_slots, target.open_slots, cluster.missing()) == (600, [], [], [])
-        assert (cluster.missing([moved, on_both]), target.call("KEYS", "extra:*")) == ([], [])
 
 
 def test_value_above_the_receivers_bulk_limit_opens_no_slot() -> None:

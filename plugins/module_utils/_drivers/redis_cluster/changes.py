@@ -214,7 +214,8 @@ class ClusterChanger:
         return self._nodes.connection_to_node(self._places[name])
 
     def _build_migration_endpoint(self, name: str) -> MigrationEndpoint:
-        return MigrationEndpoint(self._shards.servers[name], self._connection_to_member(name))
+        replicas = tuple(map(self._connection_to_member, self._shards.synced_replicas_of_primary(name)))
+        return MigrationEndpoint(self._shards.servers[name], self._connection_to_member(name), replicas)
 
     async def _has_keys_or_slots_of_migration(self, name: str, migration: Migration) -> bool:
         """Return True if a primary owns one of the migration's slots, or has keys in one of them.

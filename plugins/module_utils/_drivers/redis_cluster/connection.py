@@ -31,7 +31,7 @@ BUS_OFFSET = 10000
 """The default offset from a node's client port to its cluster bus port."""
 _MAX_ERROR_LENGTH = 300
 _MAX_LINE_LENGTH = 2**16
-_ONE_LINE_SUBCOMMANDS = (("MEMORY", "USAGE"), ("CLUSTER", "SETSLOT"))
+_ONE_LINE_SUBCOMMANDS = (("MEMORY", "USAGE"), ("CLUSTER", "SETSLOT"), ("CLUSTER", "COUNTKEYSINSLOT"))
 """The subcommands of a drain that, like MIGRATE, reply only with an integer, a status, an error or nil."""
 
 Command = Sequence[Union[str, bytes, int]]

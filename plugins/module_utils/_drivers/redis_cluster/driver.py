@@ -11,6 +11,7 @@ from dataclasses import replace
 from typing import AbstractSet, Callable, Optional, Sequence, Union
 
 from ..._model.errors import OptionError
+from ..._model.harm import DataLoss
 from ..._model.member_table import DEAD, MemberTable
 from ..._model.nodes import Node
 from ..._model.observation import Observation
@@ -31,6 +32,7 @@ from .display import COLUMNS, METRICS, build_display
 from .layout import get_layout
 from .maintenance import build_maintenance_readiness
 from .misdirected import find_misdirection
+from .move_checks import describe_unknown_capacity, find_likely_receivers
 from .newcomers import is_half_joined
 from .nodes import NodeEndpoint, RedisNodes, check_nodes, node_client_port
 from .repairs import RedisOperation
@@ -115,6 +117,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         self._nodes = RedisNodes(config)
         self._next_failover: dict[str, float] = {}
         self._mover = SlotMover(self._nodes.access)
+        self._losses: list[DataLoss] = []
         self._has_changed = False
         self._planned_on: Optional[MemberTable] = None
 
@@ -175,7 +178,10 @@ class RedisClusterDriver(TableDriver[NodeReport]):
 
     def annotate_member_table(self, table: MemberTable, snapshot: ClusterSnapshot[NodeReport]) -> MemberTable:
         table = TableBuilder(snapshot, self.desired, self._rules).build_table(table)
-        return replace(table, note="; ".join(filter(None, (table.note, *self._mover.warnings))))
+        layout = get_layout(table)
+        receivers = self._mover.receivers | find_likely_receivers(layout, self._rules.drain, self._rules.rebalance)
+        notes = table.note, describe_unknown_capacity(layout, receivers), *self._mover.warnings
+        return replace(table, note="; ".join(filter(None, notes)))
 
     async def read_cluster(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool]
@@ -187,10 +193,17 @@ class RedisClusterDriver(TableDriver[NodeReport]):
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         self._planned_on = self._planned_on or self.table
         try:
-            await super().perform(stage, desired, report)
+            for action in stage:
+                try:
+                    await super().perform((action,), desired, report)
+                finally:
+                    self._losses += self._mover.end_step(action)
         finally:
-            self._mover.job, self._mover.failure = None, ""
             await self._nodes.unlock_cluster()
+
+    def take_losses(self) -> Sequence[DataLoss]:
+        losses, self._losses = self._losses, []
+        return losses
 
     async def settle(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]

@@ -71,7 +71,7 @@ def describe_open_slots(layout: Layout) -> str:
     """Describe the slot migration that blocks other changes and stops, if there is one."""
     if not layout.interrupted:
         return layout.resharding
-    return f"the migration of {describe_slots(layout.interrupted.slots)} has not finished. A run finishes or undoes it"
+    return f"the migration of {describe_slots(layout.interrupted.slots)} has not finished. A run continues it"
 
 
 def describe_faults(layout: Layout, entries: Sequence[MemberEntry], replicas: Optional[int]) -> Iterator[str]:

@@ -9,8 +9,8 @@ Keys travel directly between the two nodes. The driver holds only the key names,
 from __future__ import annotations
 
 import re
-from collections import Counter
-from typing import Any, Callable, Iterable, Iterator, NamedTuple, Optional, Sequence
+from itertools import accumulate, groupby
+from typing import AbstractSet, Any, Callable, Iterable, Iterator, NamedTuple, Optional, Sequence
 
 from .connection import (
     BUS_OFFSET,
@@ -30,21 +30,25 @@ from .replies import (
 )
 from .server import DEFAULT_NODE_TIMEOUT, Server
 
-_KEYS_PER_LISTING = 500
-"""The maximum number of keys that are listed for one slot at a time."""
 _KEYS_PER_CALL = 100
 BYTES_PER_CALL = 2**20
 """The limits of one MIGRATE command, which blocks the clients of both nodes. A larger key is sent alone."""
 _SIZES_PER_PIPELINE = 2000
+_BYTES_PER_PIPELINE = 16 * 2**20
+"""The limits of one pipeline of measurements, during which the server may serve no other client."""
+_EXACT = (b"SAMPLES", b"0")
+_BYTES_PER_SECOND = 20_000_000
+"""The memory of one key that may move for each second of cluster-node-timeout. A sorted set moves 4 times faster."""
 _MIGRATE_TIMEOUT = 60.0
 """Seconds for which MIGRATE of a large key waits for the receiver, as in redis-cli."""
 
 
 class MigrationEndpoint(NamedTuple):
-    """The source node or the target node of a slot migration."""
+    """The source node or the target node of a slot migration. ``replicas``: its replicas that are in sync."""
 
     server: Server
     connection: NodeConnection
+    replicas: tuple[NodeConnection, ...] = ()
 
     @property
     def id(self) -> str:
@@ -70,15 +74,18 @@ class MigrationEndpoint(NamedTuple):
 
     async def count_keys(self, slots: Sequence[int]) -> int:
         """Return the number of keys that the node has in these slots, in all databases."""
+        return sum((await self.count_keys_by_slot(slots)).values())
+
+    async def count_keys_by_slot(self, slots: Sequence[int]) -> dict[int, int]:
+        counts = [await self.count_keys_in_database(database, slots) for database in await self.databases()]
+        return dict(zip(slots, map(sum, zip(*counts))))
+
+    async def count_keys_in_database(self, database: int, slots: Sequence[int]) -> list[int]:
         commands = [("CLUSTER", "COUNTKEYSINSLOT", slot) for slot in slots]
-        counts = [
-            count
-            for database in await self.databases()
-            for count in raise_first_refusal(await self.try_in_database(database, commands))
-        ]
+        counts = raise_first_refusal(await self.try_in_database(database, commands))
         if not all(isinstance(count, int) for count in counts):
             raise ValueError("the number of keys is malformed")
-        return sum(counts)
+        return counts
 
 
 class Key(NamedTuple):
@@ -93,8 +100,12 @@ class Key(NamedTuple):
 class KeyTransfer:
     """Sends keys from ``sender`` to ``receiver``.
 
+    ``may_measure``: False once the sender has refused MEMORY USAGE. Each key then counts as an average one.
+    ``size_limit``: the memory of the largest key that can move within ``node_timeout``.
+
     :param address: the sender's CLUSTER NODES line about the receiver.
     :param warn: receives a warning about a check that the account does not allow.
+    :param is_importing: whether the sender imports the slots, and so shows their keys only after ASKING.
     """
 
     def __init__(
@@ -104,35 +115,60 @@ class KeyTransfer:
         address: ClusterNodesLine,
         access: ConnectionSettings,
         warn: Callable[[str], None],
+        is_importing: bool = False,
     ) -> None:
-        self._sender = sender
+        self.sender = sender
+        self.receiver = receiver
+        self.may_measure = True
+        self.node_timeout = min(one.server.node_timeout or DEFAULT_NODE_TIMEOUT for one in (sender, receiver))
+        self.size_limit = int(self.node_timeout * _BYTES_PER_SECOND)
         self._ip = address.ip
         self._ports = _choose_ports(sender.server, receiver.server, address, bool(access.tls))
         self._access = access
         self._warn = warn
-        self._receiver = receiver
+        self._is_importing = is_importing
         self._databases = {0}
-        self._may_measure = True
 
-    async def list_keys(self, slots: Sequence[int]) -> list[Key]:
-        """Return the sender's first keys in each of these slots, in all databases. The list is empty if it has none."""
+    async def list_keys(
+        self, slots: Sequence[int], limit: int, skipped: AbstractSet[tuple[int, bytes]] = frozenset()
+    ) -> list[Key]:
+        """Return the sender's first keys in these slots, in all databases, without their sizes.
+
+        :param limit: the most keys to list in each database. Earlier slots are listed first.
+        :param skipped: the databases and names of keys that are left out, and that do not count towards the limit.
+        """
         keys: list[Key] = []
-        commands = [("CLUSTER", "GETKEYSINSLOT", slot, _KEYS_PER_LISTING) for slot in slots]
-        for database in await self._sender.databases():
-            replies = raise_first_refusal(await self._sender.try_in_database(database, commands))
-            found = [(slot, name) for slot, names in zip(slots, map(parse_keys, replies)) for name in names]
-            for start in range(0, len(found), _SIZES_PER_PIPELINE):
-                part = found[start : start + _SIZES_PER_PIPELINE]
-                sizes = await self._measure(database, [name for _slot, name in part])
-                keys += [Key(database, slot, name, size) for (slot, name), size in zip(part, sizes)]
+        for database in await self.sender.databases():
+            left, wanted = limit + len(skipped), {}
+            for slot, count in zip(slots, await self.sender.count_keys_in_database(database, slots)):
+                if count and left:
+                    wanted[slot] = min(count, left)
+                    left -= wanted[slot]
+            commands = [("CLUSTER", "GETKEYSINSLOT", slot, count) for slot, count in wanted.items()]
+            replies = raise_first_refusal(await self.sender.try_in_database(database, commands))
+            keys += [
+                Key(database, slot, name, 0)
+                for slot, names in zip(wanted, map(parse_keys, replies))
+                for name in names
+                if (database, name) not in skipped
+            ]
         return keys
 
-    async def estimate_bytes(self, slots: Sequence[int], listed: Sequence[Key]) -> int:
-        """Return the memory that all keys of the slots take, from the keys that :meth:`list_keys` has returned."""
-        size = sum(key.size for key in listed)
-        if max(Counter(key.slot for key in listed).values()) < _KEYS_PER_LISTING:
-            return size
-        return size * max(await self._sender.count_keys(slots), len(listed)) // len(listed)
+    async def measure(self, keys: Sequence[Key]) -> list[Key]:
+        """Return the keys with their current sizes, if the receiver has their databases.
+
+        An exact measurement visits every element and blocks the server, so it is left out for a key that a sample
+        already shows to be too large to move. The sample is left out if all data together is not that large.
+        """
+        measured: list[Key] = []
+        for database, group in groupby(keys, key=lambda key: key.database):
+            await self._check_database(database)
+            same = list(group)
+            for start in range(0, len(same), _SIZES_PER_PIPELINE):
+                part = same[start : start + _SIZES_PER_PIPELINE]
+                sizes = await self._measure_names(database, [key.name for key in part])
+                measured += [Key(database, key.slot, key.name, sizes[key.name]) for key in part]
+        return measured
 
     async def probe(self, key: Key) -> None:
         """Offer the receiver a copy of a key that it must redirect or already has, which changes nothing.
@@ -143,38 +179,54 @@ class KeyTransfer:
         :raises CommandRefusedError: the receiver gave another answer.
         """
         try:
-            await self._migrate([key], "COPY")
+            is_stored = await self.send([key], "COPY")
         except CommandRefusedError as error:
             if not re.search("error: (MOVED|ASK|BUSYKEY) ", str(error)):
                 raise
+            return
+        if is_stored:
+            raise CommandRefusedError(
+                f"the server that {self.sender.server.name} reaches at port {self._ports[0]} of {self._ip} is not "
+                f"{self.receiver.server.name}: it has accepted a copy of a key in slot {key.slot}. Check the address "
+                "and ports that the receiver announces"
+            )
 
-    async def send(self, keys: Sequence[Key], *options: str) -> None:
-        """Move keys to the receiver. Large keys go first, because they are the most likely to be refused.
+    async def _measure_names(self, database: int, names: Sequence[bytes]) -> dict[bytes, int]:
+        if self.sender.server.data_bytes <= self.size_limit:
+            return await self._read_sizes(database, names, *_EXACT)
+        sizes = await self._read_sizes(database, names)
+        movable = [name for name in names if sizes[name] <= self.size_limit]
+        totals = dict(zip(movable, accumulate(sizes[name] for name in movable)))
+        for _number, group in groupby(movable, key=lambda name: totals[name] // _BYTES_PER_PIPELINE):
+            sizes.update(await self._read_sizes(database, list(group), *_EXACT))
+        return sizes
+
+    async def _read_sizes(self, database: int, names: Sequence[bytes], *options: bytes) -> dict[bytes, int]:
+        server = self.sender.server
+        average = server.data_bytes // max(1, server.report.keys)
+        if not self.may_measure:
+            return dict.fromkeys(names, average)
+        commands: list[Command] = [("MEMORY", "USAGE", name, *options) for name in names]
+        if self._is_importing:
+            commands = [one for command in commands for one in (("ASKING",), command)]
+        replies = await self.sender.try_in_database(database, commands)
+        # A key that has just been deleted or has expired is answered with nil or a redirection.
+        if any(isinstance(reply, CommandRefusedError) and reply.code in ("NOPERM", "ERR") for reply in replies):
+            self.may_measure = False
+            self._warn(
+                "keys were not measured before they moved, so a large key could block two primaries. The driver's "
+                f"user needs +memory|usage{' +asking' if self._is_importing else ''}"
+            )
+        sizes = replies[1::2] if self._is_importing else replies
+        gone = 0 if self.may_measure else average
+        return {name: size if isinstance(size, int) else gone for name, size in zip(names, sizes)}
+
+    async def send(self, keys: Sequence[Key], *options: str) -> bool:
+        """Run one MIGRATE command, and return False if none of the keys exists. If the port is wrong, try the next.
 
         The commands are not pipelined: if the receiver hung, each would block the sender for its whole timeout.
         """
-        for call in _split_into_calls(keys):
-            await self._migrate(call, *options)
-
-    async def _measure(self, database: int, names: Sequence[bytes]) -> list[int]:
-        server = self._sender.server
-        average = server.data_bytes // max(1, server.report.keys)
-        if not self._may_measure:
-            return [average] * len(names)
-        sizes = await self._sender.try_in_database(database, [("MEMORY", "USAGE", name) for name in names])
-        # A key that has just been deleted or has expired is answered with nil or a redirection.
-        if any(isinstance(size, CommandRefusedError) and size.code in ("NOPERM", "ERR") for size in sizes):
-            self._may_measure = False
-            self._warn(
-                "keys were not measured before they moved, so a large key could block two primaries or exceed "
-                "maxmemory. The driver's user needs +memory|usage"
-            )
-        return [size if isinstance(size, int) else average for size in sizes]
-
-    async def _migrate(self, keys: Sequence[Key], *options: str) -> None:
-        """Run one MIGRATE command. If the port is wrong, try the next one."""
-        database, login, server = keys[0].database, self._access.credentials, self._sender.server
-        await self._check_database(database)
+        database, login, server = keys[0].database, self._access.credentials, self.sender.server
         # The command blocks the sender, and should end before the other nodes flag the sender as failed.
         timeout = (server.node_timeout or DEFAULT_NODE_TIMEOUT) / 2
         if keys[0].size >= BYTES_PER_CALL:
@@ -189,21 +241,21 @@ class KeyTransfer:
         )
         while True:
             command: Command = ("MIGRATE", self._ip, self._ports[0], *arguments, *(key.name for key in keys))
-            (reply,) = await self._sender.try_in_database(database, [command], _MIGRATE_TIMEOUT + timeout)
+            (reply,) = await self.sender.try_in_database(database, [command], _MIGRATE_TIMEOUT + timeout)
             if isinstance(reply, CommandRefusedError) and reply.code == "IOERR" and len(self._ports) > 1:
                 del self._ports[0]
                 continue
             del self._ports[1:]
             if isinstance(reply, CommandRefusedError):
                 raise self._explain(reply, keys[0])
-            self._sender.connection.check_statuses([reply])
-            return
+            self.sender.connection.check_statuses([reply])
+            return bool(reply != b"NOKEY")
 
     async def _check_database(self, database: int) -> None:
         """Check that the receiver has a database. Otherwise MIGRATE would overwrite the keys of another database."""
         if database not in self._databases:
             try:
-                await self._receiver.try_in_database(database, [])
+                await self.receiver.try_in_database(database, [])
             except CommandRefusedError as error:
                 raise CommandRefusedError(
                     f"{error}. The receiver needs database {database}: check its cluster-databases"
@@ -244,11 +296,15 @@ def _choose_ports(sender: Server, receiver: Server, address: ClusterNodesLine, u
     return [address.port, plain] if is_direct else [address.port]
 
 
-def _split_into_calls(keys: Iterable[Key]) -> Iterator[list[Key]]:
-    """Yield the keys of each MIGRATE command. The keys of one command must be in one slot and one database."""
+def split_into_calls(keys: Iterable[Key]) -> Iterator[list[Key]]:
+    """Yield the keys of each MIGRATE command. The keys of one command must be in one slot and one database.
+
+    The highest slot goes first, so that a failure leaves the other slots complete or untouched. Within a slot, large
+    keys go first, because they are the most likely to be refused.
+    """
     call: list[Key] = []
     size = 0
-    for key in sorted(keys, key=lambda key: (key.size < BYTES_PER_CALL, key.database, -key.slot)):
+    for key in sorted(keys, key=lambda key: (-key.slot, key.size < BYTES_PER_CALL, key.database)):
         if call and (call[0][:2] != key[:2] or len(call) == _KEYS_PER_CALL or size + key.size > BYTES_PER_CALL):
             yield call
             call, size = [], 0

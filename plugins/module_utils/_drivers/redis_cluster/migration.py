@@ -3,41 +3,53 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Moves slots key by key from one primary to another, while clients go on using them.
 
-A batch of slots is checked, opened, emptied and assigned to the target. If that fails, the keys of the unfinished
-slots return to the source, and all slots are closed.
+A batch of slots is measured, opened, emptied and assigned to the target. A slot that has keys on both primaries is
+never undone: its keys could return only after the source has closed it, and a client's write would then create a second
+copy of a key that is still on the target. Such a slot stays open, so that clients find every key.
 """
 
 from __future__ import annotations
 
 import asyncio
-from typing import Callable, Mapping, NoReturn, Optional, Sequence
+from itertools import accumulate
+from typing import Callable, Mapping, NamedTuple, NoReturn, Optional, Sequence
 
 from ..._model.errors import ClusterError
-from ..common.polling import poll_until
-from .connection import Command, CommandRefusedError, ConnectionSettings, NoReplyError, raise_first_refusal
-from .key_transfer import BYTES_PER_CALL, Key, KeyTransfer, MigrationEndpoint
-from .replies import ClusterNodesLine, info_number, parse_cluster_nodes, parse_info, parse_own_node_line
-from .server import DEFAULT_NODE_TIMEOUT, MemoryLimit, why_data_cannot_be_loaded
-from .shards import describe_slots, slot_count, slot_list, slot_set, take_highest_numbered_slots
+from .connection import Command, CommandRefusedError, ConnectionSettings, NoReplyError
+from .key_mover import KeyMover, MayReplace
+from .key_transfer import Key, KeyTransfer, MigrationEndpoint
+from .layout import Layout
+from .move_audit import MoveAudit
+from .replies import ClusterNodesLine, parse_cluster_nodes, parse_own_node_line
+from .shards import describe_slots, slot_count, slot_list, slot_set
+from .slot_survey import SlotSurvey
 from .table_builder import BATCH
 
-_BYTES_PER_SECOND = 20_000_000
-"""The memory of one key that may move for each second of cluster-node-timeout. A sorted set moves 4 times faster."""
-_DEFAULT_REPLICA_BUFFER = 256 * 2**20
-_RECOVERY = 30.0
-"""Seconds to wait for both nodes to serve again after a CLUSTERDOWN."""
-_ATTEMPTS = 3
+_CROWDED = 10_000
+"""The most keys of a slot that are listed at once. A batch has up to twice as many, unless it has only a few slots."""
+_FEWEST_OPEN = 2
+"""A single open slot would look like an operator's, and no later run would finish it."""
 
 
-class MigrationUndoneError(CommandRefusedError):
+class MigrationCancelledError(CommandRefusedError):
     """A batch of slots could not move. The slots are closed, and the owner of each has all its keys."""
+
+
+class _Lines(NamedTuple):
+    """The lines of CLUSTER NODES in which the source and the target describe themselves, and each other."""
+
+    source: ClusterNodesLine
+    target: ClusterNodesLine
+    target_seen_by_source: ClusterNodesLine
+    source_seen_by_target: ClusterNodesLine
 
 
 class KeyMigration:
     """Migrates slots key by key, a method that all Redis and Valkey versions support.
 
-    :param limit: the memory limit of the target's shard.
-    :param accept_eviction: the user's option of the same name.
+    ``moved``: the number of slots that have moved.
+    ``audits``: one for each direction in which keys may have moved.
+    ``survey``: the measurement of crowded slots, which the next part of the step can take over.
     """
 
     def __init__(
@@ -45,54 +57,146 @@ class KeyMigration:
         source: MigrationEndpoint,
         target: MigrationEndpoint,
         access: ConnectionSettings,
-        limit: MemoryLimit,
-        accept_eviction: bool,
+        layout: Layout,
         warn: Callable[[str], None],
     ) -> None:
+        self.moved = 0
+        self.audits: list[MoveAudit] = []
+        self.survey: Optional[SlotSurvey] = None
         self._source = source
         self._target = target
         self._access = access
-        self._limit = limit
-        self._accept_eviction = accept_eviction
+        self._layout = layout
         self._warn = warn
-        self._forward: Optional[KeyTransfer] = None
-        self._do_replicas_lag = False
-        self.moved = 0
 
     async def move_slots(self, slots: int, seconds: float) -> None:
         """Move batches of slots, highest first, for about ``seconds`` or until the target's replicas fall behind.
 
-        ``moved`` counts the slots that have moved.
+        :raises CommandRefusedError: a batch did not move. If it was opened, the message says whether it is closed.
         """
         now = asyncio.get_running_loop().time
-        deadline = now() + seconds
-        while slots and now() < deadline and not self._do_replicas_lag:
-            # A batch of one slot would look like an operator's if the run were killed.
-            batch = take_highest_numbered_slots(slots, BATCH - (slot_count(slots) == BATCH + 1))
-            await self.move_batch(batch)
-            slots &= ~batch
+        deadline, left = now() + seconds, slot_list(slots)[::-1]
+        mover = await self._create_mover(await self._read_lines(slots, is_resumed=False))
+        while left and not mover.do_replicas_lag:
+            counts = _choose_batch(await self._source.count_keys_by_slot(left[:BATCH]), len(left))
+            survey = await self._survey_crowded_slots(counts, left)
+            if survey.is_finished:
+                await self._move_batch(mover, counts, survey)
+                left = left[len(counts) :]
+            while not survey.is_finished:
+                await survey.measure_more_keys(mover.transfer)
+                if now() > deadline:
+                    break
+            if now() > deadline:
+                break
 
-    async def move_batch(self, slots: int, is_resumed: bool = False) -> None:
-        """Migrate a set of slots: mark them as migrating, move their keys, and assign them to the target.
+    async def finish_batch(self, slots: int) -> None:
+        """Finish a batch that an earlier run began, so that each slot may be at any step.
 
-        :param is_resumed: whether an interrupted run began this batch, so that each slot may be at any of these steps.
         :raises CommandRefusedError: the slots did not move. The message says whether they are closed.
         """
-        giver, taker, target_line, _source_line = await self._read_lines(slots, is_resumed)
-        self._forward = transfer = self._forward or KeyTransfer(
-            self._source, self._target, target_line, self._access, self._warn
-        )
-        owned = slot_list(slots & giver.slots)[::-1]
-        keys = [] if is_resumed else await self._list_and_check_keys(transfer, owned)
-        if keys:
-            await transfer.probe(max(keys, key=lambda key: key.size))
+        lines = await self._read_lines(slots, is_resumed=True)
+        mover = await self._create_mover(lines)
+        owned = slot_list(slots & lines.source.slots)[::-1]
+        await self._empty_and_assign(mover, lines, slots, await self._source.count_keys_by_slot(owned))
+
+    async def give_up(self, failure: CommandRefusedError, slots: int, expected: int = 0) -> NoReturn:
+        """Close the slots of a failed batch as far as that is safe, and raise an error that describes their state.
+
+        :param expected: the number of keys that the slots had.
+        """
+        name = self._source.server.name
         try:
-            await self._set_slots(self._target, slot_list(slots & ~taker.slots)[::-1], "IMPORTING", giver.id)
-            await self._set_slots(self._source, owned, "MIGRATING", taker.id)
-            await self._empty_slots(transfer, owned, keys)
+            kept, still_open = await self._close_undivided_slots(slots, expected)
+        except (ClusterError, ValueError) as error:
+            raise CommandRefusedError(
+                f"{failure}. The migration of {describe_slots(slots)} could not be closed ({error}). The next run "
+                "continues it"
+            ) from None
+        if still_open:
+            raise CommandRefusedError(
+                f"{failure}. The migration of {describe_slots(still_open)} stays open, because "
+                f"{self._target.server.name} already has keys of it. Keep both primaries running, and fix the cause. "
+                "The next run then finishes the migration"
+            ) from None
+        outcome = f"{name} keeps {describe_slots(kept)}, with all keys" if kept else "No slot is left open"
+        raise MigrationCancelledError(f"{failure}. {outcome}") from None
+
+    async def _create_mover(self, lines: _Lines, is_backward: bool = False) -> KeyMover:
+        sender, receiver = (self._target, self._source) if is_backward else (self._source, self._target)
+        address = lines.source_seen_by_target if is_backward else lines.target_seen_by_source
+        audit = MoveAudit(sender, receiver, self._layout.accept_eviction)
+        await audit.read_counters()
+        self.audits.append(audit)
+        transfer = KeyTransfer(sender, receiver, address, self._access, self._warn, is_importing=is_backward)
+        return KeyMover(transfer, audit, self._layout.memory_limit(receiver.server.name))
+
+    async def _survey_crowded_slots(self, batch: Mapping[int, int], left: Sequence[int]) -> SlotSurvey:
+        """Return a survey that covers the crowded slots of a batch. A new one covers those of later batches too."""
+        crowded = _crowded_slots(batch)
+        if self.survey and self.survey.covers(self._source.id, crowded):
+            return self.survey
+        later = _crowded_slots(await self._source.count_keys_by_slot(left)) if crowded else {}
+        self.survey = SlotSurvey(self._source.id, {**crowded, **later}, self._warn)
+        return self.survey
+
+    async def _move_batch(self, mover: KeyMover, counts: Mapping[int, int], survey: SlotSurvey) -> None:
+        """Measure and check every key of a batch, and then move it. ``counts``: the number of keys in each slot."""
+        slots, transfer, crowded = _as_slot_set(list(counts)), mover.transfer, _crowded_slots(counts)
+        lines = await self._read_lines(slots, is_resumed=False)
+        listed = [slot for slot in counts if slot not in crowded]
+        keys = await transfer.measure(await transfer.list_keys(listed, BATCH * _CROWDED))
+        candidates = [*keys, *(survey.largest[slot] for slot in crowded if slot in survey.largest)]
+        largest = max(candidates, key=lambda key: key.size, default=None)
+        await mover.check_keys(sum(key.size for key in keys) + sum(survey.sizes[slot] for slot in crowded), largest)
+        if largest:
+            await transfer.probe(largest)
+        await self._empty_and_assign(mover, lines, slots, counts, [] if crowded else keys)
+
+    async def _empty_and_assign(
+        self, mover: KeyMover, lines: _Lines, slots: int, counts: Mapping[int, int], keys: Sequence[Key] = ()
+    ) -> None:
+        """Open the slots, move their keys, and assign them. ``counts``: the keys of each slot that the source owns."""
+        owned, expected = list(counts), 0
+        closed = [slot for slot in owned if slot not in lines.source.migrating]
+        try:
+            await self._set_slots(
+                self._target, slot_list(slots & ~lines.target.slots)[::-1], "IMPORTING", self._source.id
+            )
+            arrived = await self._target.count_keys_by_slot(owned)
+            expected = sum(max(counts[slot], arrived[slot]) for slot in owned)
+            # Clients do not see the target's keys in a slot that the source serves alone, as it does after a failover
+            # of Redis 7. Those keys return first, so the target is always empty when the source opens a slot.
+            hidden = [slot for slot in closed if arrived[slot] and not lines.target.slots >> slot & 1]
+            if hidden:
+                await self._return_hidden_keys(lines, hidden)
+            await self._set_slots(self._source, owned, "MIGRATING", self._target.id)
+            is_new = closed == owned and not slots & lines.target.slots
+            await mover.empty_slots(owned, self._rule_for_replacing(is_new), keys)
+            mover.audit.shortfall += max(0, expected - await self._target.count_keys(owned))
         except CommandRefusedError as error:
-            await self.go_back_after(error, slots)
-        await self._assign_to_target(slots, is_last=not giver.slots & ~slots)
+            await self.give_up(error, slots, expected)
+        await mover.audit.read_counters()
+        await mover.wait_for_replicas()
+        await self._assign_to_target(slots, is_last=not lines.source.slots & ~slots)
+        mover.audit.check_that_nothing_was_lost()
+
+    async def _return_hidden_keys(self, lines: _Lines, slots: Sequence[int]) -> None:
+        back = await self._create_mover(lines, is_backward=True)
+        await back.empty_slots(slots, may_replace=None)
+        await back.check_keys(0, None)
+
+    def _rule_for_replacing(self, is_new: bool) -> MayReplace:
+        """Return the test of whether a key on both primaries stems from a MIGRATE that got no reply.
+
+        Clients have then used only the source's copy. But a source that has restarted or failed over since the slots
+        were opened can have an old copy of a key that had moved. Its error counters are then empty.
+        """
+
+        async def may_replace() -> bool:
+            return is_new or "errorstat_IOERR" in await self._source.read_info("errorstats")
+
+        return may_replace
 
     async def _assign_to_target(self, slots: int, is_last: bool) -> None:
         """Make the target the owner of slots. ``is_last``: whether the source has no other slots."""
@@ -110,67 +214,47 @@ class KeyMigration:
             if error.silent or not is_last:
                 raise
 
-    async def go_back_after(self, failure: CommandRefusedError, slots: int) -> NoReturn:
-        """Undo a batch that has failed, and raise an error that gives the cause and the state of the slots."""
-        name = self._source.server.name
-        try:
-            await self._wait_until_both_serve()
-            kept = await self._go_back(slots)
-        except (ClusterError, ValueError) as error:
-            raise CommandRefusedError(
-                f"{failure}. The keys could not return to {name} either ({error}), so the migration of "
-                f"{describe_slots(slots)} stays open. The next run tries both directions again"
-            ) from None
-        outcome = f"{name} keeps {describe_slots(kept)}, with all keys" if kept else "No slot is left open"
-        raise MigrationUndoneError(f"{failure}. {outcome}") from None
+    async def _close_undivided_slots(self, slots: int, expected: int) -> tuple[int, int]:
+        """Give each slot to the primary that has all its keys. Return the source's closed slots, and the open slots.
 
-    async def _go_back(self, slots: int) -> int:
-        """Return the keys of unfinished slots to the source, and close all slots. Return those that the source keeps.
-
-        A migrating source redirects the keys that it does not have, so a slot must be closed there before its keys can
-        return. Until they are back, clients do not see them. That is why the slots return one at a time, and why a
-        slot whose keys have all arrived goes to the target instead.
+        The slots that stay open must be the source's highest, or no later run would recognise them as its own.
         """
-        giver, taker, target_line, source_line = await self._read_lines(slots, is_resumed=True)
-        forward = KeyTransfer(self._source, self._target, target_line, self._access, self._warn)
-        back = KeyTransfer(self._target, self._source, source_line, self._access, self._warn)
-        numbers = slot_list(slots & giver.slots & ~taker.slots)
-        await self._set_slots(self._target, numbers, "IMPORTING", giver.id)
-        unfinished, arrived = {key.slot for key in await forward.list_keys(numbers)}, await back.list_keys(numbers)
-        complete = {key.slot for key in arrived if key.slot in giver.migrating} - unfinished
-        returning = [key for key in arrived if key.slot not in complete]
-        if returning:
-            obstacle = why_data_cannot_be_loaded(self._source.server, self._target.server)
-            if obstacle:
-                raise CommandRefusedError(obstacle.detail)
-            await back.probe(max(returning, key=lambda key: key.size))
+        source, target, *_others = await self._read_lines(slots, is_resumed=True)
+        numbers = slot_list(slots & source.slots & ~target.slots)
+        await self._set_slots(self._target, numbers, "IMPORTING", source.id)
+        here, there = await self._source.count_keys_by_slot(numbers), await self._target.count_keys_by_slot(numbers)
+        if expected and self.audits:
+            self.audits[0].shortfall += max(0, expected - sum(here.values()) - sum(there.values()))
+        complete = [slot for slot in numbers[::-1] if there[slot] and not here[slot] and slot in source.migrating]
+        if sum(map(bool, there.values())) > len(complete):
+            del complete[max(0, len(numbers) - _FEWEST_OPEN) :]
         if complete:
-            given = slot_set((slot, slot) for slot in complete)
-            await self._assign_to_target(given, is_last=not giver.slots & ~given)
-        left = kept = [slot for slot in numbers if slot not in complete]
+            given = _as_slot_set(complete)
+            await self._assign_to_target(given, is_last=not source.slots & ~given)
+        left = unassigned = [slot for slot in numbers if slot not in complete]
         while left:
-            await self._set_slots(self._target, left, "IMPORTING", giver.id)
-            for slot in left:
-                await self._return_slot(back, slot)
-            left = await self._close_on_target(back, left)
-        return slot_set((slot, slot) for slot in kept)
+            lowest = left[:1] if len(left) > _FEWEST_OPEN else left
+            if any(there[slot] for slot in lowest) or not await self._close_if_target_has_no_keys(lowest):
+                break
+            left = left[len(lowest) :]
+        return _as_slot_set(unassigned) & ~_as_slot_set(left), _as_slot_set(left)
 
-    async def _close_on_target(self, transfer: KeyTransfer, slots: Sequence[int]) -> list[int]:
-        """Close slots on the target, and return those into which a redirected client has written at the last moment.
+    async def _close_if_target_has_no_keys(self, slots: Sequence[int]) -> bool:
+        """Close slots, unless a redirected client has just written into them. Return True if they are closed.
 
-        Redis 8.4 hides the keys of a closed slot, so they are also counted just before.
+        The target closes first. Until the source has closed too, a client can then create a key on neither of them.
+        Redis 8.4 hides the keys of a closed slot, so they are also counted just before, in the same pipeline.
         """
-        commands: list[Command] = []
-        for slot in slots:
-            commands += [("CLUSTER", "COUNTKEYSINSLOT", slot), ("CLUSTER", "SETSLOT", slot, "STABLE")]
+        commands: list[Command] = [("CLUSTER", "COUNTKEYSINSLOT", slot) for slot in slots]
+        commands += [("CLUSTER", "SETSLOT", slot, "STABLE") for slot in slots]
         replies = await self._target.connection.run_pipeline(commands, 4 * self._access.timeout)
-        late = {slot for slot, count in zip(slots, replies[::2]) if count}
-        return sorted(late.union(key.slot for key in await transfer.list_keys(slots)))
+        if any(replies[: len(slots)]) or await self._target.count_keys(slots):
+            await self._set_slots(self._target, slots, "IMPORTING", self._source.id)
+            return False
+        await self._set_slots(self._source, slots, "STABLE")
+        return True
 
-    async def _read_lines(
-        self, slots: int, is_resumed: bool
-    ) -> tuple[ClusterNodesLine, ClusterNodesLine, ClusterNodesLine, ClusterNodesLine]:
-        """Return the lines of the source and the target about themselves, and then about each other."""
+    async def _read_lines(self, slots: int, is_resumed: bool) -> _Lines:
         source, target = self._source.connection, self._target.connection
         views = await asyncio.gather(source.call("CLUSTER", "NODES"), target.call("CLUSTER", "NODES"))
         giver, taker = map(parse_own_node_line, views)
@@ -183,124 +267,25 @@ class KeyMigration:
             raise CommandRefusedError(
                 f"a failover or another tool has changed {source} or {target} during the migration"
             )
-        return giver, taker, seen_by_source[taker.id], seen_by_target[giver.id]
+        return _Lines(giver, taker, seen_by_source[taker.id], seen_by_target[giver.id])
 
     async def _set_slots(self, node: MigrationEndpoint, slots: Sequence[int], *state: str) -> None:
         commands: list[Command] = [("CLUSTER", "SETSLOT", slot, *state) for slot in slots]
         # Valkey waits for the node's replicas in each of these commands.
         await node.connection.run_status_commands(commands, 4 * self._access.timeout)
 
-    async def _list_and_check_keys(self, transfer: KeyTransfer, slots: Sequence[int]) -> list[Key]:
-        """Return the next keys to move, if the target has evicted nothing and has room for the rest of the batch."""
-        keys = await transfer.list_keys(slots)
-        info, target = await self._target.read_info("memory", "stats", "replication"), self._target.server
-        self._do_replicas_lag = (
-            info_number(info, "connected_slaves") < target.number("connected_slaves")
-            or info_number(info, "sync_full") > target.number("sync_full")
-            or info_number(info, "mem_clients_slaves") > (target.replica_buffer_limit or _DEFAULT_REPLICA_BUFFER) / 4
-        )
-        if not self._accept_eviction:
-            check_that_nothing_was_evicted(self._target, info)
-        if not keys:
-            return keys
-        problem = self._limit.size and self._limit.why_data_does_not_fit(
-            await transfer.estimate_bytes(slots, keys), info
-        )
-        largest = max(keys, key=lambda key: key.size)
-        timeout = min(one.server.node_timeout or DEFAULT_NODE_TIMEOUT for one in (self._source, self._target))
-        if not problem and largest.size > timeout * _BYTES_PER_SECOND:
-            problem = (
-                f"a key in slot {largest.slot} takes {largest.size:,} bytes, and moving it could block both primaries "
-                f"for longer than cluster-node-timeout ({timeout:g} s). Split or delete the key (redis-cli --memkeys "
-                f"finds it), or raise cluster-node-timeout to {-(-largest.size // _BYTES_PER_SECOND) * 1000} on all "
-                "nodes and allow the driver's user +config|get"
-            )
-        if not problem and target.number("connected_slaves") and 0 < target.replica_buffer_limit < largest.size:
-            problem = (
-                f"a key in slot {largest.slot} takes {largest.size:,} bytes, which could disconnect the replicas of "
-                f"{target.name} and leave it with the only copy. Raise client-output-buffer-limit for replicas there"
-            )
-        if problem:
-            raise CommandRefusedError(f"the migration to {self._target.server.name} was stopped: {problem}")
-        return keys
 
-    async def _empty_slots(self, transfer: KeyTransfer, slots: Sequence[int], keys: Sequence[Key]) -> None:
-        """Move keys until the source reports the slots as empty in every database.
-
-        The slots cannot fill up again, because Redis creates the new keys of a migrating slot on the target.
-        """
-        failures = 0
-        while failures < _ATTEMPTS:
-            try:
-                # REPLACE: a key that is on both nodes after a failed call is current on the source, which serves it.
-                await transfer.send(keys, "REPLACE")
-                sent, keys = keys, await self._list_and_check_keys(transfer, slots)
-            except CommandRefusedError as error:
-                failures += 1
-                is_stall = error.code == "IOERR" and all(key.size < BYTES_PER_CALL for key in keys)
-                may_clear = (is_stall or "CLUSTERDOWN" in str(error)) and failures < _ATTEMPTS
-                if not (may_clear and await self._wait_until_both_serve()):
-                    raise
-                continue
-            if not keys:
-                return
-            failures += keys == sent
-        raise CommandRefusedError(
-            f"{self._source.server.name} still lists keys in slot {keys[0].slot} that MIGRATE does not move. Check "
-            "for expired keys that the server may not delete"
-        )
-
-    async def _wait_until_both_serve(self) -> bool:
-        async def do_both_serve() -> bool:
-            states = await asyncio.gather(
-                *(one.connection.call("CLUSTER", "INFO") for one in (self._source, self._target))
-            )
-            return all(parse_info(state).get("cluster_state") == "ok" for state in states)
-
-        return await poll_until(do_both_serve, _RECOVERY)
-
-    async def _return_slot(self, transfer: KeyTransfer, slot: int) -> None:
-        keys = await transfer.list_keys([slot])
-        await self._set_slots(self._source, [slot], "STABLE")
-        try:
-            while keys:
-                await self._return_keys(transfer, keys)
-                keys = await transfer.list_keys([slot])
-        except (ClusterError, ValueError):
-            # Otherwise clients would not be redirected to the keys that are still on the target.
-            await self._set_slots(self._source, [slot], "MIGRATING", self._target.id)
-            raise
-
-    async def _return_keys(self, transfer: KeyTransfer, keys: Sequence[Key]) -> None:
-        """Send keys back to the source. Of a key that both nodes have, clients see the source's copy, so that stays."""
-        try:
-            await transfer.send(keys)
-        except CommandRefusedError as error:
-            if "BUSYKEY" not in str(error):
-                raise
-            if len(keys) > 1:  # the error does not name the key
-                await self._return_keys(transfer, keys[: len(keys) // 2])
-                await self._return_keys(transfer, keys[len(keys) // 2 :])
-                return
-            (key,) = keys
-            replies = await self._target.try_in_database(key.database, [("ASKING",), ("DEL", key.name)])
-            if any(isinstance(reply, CommandRefusedError) and reply.code == "NOPERM" for reply in replies):
-                raise CommandRefusedError(
-                    f"a key in slot {key.slot} is on both primaries. To delete the outdated copy, the driver's user "
-                    "needs +asking +del"
-                ) from None
-            raise_first_refusal(replies)
-            self._warn(
-                f"a key in slot {key.slot} was on both primaries when the migration was undone. The copy on "
-                f"{self._source.server.name}, which clients saw, was kept"
-            )
+def _choose_batch(counts: Mapping[int, int], slots_left: int) -> dict[int, int]:
+    """Return the first of these slots, with their numbers of keys, as many as are to be open at a time."""
+    size = max(_FEWEST_OPEN, sum(total <= 2 * _CROWDED for total in accumulate(counts.values())))
+    if slots_left == size + 1:
+        size += 1 if size < BATCH else -1
+    return dict(list(counts.items())[:size])
 
 
-def check_that_nothing_was_evicted(target: MigrationEndpoint, info: Mapping[str, str]) -> None:
-    """Raise ``CommandRefusedError`` if the target's INFO shows more evictions than when the cluster was observed."""
-    evicted = info_number(info, "evicted_keys") - target.server.number("evicted_keys")
-    if evicted > 0:
-        raise CommandRefusedError(
-            f"the migration was stopped, because {target.server.name} has evicted {evicted:,} keys. Raise its "
-            "maxmemory. For a cache, you can set driver_config.accept_eviction: true"
-        )
+def _crowded_slots(counts: Mapping[int, int]) -> dict[int, int]:
+    return {slot: count for slot, count in counts.items() if count > _CROWDED}
+
+
+def _as_slot_set(slots: Sequence[int]) -> int:
+    return slot_set((slot, slot) for slot in slots)

@@ -138,11 +138,13 @@ class MemoryLimit(NamedTuple):
 
 
 def shard_memory_limit(servers: list[Server], accept_eviction: bool) -> MemoryLimit:
-    """Return the lowest limit among a primary and its replicas: maxmemory, or else the memory of the machine."""
+    """Return the lowest limit among a primary and its replicas: maxmemory, and the memory of the host."""
     limits = [
-        MemoryLimit(one.number("maxmemory") or one.number("total_system_memory"), one.name)
+        MemoryLimit(one.number(field), one.name)
         for one in servers
+        for field in ("maxmemory", "total_system_memory")
         if not (accept_eviction and one.evicts)
+        or (field != "maxmemory" and one.number(field) < one.number("maxmemory"))
     ]
     return min((limit for limit in limits if limit.size), key=lambda limit: limit.size, default=MemoryLimit())
 

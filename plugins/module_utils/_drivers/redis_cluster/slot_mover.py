@@ -5,17 +5,24 @@
 
 from __future__ import annotations
 
-from typing import Optional
+from collections import Counter
+from contextlib import asynccontextmanager
+from typing import AsyncIterator, Optional, Sequence
 
+from ..._model.errors import ClusterError
+from ..._model.harm import DataLoss
 from ..._model.outcomes import Pending
+from ..._model.plan import Action
 from .atomic_migration import AtomicMigration, AtomicMigrationError
 from .connection import CommandRefusedError, ConnectionSettings
 from .functions import copy_function_libraries
 from .key_transfer import MigrationEndpoint
 from .layout import Layout
-from .migration import KeyMigration, MigrationUndoneError
+from .migration import KeyMigration, MigrationCancelledError
+from .move_audit import MoveAudit
 from .replies import supports_migrateslots
 from .server import describe_unread_settings
+from .slot_survey import SlotSurvey
 
 _PART = 2.0
 """Seconds after which a migration pauses, so that the cluster is observed again and the run can be interrupted."""
@@ -27,68 +34,115 @@ class SlotMover:
     ``job``: the current step's unfinished atomic migration, if there is one.
     ``failure``: why the current step cannot go on. The step reports the slots that have moved before it fails.
     ``warnings``: what the migrations of this run could not check, or did in another way than usual.
+    ``receivers``: the primaries to which this run has sent keys.
     """
 
     def __init__(self, access: ConnectionSettings) -> None:
         self.job: Optional[AtomicMigration] = None
         self.failure = ""
         self.warnings: list[str] = []
+        self.receivers: set[str] = set()
         self._access = access
+        self._survey: Optional[SlotSurvey] = None
+        self._lost_keys: Counter[tuple[str, bool]] = Counter()
         self._has_atomic_migration_failed = False
 
     def warn(self, text: str) -> None:
         if text and text not in self.warnings:
             self.warnings.append(text)
 
+    def end_step(self, action: Action) -> list[DataLoss]:
+        """Forget the state of the step that has ended, and return the keys that it has lost."""
+        if self.job:
+            self._record_losses([self.job.audit])
+        lost, self._lost_keys = self._lost_keys, Counter()
+        self.job, self.failure, self._survey = None, "", None
+        return [DataLoss(action, text.format(keys), is_certain) for (text, is_certain), keys in lost.items()]
+
     async def move(self, source: MigrationEndpoint, target: MigrationEndpoint, slots: int, layout: Layout) -> Pending:
         """Move the next part of a set of slots, and report the progress."""
         self.warn(describe_unread_settings(source.server, target.server))
         await copy_function_libraries(source, target, self.warn)
+        if source.server.report.keys:
+            self.receivers.add(target.server.name)
         if self._may_move_atomically(source, target, layout):
-            self.job = AtomicMigration(source, target, slots, layout.accept_eviction)
+            audit = MoveAudit(source, target, layout.accept_eviction, is_atomic=True)
+            self.job = AtomicMigration(source, target, slots, layout.memory_limit(target.server.name), audit)
             return await self.wait_for_job()
-        migration = self._create_key_migration(source, target, layout)
+        migration = KeyMigration(source, target, self._access, layout, self.warn)
+        migration.survey = self._survey
         try:
-            await migration.move_slots(slots, _PART)
+            async with self._auditing(migration.audits):
+                await migration.move_slots(slots, _PART)
         except CommandRefusedError as error:
             if not migration.moved:
                 raise
             self.failure = str(error)
-        name = source.server.name
+        self._survey, name = migration.survey, source.server.name
+        if not migration.moved:
+            return unfinished_step("")  # crowded slots are still being measured, and nothing has changed
         left = layout.slot_counts_by_primary[name] - migration.moved
         return unfinished_step(
             f"{migration.moved} slots moved from {name} to {target.server.name}, {left} left on {name}"
         )
 
     async def resume(self, source: MigrationEndpoint, target: MigrationEndpoint, slots: int, layout: Layout) -> None:
-        """Close the slots that an interrupted run left open: on the target if possible, and else on the source.
+        """Finish the slots that an earlier run left open. If that fails, close those whose keys have not begun to move.
 
-        Going forward is preferred even if the drain is cancelled, because clients then see every key at all times.
+        The slots go to the target even if the drain is cancelled, because clients then see every key at all times.
         """
-        migration = self._create_key_migration(source, target, layout)
+        migration = KeyMigration(source, target, self._access, layout, self.warn)
         try:
-            try:
-                await copy_function_libraries(source, target, self.warn)
-            except CommandRefusedError as error:
-                await migration.go_back_after(error, slots)
-            await migration.move_batch(slots, is_resumed=True)
-        except MigrationUndoneError as error:
+            async with self._auditing(migration.audits):
+                try:
+                    await copy_function_libraries(source, target, self.warn)
+                except CommandRefusedError as error:
+                    await migration.give_up(error, slots)
+                await migration.finish_batch(slots)
+        except MigrationCancelledError as error:
             self.warn(f"an interrupted migration could not be finished: {error}")
 
     async def wait_for_job(self) -> Pending:
         """Wait a limited time for the atomic migration. If it goes on, the next call continues to wait for it."""
-        job, self.job = self.job, None
+        job = self.job
         if not job:
             raise ValueError("no slot migration is running")
         try:
-            if await job.start_and_wait(_PART):
-                return unfinished_step(f"{job} moved")
+            if not await job.start_and_wait(_PART):
+                return unfinished_step(f"{job} are being copied")
+            progress = f"{job} moved"
         except AtomicMigrationError as error:
             self._has_atomic_migration_failed = True
             self.warn(f"the slots were moved key by key, because CLUSTER MIGRATESLOTS did not work: {error}")
-            return unfinished_step(f"{job} will be moved key by key")
-        self.job = job
-        return unfinished_step(f"{job} are being copied")
+            progress = ""
+            await job.audit.read_last_counters()
+        except (ClusterError, ValueError):
+            await job.audit.read_last_counters()
+            raise
+        self.job = None
+        self._record_losses([job.audit])
+        try:
+            job.audit.check_that_nothing_was_lost()
+        except CommandRefusedError as error:
+            self.failure = str(error)
+        return unfinished_step(progress)
+
+    @asynccontextmanager
+    async def _auditing(self, audits: Sequence[MoveAudit]) -> AsyncIterator[None]:
+        """Record the losses of one part of a migration, however the part ends."""
+        try:
+            yield
+        except (ClusterError, ValueError):
+            for audit in audits:
+                await audit.read_last_counters()
+            raise
+        finally:
+            self._record_losses(audits)
+
+    def _record_losses(self, audits: Sequence[MoveAudit]) -> None:
+        for audit in audits:
+            for loss in audit.find_losses():
+                self._lost_keys[loss.text, loss.is_certain] += loss.keys
 
     def _may_move_atomically(self, source: MigrationEndpoint, target: MigrationEndpoint, layout: Layout) -> bool:
         """Return True if all servers support atomic migrations, and the target has room for all the source's keys.
@@ -103,12 +157,6 @@ class SlotMover:
             )
             and source.server.data_bytes <= room
         )
-
-    def _create_key_migration(
-        self, source: MigrationEndpoint, target: MigrationEndpoint, layout: Layout
-    ) -> KeyMigration:
-        limit = layout.memory_limit(target.server.name)
-        return KeyMigration(source, target, self._access, limit, layout.accept_eviction, self.warn)
 
 
 def unfinished_step(progress: str) -> Pending:

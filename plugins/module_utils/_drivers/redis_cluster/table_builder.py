@@ -386,7 +386,8 @@ class TableBuilder:
         return None, (
             f"another tool is migrating {describe_slots(slots)} on {where}. Nothing is changed until the migration "
             f"ends. If the tool has stopped, {FIX}, without --cluster-replace. If that fails because a key is on "
-            "both nodes, first move the key from the migrating node, whose copy is current, with MIGRATE and REPLACE"
+            "both nodes, first move the key from the migrating node, with MIGRATE and REPLACE. If that node has "
+            "restarted or failed over, compare the two copies first"
         )
 
 

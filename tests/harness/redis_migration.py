@@ -1,0 +1,102 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Helpers for tests of Redis slot migrations: accounts, open slots, and a client that appends to lists."""
+
+from __future__ import annotations
+
+import itertools
+import threading
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+
+import redis
+
+from tests.harness.redis_cluster import (
+    PATIENCE,
+    Cluster,
+    ClusterClient,
+    RedisNode,
+    has_atomic_migration,
+    keys_in_slots,
+    server_program,
+    server_version,
+)
+from tests.harness.waiting import wait_until
+
+FIRST_BATCH = range(536, 600)
+"""The slots that ``cheap_drain`` moves first."""
+_FIRST_ACL = (
+    "on >secret +info +cluster|nodes +cluster|info +client|setname +client|list +cluster|meet +cluster|replicate "
+    "+cluster|failover +cluster|forget +cluster|reset +cluster|addslotsrange +cluster|delslotsrange +cluster|bumpepoch "
+    "~* +cluster|setslot +cluster|getkeysinslot +cluster|countkeysinslot +migrate +restore-asking +select"
+)
+"""The rule that accounts of the earliest releases have."""
+BEFORE_SCAN = "+config|get +acl|users +memory|usage +function|list +function|load +asking +del"
+"""What the manual's rule had in addition, before it had +scan."""
+
+
+def has_redis_imports() -> bool:
+    return server_program() == "redis-server" and server_version() >= (8, 4)
+
+
+def use_earlier_account(cluster: Cluster, more: str = "") -> None:
+    extra = ["+cluster|getslotmigrations"] * has_atomic_migration() + ["+cluster|migration"] * has_redis_imports()
+    for node in cluster.running:
+        node.call("ACL", "SETUSER", "earlier", *_FIRST_ACL.split(), *more.split(), *extra)
+    cluster.driver_config |= {"username": "earlier", "password": "secret"}
+
+
+def move_key_by_key(cluster: Cluster) -> None:
+    """Make Valkey 9 refuse atomic migrations, as it does with a module that does not support them."""
+    for node in cluster if has_atomic_migration() else ():
+        node.call("ACL", "SETUSER", "default", "-cluster|migrateslots")
+
+
+def open_slots(source: RedisNode, target: RedisNode, slots: Iterable[int]) -> None:
+    target.pipeline([("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id) for slot in slots])
+    source.pipeline([("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id) for slot in slots])
+
+
+def fill_slot_with_lists(node: RedisNode, slot: int, count: int) -> list[str]:
+    """Create lists with the one element ``first``. Return their names in the order in which the node lists them."""
+    (tag,) = keys_in_slots([slot], 1)
+    node.pipeline([("RPUSH", f"{{{tag}}}{number}", "first") for number in range(count)])
+    return [key for key in node.call("CLUSTER", "GETKEYSINSLOT", slot, 2 * count) if key.startswith("{")]
+
+
+class Appender:
+    """Appends to the lists of :func:`fill_slot_with_lists` in a thread, and stores each acknowledged element."""
+
+    def __init__(self, cluster: Cluster, keys: Sequence[str]) -> None:
+        self._cluster = cluster
+        self._keys = keys
+        self._appended: defaultdict[str, list[str]] = defaultdict(list)
+        self._is_over = threading.Event()
+        self._thread = threading.Thread(target=self._append)
+
+    def __enter__(self) -> Appender:
+        self._thread.start()
+        wait_until(lambda: bool(self._appended), PATIENCE, "the first append")
+        return self
+
+    def __exit__(self, *_error: object) -> None:
+        self._is_over.set()
+        self._thread.join()
+
+    def lost(self, owner: RedisNode) -> list[str]:
+        """Return the lists that lack an element on the node that owns their slot."""
+        found = owner.pipeline([("LRANGE", key, 0, -1) for key in self._keys])
+        return [key for key, has in zip(self._keys, found) if not {"first", *self._appended[key]} <= set(has)]
+
+    def _append(self) -> None:
+        client = ClusterClient(lambda: [(node.address, node.port) for node in self._cluster[1:]])
+        for number, key in enumerate(itertools.cycle(self._keys)):
+            if self._is_over.wait(0.001):
+                break
+            try:
+                client.call("RPUSH", key, number)
+            except redis.RedisError:
+                continue
+            self._appended[key].append(str(number))
+        client.close()
