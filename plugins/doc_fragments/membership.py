@@ -359,6 +359,8 @@ options:
           - With O(driver=rabbitmq) and O(driver=ejabberd), patterns for the data that may be lost when a member is
             removed, such as V(queue:shop/orders), V(stream:*) or V(table:archive). A member that holds the only replica
             of any other data is not removed.
+          - With O(driver=rabbitmq), V(transient:*) or V(transient:shop/replies) allows a stop that deletes transient
+            messages, or the messages of a non-durable, exclusive or auto-delete queue.
           - With O(driver=redis_cluster), the data of a dead primary is named by its ranges, such as V(slots:0-5460).
         type: list
         elements: str

@@ -11,7 +11,11 @@ import shlex
 import shutil
 import subprocess
 import sys
+from contextlib import suppress
 from functools import partial
+
+from pymongo import WriteConcern
+from pymongo.errors import AutoReconnect
 
 from tests.harness.ansible.command import Ansible, result_of
 from tests.harness.docs.code_blocks import files, guide
@@ -29,6 +33,7 @@ from tests.harness.mongodb import (
 )
 from tests.harness.rolling import column, service_hosts
 from tests.harness.time_limits import longer_time_limits  # noqa: F401
+from tests.harness.waiting import wait_until
 
 
 def steps(result):
@@ -175,3 +180,30 @@ def test_delayed_removal_has_no_effect_once_it_is_settled(tmp_path):
             assert heal([a, b, c])["verdict"] == "whole"
             late = subprocess.run([sys.executable, PROGRAM], input=held.read_bytes(), capture_output=True, check=True)
         assert (json.loads(late.stdout)["outcome"], len(a.votes())) == ("failed", 3)
+
+
+def is_dropped(server):
+    with suppress(AutoReconnect):  # the server closes its connections when it learns that
+        return server.host not in server.votes()
+    return False
+
+
+def test_member_that_a_forced_configuration_dropped_keeps_the_writes_that_the_set_lacks(tmp_path):
+    with mongods(tmp_path, 3, with_key=True) as (a, b, stale):
+        initiate([a, b, stale])
+        a.command("createUser", "me", pwd="secret", roles=["clusterManager", "clusterMonitor"], writeConcern={"w": 3})
+        a.command("appendOplogNote", data={}, writeConcern={"w": 3, "j": True})
+        stale.kill()
+        with a.client() as client:
+            client.get_database("shop", write_concern=WriteConcern("majority")).orders.insert_one({"_id": 1})
+        a.kill()
+        b.kill()
+        stale.start()
+        config = stale.config()
+        stale.command("replSetReconfig", {**config, "members": config["members"][2:]}, force=True)
+        wait_until(stale.leads, 60, "the stale member to lead")
+        a.start()
+        wait_until(partial(is_dropped, a), 60, "the dropped member to get the configuration")
+        result = heal([a, stale], options={"client": {"username": "me"}}, secrets={"password": "secret", "key": KEY})
+        assert list(stale.votes()) == [stale.host], warnings(result)
+        assert "writes that the set lacks" in str(result["steps"])

@@ -184,6 +184,22 @@ def edit_members(request: Json, config: Json) -> list[list[Json]]:
     return [[step if one is old else one for one in members] for step in steps]
 
 
+def check_history(request: Json, primary: Client) -> None:
+    """Refuse a former member whose last write the primary lacks, because joining would roll that write back."""
+    to_member = {**request, "node": request["member"]}
+    found = read(to_member)
+    if found.get("empty"):
+        return
+    if found.get("cluster") != request["cluster"]:
+        raise Refusal("the node has changed since it was read. Run again")
+    last = connect(to_member)[0].local.oplog.rs.find_one(sort=[("$natural", -1)])
+    if last and not primary.local.oplog.rs.find_one({"ts": last["ts"], "t": last.get("t")}):
+        raise Refusal(
+            "the node's last write is not in the primary's oplog, so it may have writes that the set lacks, as after a "
+            "forced reconfig. Joining would roll them back. Save any data that you need, and start the node empty"
+        )
+
+
 def change(request: Json) -> Json:
     try:
         client = connect(request)[0]
@@ -195,6 +211,8 @@ def change(request: Json) -> Json:
             client.admin.command("replSetStepDown", 60)
             return {"outcome": "done"}
         lists = edit_members(request, config)
+        if request["operation"] == "add":
+            check_history(request, client)
     except (Refusal, PyMongoError, OSError) as error:
         return {"outcome": "failed", "message": describe_error(error)}
     for step, members in enumerate(lists, 1):

@@ -34,12 +34,14 @@ class StopRisk(NamedTuple):
     ``detail``: the fact, its consequence and the remedy.
     ``reason``: the reason to refuse the stop. With None, ``detail`` is only a warning.
     ``is_lasting``: for a joint risk, whether it would also exist in a healthy cluster.
+    ``loses``: the names of the data that the stop deletes. The stop is refused unless ``policy.accept_loss`` has them.
     """
 
     member: str
     detail: str
     reason: Optional[Reason] = None
     is_lasting: bool = False
+    loses: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

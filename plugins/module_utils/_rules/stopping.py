@@ -19,7 +19,7 @@ from .._model.observation import Observation
 from .._model.policy import Policy
 from .._model.readiness import ReplicaGroup, ReplicationState, StopRisk
 from .._model.reasons import Reason
-from .base import ReasonToRefuse
+from .base import ReasonToRefuse, is_data_loss_accepted
 
 _NEVER_SAFE = (
     "With so few members or replicas, every stop causes an outage. Add members or replicas, or set force: true to "
@@ -104,6 +104,7 @@ class StopRules:
         at_risk = [group for group in self._readiness.groups if _is_replica_group_at_risk(group, running)]
         obstacles += _replica_stop_blockers([group for group in at_risk if not group.is_optional], running)
         risks = [*(risk for risk in self._readiness.risks if risk.member in running), *self._joint_risks(running)]
+        risks = [self._refuse_unaccepted_loss(risk) for risk in risks]
         obstacles += [ReasonToRefuse(risk.reason, risk.detail) for risk in risks if risk.reason]
         warnings = (*self._stop_warnings(running, at_risk), *(risk.detail for risk in risks if not risk.reason))
         return StopDecision(tuple(dict.fromkeys(obstacles)), warnings)
@@ -152,6 +153,11 @@ class StopRules:
         ]
         lagging = f"the member's replicas of {abbreviate_names(behind)} have not caught up" if behind else ""
         return table.blocker or self._readiness.problem or self._readiness.lag_causes.get(name) or lagging
+
+    def _refuse_unaccepted_loss(self, risk: StopRisk) -> StopRisk:
+        lost = [name for name in risk.loses if not is_data_loss_accepted(name, self._policy.accept_loss)]
+        advice = f"Wait until that data is gone, or add {abbreviate_names(lost)} to policy.accept_loss"
+        return risk._replace(detail=f"{risk.detail}. {advice}", reason=Reason.LAST_COPY) if lost else risk
 
     def _joint_risks(self, names: AbstractSet[str]) -> Iterable[StopRisk]:
         find = self._readiness.joint_risks

@@ -8,10 +8,13 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance_members import MaintenanceRequest
 
 from tests.harness.amqp import client
 from tests.harness.erlang.rabbitmq import Rabbit, Rabbits, cluster
-from tests.harness.erlang.rabbitmq_runs import LIVE, heal, maintain, refusals, text_of, wait_for_stop_answer
+from tests.harness.erlang.rabbitmq_runs import LIVE, heal, maintain, params, refusals, text_of, wait_for_stop_answer
+from tests.harness.rolling import maintain_once
 from tests.harness.waiting import wait_until
 
 pytestmark = pytest.mark.long
@@ -24,9 +27,10 @@ def test_join_and_stop_account_for_resources_plugins_and_temporary_queues(rabbit
         check_node_without_room_does_not_join(nodes, tmp_path)
         check_plugin_data_is_not_deleted(nodes, tmp_path)
         check_peer_discovery_cleanup_blocks_a_stop(nodes, tmp_path)
-        check_stop_names_what_it_deletes(nodes, tmp_path)
+        check_stop_deletes_messages_only_if_that_is_accepted(nodes, tmp_path)
         check_queue_with_one_replica_is_a_warning(nodes, tmp_path)
         check_stopped_virtual_host_is_a_fault(nodes, tmp_path)
+        check_dead_member_may_hold_retained_messages(nodes, tmp_path)
 
 
 def check_node_without_room_does_not_join(nodes: list[Rabbit], memory: Path) -> None:
@@ -56,16 +60,22 @@ def check_node_without_room_does_not_join(nodes: list[Rabbit], memory: Path) -> 
     first.eval('[rabbit_amqqueue:delete(Q, false, false, <<"test">>) || Q <- rabbit_amqqueue:list()], ok', 60)
 
 
+def open_retained_store(node: Rabbit, directory: Path) -> str:
+    """Open MQTT's store in the process ``holder``, and return an expression that lists its tables."""
+    node.add_plugin_code("rabbitmq_mqtt")
+    store = f'rabbit_mqtt_retained_msg_store_dets:new("{directory}", <<"/">>)'
+    node.eval(f"register(holder, spawn(fun() -> {store}, receive go -> ok end end))")
+    retained = '[T || T <- dets:all(), lists:prefix("rabbit_mqtt", lists:flatten(io_lib:format("~w", [T])))]'
+    wait_until(lambda: node.eval(retained) != "[]", 60, "the store of retained messages")
+    return retained
+
+
 def check_plugin_data_is_not_deleted(nodes: list[Rabbit], memory: Path) -> None:
     """MQTT's own store holds the retained message. The delay plugin is not packaged, so its table is imitated."""
     first, _second, new = nodes
     with client(first.address) as shop:
         shop.declare("kept")
-    new.add_plugin_code("rabbitmq_mqtt")
-    store = f'rabbit_mqtt_retained_msg_store_dets:new("{memory}", <<"/">>)'
-    new.eval(f"register(holder, spawn(fun() -> {store}, receive go -> ok end end))")
-    retained = '[T || T <- dets:all(), lists:prefix("rabbit_mqtt", lists:flatten(io_lib:format("~w", [T])))]'
-    wait_until(lambda: new.eval(retained) != "[]", 60, "the store of retained messages")
+    retained = open_retained_store(new, memory)
     new.eval(f"dets:insert(hd({retained}), {{retained_message, topic, message}})")
     result = heal(nodes, memory)
     assert refusals(result) == {new.name: "data"}
@@ -100,7 +110,7 @@ def check_peer_discovery_cleanup_blocks_a_stop(nodes: list[Rabbit], memory: Path
         first.eval("gen_server:stop(rabbit_peer_discovery_cleanup)")
 
 
-def check_stop_names_what_it_deletes(nodes: list[Rabbit], memory: Path) -> None:
+def check_stop_deletes_messages_only_if_that_is_accepted(nodes: list[Rabbit], memory: Path) -> None:
     first, second, _third = nodes
     with client(second.address) as remote:
         remote.declare_temporary("session", durable=True, auto_delete=True)
@@ -113,11 +123,15 @@ def check_stop_names_what_it_deletes(nodes: list[Rabbit], memory: Path) -> None:
         for queue in ("scratch", "replies", "mixed", "kept"):
             shop.publish(queue, b"1", is_persistent=queue != "mixed")
         shop.subscribe("session")
-        wait_for_stop_answer(nodes, first)
+        wait_for_stop_answer(nodes, first, *["last_copy"] * 4)
+        refused = maintain(nodes, first, memory, True, wait=0)
+        assert (refused["changed"], "add transient://mixed to" in refused["msg"]) == (False, True), refused
         own = ["queue://scratch", "queue://mixed", "queue://kept"]
         removal = heal(nodes[1:], memory, check=True, policy={**LIVE, "accept_loss": own})
         assert (refusals(removal), "queue://session" in text_of(removal)) == ({first.name: "last_copy"}, True)
-        warnings = maintain(nodes, first, memory, True)["warnings"]
+        assert "transient://replies" in text_of(removal)
+        accepting = parse_topology(params(nodes, policy={"accept_loss": ["transient:*"]}))
+        warnings = maintain_once(accepting, memory, MaintenanceRequest(first.address, True, 60))["warnings"]
     for expected in (
         "queue://kept, queue://mixed will be unavailable",
         "queue://scratch will be deleted",
@@ -149,3 +163,14 @@ def check_stopped_virtual_host_is_a_fault(nodes: list[Rabbit], memory: Path) -> 
             break
     assert result["verdict"] == "not_whole"
     assert f"rabbitmqctl --node {nodes[2].name} restart_vhost --vhost /" in text_of(result)
+
+
+def check_dead_member_may_hold_retained_messages(nodes: list[Rabbit], memory: Path) -> None:
+    *staying, dead = nodes
+    open_retained_store(staying[1], memory)
+    dead.kill()
+    wait_until(lambda: "plugin:mqtt/retained" in text_of(heal(staying, memory, check=True)), 60, "the refusal")
+    policy = {**LIVE, "accept_loss": ["exchange:*", "queue:*"]}
+    assert refusals(heal(staying, memory, check=True, policy=policy)) == {dead.name: "last_copy"}
+    policy["accept_loss"] = ["exchange:*", "queue:*", "plugin:mqtt/retained"]
+    wait_until(lambda: not refusals(heal(staying, memory, check=True, policy=policy)), 60, "the removal to be allowed")

@@ -62,6 +62,10 @@ F@deleted_with_consumers = fun (Node, Queues, Timeout) -> [F@queue_label(Queue) 
 amqqueue:is_classic(Queue), F@only_consumer_node(Queue, Timeout) =:= [Node], maps:get(messages, F@queue_info(Queue,
 [messages], Timeout), 0) > 0] end,
 
+F@deleted_with_owners = fun (Node, Queues, Timeout) -> [setelement(1, F@queue_label(Queue), <<"transient">>) || Queue <-
+Queues, amqqueue:is_classic(Queue), amqqueue:get_exclusive_owner(Queue) =/= none, amqqueue:qnode(Queue) =:= Node,
+F@queue_info(Queue, [messages], Timeout) =/= #{messages => 0}] end,
+
 F@detach_metadata_store = fun (Node) -> UsesKhepri = erlang:function_exported(rabbit_khepri, is_enabled, 0) andalso
 rpc:call(Node, rabbit_khepri, is_enabled, [], 5000) =/= false, Server = {rabbitmq_metadata, Node}, not UsesKhepri orelse
 F@wait_until(fun() -> case catch {ra:members({local, Server}, 1000), ra:members(Server, 1000)} of {_, {ok, [Server],
@@ -215,8 +219,8 @@ _ -> [] end end,
 F@only_copy_costs = fun (Queue, MirrorState, Counts) -> IsEmpty = maps:get(messages, Counts, unknown) =:= 0, IsExclusive
 = amqqueue:get_exclusive_owner(Queue) =/= none, case {amqqueue:is_durable(Queue), Counts} of _ when IsExclusive ->
 [exclusive || not IsEmpty]; _ when not IsEmpty, MirrorState =:= unsynchronised orelse MirrorState =:= mirror_down ->
-[MirrorState]; {false, _} -> [non_durable]; {true, #{messages := All, messages_persistent := Persistent}} -> [transient
-|| All > Persistent]; {true, _} -> [unread] end end,
+[MirrorState]; {false, _} when IsEmpty -> [non_durable_empty]; {false, _} -> [non_durable]; {true, #{messages := All,
+messages_persistent := Persistent}} -> [transient || All > Persistent]; {true, _} -> [unread] end end,
 
 F@others_hold_all_messages = fun (Node, Queue, Survey) -> 2 * length(F@voters(Queue, Survey) -- [Node]) >=
 length(F@replica_nodes(Queue)) end,
@@ -288,10 +292,13 @@ Queues -> Local = maps:from_list(lists:zip(Nodes, F@local_replicas(Nodes))), map
 amqqueue:get_name(Queue)}, Problem} || Queue <- Queues, Node <- F@replica_nodes(Queue), is_map_key(Node, Local), Problem
 <- [F@local_problem(Queue, maps:get(Node, Local))], Problem =/= none]) end end,
 
-F@retained_messages = fun (Node) -> Tables = F@call_if_connected(Node, fun() -> rpc:call(Node, dets, all, [], 2000)
-end), lists:usort([{<<"plugin">>, <<"mqtt">>, <<"retained">>} || is_list(Tables), Table <- Tables,
-string:find(io_lib:format("~p", [Table]), "mqtt_retained") =/= nomatch, rpc:call(Node, dets, info, [Table, size], 2000)
-=/= 0]) end,
+F@retained_messages = fun (Node) -> MayHold = case F@retained_tables(Node) of unknown -> [Other || Other <- [node() |
+nodes()], [_ | _] <- [F@retained_tables(Other)]] =/= []; Own -> lists:any(fun(Table) -> rpc:call(Node, dets, info,
+[Table, size], 2000) =/= 0 end, Own) end, [{<<"plugin">>, <<"mqtt">>, <<"retained">>} || MayHold] end,
+
+F@retained_tables = fun (Node) -> case F@call_if_connected(Node, fun() -> rpc:call(Node, dets, all, [], 2000) end) of
+All when is_list(All) -> [Table || Table <- All, string:find(io_lib:format("~p", [Table]), "mqtt_retained") =/=
+nomatch]; _ -> unknown end end,
 
 F@save_pending_replicas = fun ([]) -> rabbit_runtime_parameters:clear_global(selfheal_cluster_copies,
 <<"selfheal.cluster">>); (Pending) -> rabbit_runtime_parameters:set_global(selfheal_cluster_copies, Pending,
@@ -403,14 +410,16 @@ F@main(Script@inputs)
 """)
 
 AT_RISK = _link(r"""
-F@is_stream F@queue_label F@only_consumer_node F@queue_info F@deleted_with_consumers F@all_queues F@mirror_nodes
-F@replica_nodes F@is_quorum_queue F@replica_problem F@voters F@needs_majority F@others_hold_all_messages F@has_quorum
-F@survives F@call_if_connected F@delayed_exchanges F@retained_messages F@plugin_data F@queues_at_risk
-F@connected_members F@has_empty_log F@empty_voters F@local_replicas F@local_problem F@replica_problems F@survey_replicas
+F@all_queues F@is_stream F@queue_label F@only_consumer_node F@queue_info F@deleted_with_consumers F@deleted_with_owners
+F@mirror_nodes F@replica_nodes F@is_quorum_queue F@replica_problem F@voters F@needs_majority F@others_hold_all_messages
+F@has_quorum F@survives F@call_if_connected F@delayed_exchanges F@retained_tables F@retained_messages F@plugin_data
+F@queues_at_risk F@connected_members F@has_empty_log F@empty_voters F@local_replicas F@local_problem F@replica_problems
+F@survey_replicas
 
-F@main = fun (#{node := Node, members := Members, is_emptied := IsEmptied}) -> Consumed = [Label || lists:member(Node,
-Members), Label <- F@deleted_with_consumers(Node, F@all_queues(), 1000)], lists:usort(F@queues_at_risk(Node, IsEmptied,
-F@survey_replicas(Members)) ++ Consumed) end, F@main(Script@inputs)
+F@main = fun (#{node := Node, members := Members, is_emptied := IsEmptied}) -> Queues = [Queue || lists:member(Node,
+Members), Queue <- F@all_queues()], Consumed = F@deleted_with_consumers(Node, Queues, 1000) ++
+F@deleted_with_owners(Node, Queues, 1000), lists:usort(F@queues_at_risk(Node, IsEmptied, F@survey_replicas(Members)) ++
+Consumed) end, F@main(Script@inputs)
 """)
 
 CLEAR_PENDING_REPLICAS = _link(r"""
@@ -487,9 +496,9 @@ FORGET = _link(r"""
 F@with_change_lock F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority F@has_empty_log
 F@empty_voters F@local_replicas F@mirror_nodes F@replica_nodes F@local_problem F@replica_problems F@survey_replicas
 F@queue_label F@replica_problem F@voters F@others_hold_all_messages F@has_quorum F@survives F@call_if_connected
-F@delayed_exchanges F@retained_messages F@plugin_data F@queues_at_risk F@poll F@wait_until F@has_replica_on
-F@delete_stream_replica F@raft_servers F@remove_from_raft_group F@has_db_cluster F@stream_coordinators F@drain
-F@list_or_empty F@begin_maintenance F@listeners F@kill_connections F@disconnect_clients F@end_maintenance
+F@delayed_exchanges F@retained_tables F@retained_messages F@plugin_data F@queues_at_risk F@poll F@wait_until
+F@has_replica_on F@delete_stream_replica F@raft_servers F@remove_from_raft_group F@has_db_cluster F@stream_coordinators
+F@drain F@list_or_empty F@begin_maintenance F@listeners F@kill_connections F@disconnect_clients F@end_maintenance
 
 F@is_accepted = fun ({Kind, VHost, Name}, AcceptedLoss) -> lists:member(<<Kind/binary, ":", VHost/binary, "/",
 Name/binary>>, AcceptedLoss) end, F@replication_state = fun (Stream) -> try
@@ -551,9 +560,9 @@ JOIN = _link(r"""
 F@with_change_lock F@poll F@wait_until F@detach_metadata_store F@drain F@list_or_empty F@begin_maintenance F@listeners
 F@kill_connections F@disconnect_clients F@has_db_cluster F@qualified F@all_queues F@mirror_nodes F@replica_nodes
 F@is_quorum_queue F@is_stream F@has_empty_log F@is_idle_quorum_queue F@is_empty_stream F@is_idle F@queue_label
-F@call_if_connected F@delayed_exchanges F@retained_messages F@plugin_data F@local_data F@fingerprints F@canonical
-F@definition F@virtual_host_definitions F@field F@user_definitions F@parameter_definitions F@queue_properties
-F@topology_definitions F@definitions F@end_maintenance
+F@call_if_connected F@delayed_exchanges F@retained_tables F@retained_messages F@plugin_data F@local_data F@fingerprints
+F@canonical F@definition F@virtual_host_definitions F@field F@user_definitions F@parameter_definitions
+F@queue_properties F@topology_definitions F@definitions F@end_maintenance
 
 F@own_members = fun () -> case F@has_db_cluster() of true -> rabbit_nodes:list_members(); false -> rabbit_nodes:all()
 end end, F@delete_raft_servers = fun () -> [rpc:call(node(), rabbit_amqqueue, delete, [Queue, false, false,
@@ -585,7 +594,7 @@ LONE_NODE_CONTENTS = _link(r"""
 F@members F@canonical F@definition F@virtual_host_definitions F@field F@qualified F@user_definitions
 F@parameter_definitions F@queue_properties F@all_queues F@is_stream F@queue_label F@topology_definitions F@definitions
 F@mirror_nodes F@replica_nodes F@is_quorum_queue F@has_empty_log F@is_idle_quorum_queue F@is_empty_stream F@is_idle
-F@call_if_connected F@delayed_exchanges F@retained_messages F@plugin_data F@local_data F@fingerprints
+F@call_if_connected F@delayed_exchanges F@retained_tables F@retained_messages F@plugin_data F@local_data F@fingerprints
 
 F@default_queue_type = fun () -> case erlang:function_exported(rabbit_queue_type, default_alias, 0) of true ->
 rabbit_queue_type:default_alias(); false -> classic end end, F@default_definitions = fun () -> {ok, VHost} =

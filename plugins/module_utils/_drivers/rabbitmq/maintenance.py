@@ -29,14 +29,15 @@ _REPLICA_TIMEOUT = 1.0
 _QUERY_TIMEOUT = 15.0
 _CHANGE_TIMEOUT = 120.0
 _SERVICES = {"coordinator": "the stream coordinator", "metadata": "the metadata store"}
-_STOP_WARNINGS = {
-    "non_durable": "{queues} will be deleted with any messages when {node} stops (not durable)",
-    "transient": "the transient messages of {queues} will be lost when {node} stops. Consume them first",
+_LOSSES = {
+    "non_durable": "{queues} will be deleted with messages when {node} stops (not durable)",
+    "transient": "the transient messages of {queues} will be lost when {node} stops",
     "exclusive": "{queues} will be deleted with messages when the clients of {node} are disconnected (exclusive)",
     "auto_delete": "{queues} will be deleted with messages when the consumers on {node} are disconnected (auto-delete)",
     "unread": "{queues} did not respond in time. Any transient messages there will be lost when {node} stops",
 }
-"""The costs that a client has accepted by the way it declared a queue or published a message."""
+"""The messages that a stop deletes because of the way in which a client declared a queue or published them."""
+_EMPTY_QUEUE = "non_durable_empty"
 
 
 async def read_readiness(members: BeamMembers, observation: Observation) -> ReplicationState:
@@ -61,7 +62,7 @@ async def read_readiness(members: BeamMembers, observation: Observation) -> Repl
         return ReplicationState((), running - marked, marked, f"the replicas could not be checked on {member}: {cause}")
     statuses = {name: views[name] for name in sorted(running)}
     risks = (*_describe_stop_costs(costs), *(risk for name in statuses for risk in find_stop_risks(name, statuses)))
-    deleted = {one.queue for one in costs if one.problem == "non_durable"}
+    deleted = {one.queue for one in costs if one.problem in ("non_durable", _EMPTY_QUEUE)}
     groups = tuple(group for group in groups if group.name not in deleted)
     joint_risks = partial(_find_joint_risks, statuses, groups)
     return ReplicationState(
@@ -99,12 +100,15 @@ def _describe_stop_costs(costs: Sequence[ReplicaProblem]) -> Iterator[StopRisk]:
     for (cost, node), group in groupby(costs, lambda one: (one.problem, one.node)):
         found = list(group)
         queues = abbreviate_names(one.queue for one in found)
-        if cost in _STOP_WARNINGS:
-            yield StopRisk(node, _STOP_WARNINGS[cost].format(queues=queues, node=node))
-            continue
-        advice = sync_advice(found) if cost == "unsynchronised" else f"No mirror runs. {START_MIRRORS}"
-        detail = f"{node} has the only synchronised copy of the messages of {queues}. {advice}"
-        yield StopRisk(node, detail, Reason.LAST_COPY)
+        if cost == _EMPTY_QUEUE:
+            yield StopRisk(node, f"{queues} will be deleted when {node} stops (not durable, and empty)")
+        elif cost in _LOSSES:
+            names = tuple(f"transient:{one.queue.partition(':')[2]}" for one in found)
+            yield StopRisk(node, _LOSSES[cost].format(queues=queues, node=node), loses=names)
+        else:
+            advice = sync_advice(found) if cost == "unsynchronised" else f"No mirror runs. {START_MIRRORS}"
+            detail = f"{node} has the only synchronised copy of the messages of {queues}. {advice}"
+            yield StopRisk(node, detail, Reason.LAST_COPY)
 
 
 async def drain_node(members: BeamMembers, node: str) -> None:

@@ -4,7 +4,8 @@
 
 %% Determines the state of the mirrors of classic queues, and what a stop would cost these queues.
 -module(classic).
--export([mirror_problems/3, stop_costs/4, deleted_with_consumers/3, is_mirrored/1, queue_info/3]).
+-export([mirror_problems/3, stop_costs/4, deleted_with_consumers/3, deleted_with_owners/3,
+         is_mirrored/1, queue_info/3]).
 -import(queues, [replica_nodes/1, queue_label/1]).
 
 %% Return true if a policy or an operator policy mirrors the queue. RabbitMQ 4 has no mirrors.
@@ -68,7 +69,8 @@ mirror_problems(Queues, Members, Running) ->
 
 %% Return {Cost, Node, Label} for each member whose stop would cost a classic queue more than an outage:
 %%   unsynchronised, mirror_down   the node has the only synchronised copy of the messages of a mirrored queue
-%%   non_durable                   the queue is deleted with the node
+%%   non_durable                   the queue is deleted with the node, and may have messages
+%%   non_durable_empty             the queue is deleted with the node, and has no messages
 %%   transient                     the messages that are not persistent are lost
 %%   unread                        the queue did not report its messages
 %%   exclusive, auto_delete        the queue has messages, and is deleted when the node's clients are disconnected
@@ -93,6 +95,7 @@ only_copy_costs(Queue, MirrorState, Counts) ->
     case {amqqueue:is_durable(Queue), Counts} of
         _ when IsExclusive -> [exclusive || not IsEmpty];
         _ when not IsEmpty, MirrorState =:= unsynchronised orelse MirrorState =:= mirror_down -> [MirrorState];
+        {false, _} when IsEmpty -> [non_durable_empty];
         {false, _} -> [non_durable];
         {true, #{messages := All, messages_persistent := Persistent}} -> [transient || All > Persistent];
         {true, _} -> [unread]
@@ -102,6 +105,12 @@ only_copy_costs(Queue, MirrorState, Counts) ->
 deleted_with_consumers(Node, Queues, Timeout) ->
     [queue_label(Queue) || Queue <- Queues, amqqueue:is_classic(Queue), only_consumer_node(Queue, Timeout) =:= [Node],
                            maps:get(messages, queue_info(Queue, [messages], Timeout), 0) > 0].
+
+%% Return a label of the kind <<"transient">> for each exclusive queue on Node that may have messages.
+deleted_with_owners(Node, Queues, Timeout) ->
+    [setelement(1, queue_label(Queue), <<"transient">>)
+     || Queue <- Queues, amqqueue:is_classic(Queue), amqqueue:get_exclusive_owner(Queue) =/= none,
+        amqqueue:qnode(Queue) =:= Node, queue_info(Queue, [messages], Timeout) =/= #{messages => 0}].
 
 %% Return [Node] if the queue is deleted with its last consumer, and all its consumers are connected to that node.
 only_consumer_node(Queue, Timeout) ->

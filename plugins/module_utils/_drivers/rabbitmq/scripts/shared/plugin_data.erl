@@ -22,13 +22,22 @@ delayed_exchanges(Node) ->
         _ -> Labels
     end.
 
-%% The plugin rabbitmq_mqtt has one DETS file for each virtual host on each node.
+%% The plugin rabbitmq_mqtt has one DETS file for each virtual host on each node. A node that does not respond may hold
+%% retained messages if any running member has such a file.
 retained_messages(Node) ->
-    Tables = call_if_connected(Node, fun() -> rpc:call(Node, dets, all, [], 2000) end),
-    lists:usort([{<<"plugin">>, <<"mqtt">>, <<"retained">>}
-                 || is_list(Tables), Table <- Tables,
-                    string:find(io_lib:format("~p", [Table]), "mqtt_retained") =/= nomatch,
-                    rpc:call(Node, dets, info, [Table, size], 2000) =/= 0]).
+    MayHold = case retained_tables(Node) of
+        unknown -> [Other || Other <- [node() | nodes()], [_ | _] <- [retained_tables(Other)]] =/= [];
+        Own -> lists:any(fun(Table) -> rpc:call(Node, dets, info, [Table, size], 2000) =/= 0 end, Own)
+    end,
+    [{<<"plugin">>, <<"mqtt">>, <<"retained">>} || MayHold].
+
+retained_tables(Node) ->
+    case call_if_connected(Node, fun() -> rpc:call(Node, dets, all, [], 2000) end) of
+        All when is_list(All) ->
+            [Table || Table <- All, string:find(io_lib:format("~p", [Table]), "mqtt_retained") =/= nomatch];
+        _ ->
+            unknown
+    end.
 
 call_if_connected(Node, Call) ->
     lists:member(Node, [node() | nodes()]) andalso Call().
