@@ -12,3 +12,6 @@ bugfixes:
   - >-
     The driver ``redis_cluster`` finishes a join that stopped because the new node's cluster bus port was closed. It
     advises ``FLUSHALL`` only for a primary that has keys.
+  - >-
+    The old IDs of Redis nodes that have returned without their data, and are in sync again, no longer count towards
+    ``policy.max_prune``. After ``rolling`` over pods without volumes, they exceeded the limit in every later run.

@@ -25,6 +25,7 @@ class Action(NamedTuple):
     ``detail``: the explanation of ``reason`` for users.
     ``rejoin``: the node must drop all its links before it is connected.
     ``operation``: the operation on the member table, if the cluster has one.
+    ``is_replaced``: the prune removes a dead member whose node is a member again, so ``max_prune`` does not count it.
     """
 
     kind: str
@@ -35,6 +36,7 @@ class Action(NamedTuple):
     detail: str = ""
     rejoin: bool = False
     operation: Optional[BaseOperation] = None
+    is_replaced: bool = False
 
     @property
     def operation_name(self) -> Optional[str]:

@@ -35,6 +35,7 @@ class AbsenceEvidence:
     ``elapsed``: for each unlisted member, the seconds since the first poll that omitted it.
     ``claimed``: maps each node that another topology may list to the explanation for users.
     ``known``: maps member IDs to their names in the source.
+    ``ran_on``: maps member IDs to the listed nodes on which earlier runs saw these members running.
     ``clock``: a function that formats an age in seconds as a time. None if polls are not stored between runs.
     ``state_problem``: why the state is unusable, if it is.
     ``no_timers``: why later runs cannot continue this run's timers, if that must be fixed before they can be of use.
@@ -48,6 +49,7 @@ class AbsenceEvidence:
     clock: Optional[Callable[[float], str]] = field(default=None, repr=False, compare=False)
     state_problem: str = ""
     no_timers: str = ""
+    ran_on: Mapping[str, str] = field(default_factory=dict)
 
     def seconds_absent(self, name: str) -> float:
         """Return the node's seconds of absence from the source that count towards ``policy.absent_for``, or 0."""

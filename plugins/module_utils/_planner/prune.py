@@ -68,8 +68,9 @@ def prune_actions(
             yield verdict
         else:
             candidates.append((name, verdict))
+    replaced = frozenset(name for name, _why in candidates if _is_replaced(name, observation, rules, absence))
     limit_refusal = _refuse_if_over_prune_limits(
-        [name for name, _why in candidates], discovery, observation, policy, recently_pruned
+        [name for name, _why in candidates], replaced, discovery, observation, policy, recently_pruned
     )
     too_few = _refuse_if_source_lists_minority([name for name, _why in candidates], discovery, observation.member_table)
     if policy.remove is not None or (limit_refusal and limit_refusal[0] != Reason.MIN_NODES):
@@ -97,7 +98,8 @@ def prune_actions(
                 f"{needed} (policy.confirmations). A converge run repeats the discovery to confirm this",
             )
         else:
-            yield from rules.plan_removals(name, leaving, observation, why)
+            for action in rules.plan_removals(name, leaving, observation, why):
+                yield action._replace(is_replaced=True) if action.kind == PRUNE and name in replaced else action
 
 
 def undesired_members(discovery: Discovery, observation: Observation) -> frozenset[str]:
@@ -334,8 +336,22 @@ def _refuse_without_majority(name: str, discovery: Discovery, observation: Obser
     )
 
 
+def _is_replaced(name: str, observation: Observation, rules: Rules, absence: AbsenceEvidence) -> bool:
+    """Return True if a dead member has no vote and no data, and its listed node is now another member that is in sync.
+
+    The cluster is no smaller without such a member, and the source has not dropped its node.
+    """
+    table = observation.member_table
+    entry = table.by_name.get(name) if table else None
+    if not (table and entry) or entry.state != DEAD or entry.voter or entry.sole_replicas:
+        return False
+    successor = absence.ran_on.get(entry.id, "")
+    return successor in table.running_member_names and rules.is_member_in_sync(successor, observation)
+
+
 def _refuse_if_over_prune_limits(
     candidates: Sequence[str],
+    replaced: frozenset[str],
     discovery: Discovery,
     observation: Observation,
     policy: Policy,
@@ -350,9 +366,10 @@ def _refuse_if_over_prune_limits(
         )
     members = undesired_members(discovery, observation) | (discovery.names & observation.members)
     in_scope = frozenset(name for name in members if policy.is_member_in_scope(*observation.member_aliases(name)))
-    leaving = frozenset(candidates) | recently_pruned
-    limit = policy.prune_limit(len(in_scope | recently_pruned))
-    if len(leaving) > limit:
+    limit = policy.prune_limit(len((in_scope - replaced) | recently_pruned))
+    counted = frozenset(candidates) - replaced if limit else frozenset(candidates)
+    leaving = counted | recently_pruned
+    if counted and len(leaving) > limit:
         within = f" (including {len(recently_pruned)} pruned in the last {format_minutes(PRUNE_WINDOW)})"
         recent = within if recently_pruned else ""
         wait = "wait until the earlier prunes no longer count towards the limit, or " if recently_pruned else ""

@@ -107,7 +107,8 @@ class PlanExecutor:
         """
         state = self._state
         leaving = frozenset(action.node for action in stage if action.kind == PRUNE)
-        others = state.prune_budget.reserve_prunes(leaving) if leaving else ()
+        counted = leaving.difference(action.node for action in stage if action.is_replaced)
+        others = state.prune_budget.reserve_prunes(counted) if counted else ()
         if others:
             record.warn(f"another run has just pruned {', '.join(sorted(others))}, so this run makes a new plan")
             return False

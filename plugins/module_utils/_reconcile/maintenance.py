@@ -237,6 +237,8 @@ class MaintenanceRun:
             poll = await self._read_cluster()
         if self._own_records(poll.records):
             if not request.check_mode:
+                replaced = {poll.records[one].id: one for one in self._current_names if self._is_replaced(one, poll)}
+                self._state.successors.record_members(poll.observation.member_table, poll.discovery.nodes, replaced)
                 self._state.maintenance.replace_records(self._own_records(poll.records))
             self._operations.append("clear")
 

@@ -257,6 +257,7 @@ class Reconciler:
         log_observation(observation)
         if observation.member_table:
             self._state.table.record_member_names(observation.member_table, discovery.names)
+            self._state.successors.record_members(observation.member_table, discovery.nodes)
         return observation.with_added_members(self._state.table.added_members)
 
     def _find_named_members(self, observation: Observation) -> None:
@@ -321,6 +322,7 @@ class Reconciler:
             broken_paths=self._broken_paths,
         )
         pruned, absence = state.prune_budget.recently_pruned_nodes(), state.absence.absence_evidence(state.claims.found)
+        absence = replace(absence, ran_on=state.successors.find_listed_nodes(discovery.nodes))
         planned = plan(discovery, observation, policy or self._policy, rules, earlier, pruned, absence, gates)
         return PlanWithInputs(discovery, earlier, observation, planned)
 

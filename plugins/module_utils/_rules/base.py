@@ -159,6 +159,10 @@ class Rules:
         """
         return actions
 
+    def is_member_in_sync(self, name: str, observation: Observation) -> bool:
+        """Return True if a running member of a table is known to have the current data of its share of the cluster."""
+        return False
+
     def group_into_stages(self, actions: Sequence[Action]) -> tuple[Stage, ...]:
         """Split the actions into two stages: all removals (prunes), then all connects.
 

@@ -125,6 +125,7 @@ class State:
     ``job``: the ID of the one-off job that created the state, if a job did.
     ``holds``, ``baseline``: the steps that did harm, and what the cluster had before the last steps. Both have Unix
     times.
+    ``ran_on``: maps member IDs to the listed nodes on which the members ran.
     ``copied``: a digest of the state file that was last copied into this state.
     ``container``: the identity of the file or object to which the state was written. Earlier versions stored none.
     ``saved``: when the document was written that this state was read from.
@@ -157,6 +158,7 @@ class State:
     baseline: Optional[Baseline] = None
     container: Dict[str, str] = field(default_factory=dict, compare=False)
     saved: Optional[ClockReading] = field(default=None, compare=False)
+    ran_on: Dict[str, str] = field(default_factory=dict)
 
     @property
     def has_running_timers(self) -> bool:
@@ -180,6 +182,7 @@ class State:
         self.intent = own.intent or self.intent
         self.added_members |= own.added_members
         self.known = {**self.known, **own.known}
+        self.ran_on = {**self.ran_on, **own.ran_on}
         self.cluster = self.cluster or own.cluster
         self.holds = list(dict.fromkeys([*self.holds, *own.holds]))
         self.baseline = own.baseline or self.baseline
@@ -240,6 +243,7 @@ def encode_state(state: State, now: ClockReading) -> bytes:
         "scheduled": None if state.scheduled is None else seconds_ago(state.scheduled),
         "job": state.job,
         "copied": state.copied,
+        "ran_on": state.ran_on,
         "holds": state.holds,
         "baseline": state.baseline,
         "container": state.container,
@@ -312,6 +316,7 @@ def _decode_state(stored: Mapping[str, Any], now: ClockReading) -> State:
         _decode_baseline(*stored["baseline"]) if stored.get("baseline") else None,
         container={str(key): str(value) for key, value in stored.get("container", {}).items()},
         saved=saved,
+        ran_on={str(number): str(place) for number, place in stored.get("ran_on", {}).items()},
     )
 
 

@@ -25,6 +25,7 @@ from .pause import PauseSwitch
 from .prune_budget import PruneBudget
 from .run_log import RunLog
 from .store import StateStore
+from .successors import Successors
 
 _NO_STATE = "This run shares no state with earlier or later runs, so policy.max_prune counts only its own prunes"
 _BY_HAND = RunContext()
@@ -64,6 +65,7 @@ class TopologyState:
         self.prune_budget = PruneBudget(self.store)
         self.run_log = RunLog(self.store)
         self.table = MembershipChangeState(self.store)
+        self.successors = Successors(self.store)
         self.cluster = ClusterIdentity(self.store, topology.policy.allow_new_cluster)
         self._retries_backend = backend is not None
 

@@ -14,6 +14,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 
 from tests.harness.etcd_runs import refusals
 from tests.harness.redis_cluster import (
+    AT_ONCE,
     NODE_TIMEOUT,
     PATIENCE,
     Cluster,
@@ -47,6 +48,37 @@ def attach(cluster: Cluster, node: RedisNode, primary: RedisNode | None) -> Redi
 
 def dialled_host(replica: RedisNode) -> str:
     return str(replica.call("ROLE")[1])
+
+
+def test_old_ids_of_restarted_pods_do_not_count_towards_max_prune() -> None:
+    with redis_cluster() as cluster:
+
+        def pods(prefix: str = "redis") -> list[dict[str, str]]:
+            return [{"name": f"{prefix}-{number}", "address": node.address} for number, node in enumerate(cluster)]
+
+        old = [node.id for node in cluster[3:]]
+        assert cluster.heal(pods())["verdict"] == "whole"
+        for node in cluster[3:]:
+            node.lose_disk()
+        for node in cluster[:3]:
+            wait_until(lambda one=node: all("noaddr" in one.lines()[key][2] for key in old), PATIENCE, "noaddr")
+        limit, refused = {**AT_ONCE, "max_prune": 1}, dict.fromkeys(old, "max_prune")
+        assert refusals(cluster.check(pods(), limit)) == refused, "the pods are not in sync yet"
+
+        result = cluster.heal(pods(), {**AT_ONCE, "max_prune": 0}, replicas=2)
+        assert (refusals(result), result["pruned"]) == (refused, []), messages(result)
+        cluster.wait_replicated()
+        other_controller = Cluster(cluster.home / "other", None)
+        assert refusals(other_controller.check(pods(), limit)) == refused, "an address is no proof"
+        assert set(refusals(cluster.check(pods(), {**limit, "absent_for": 600})).values()) == {"not_yet"}
+
+        result = cluster.heal(pods(), limit)
+        assert (sorted(steps(result)), result["verdict"]) == ([("forget", key) for key in sorted(old)], "whole"), (
+            messages(result)
+        )
+        # They have not used up the limit either.
+        result = cluster.check(pods()[:5], {**limit, "prune_live": True})
+        assert steps(result) == [("forget", cluster[5].name)], messages(result)
 
 
 def test_replica_of_a_replica_is_attached_to_the_primary() -> None:

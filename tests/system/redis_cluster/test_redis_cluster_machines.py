@@ -8,8 +8,17 @@ from __future__ import annotations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 
+from tests.harness.etcd_runs import refusals
 from tests.harness.loopback import loopback_addresses
-from tests.harness.redis_cluster import RedisNode, Writer, maintenance, redis_cluster, two_on_each_machine, wait_healthy
+from tests.harness.redis_cluster import (
+    AT_ONCE,
+    RedisNode,
+    Writer,
+    maintenance,
+    redis_cluster,
+    two_on_each_machine,
+    wait_healthy,
+)
 from tests.harness.waiting import wait_until
 
 pytestmark = pytest.mark.long
@@ -79,4 +88,7 @@ def test_nodes_that_return_empty_become_replicas_and_the_next_member_may_stop() 
                 assert cluster[number].id != old_id
                 assert cluster[number].primary_id == cluster[3 - number].id
         assert writer.lost() == []
-        wait_until(lambda: cluster.heal(cluster)["verdict"] == "whole", 90, "the old ids to be removed")
+        cluster.wait_failed(node)
+        policy = {**AT_ONCE, "max_prune": 1}
+        assert "max_prune" not in refusals(cluster.check(cluster, policy)).values()
+        wait_until(lambda: cluster.heal(cluster, policy)["verdict"] == "whole", 90, "the old ids to be removed")

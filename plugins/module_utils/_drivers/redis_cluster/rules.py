@@ -24,7 +24,7 @@ from ..._rules.base import ReasonToRefuse, refuse_connect, why_removal_would_los
 from ..._rules.tables.voting import VotingRules
 from .health import advise_promotion, describe_link_fault
 from .layout import Layout, eligible_slot_receivers, empty_primaries, get_layout, spare_nodes
-from .misdirected import find_misdirected_replicas, may_have_only_copy
+from .misdirected import find_misdirected_replicas, find_misdirection, may_have_only_copy
 from .move_checks import why_slots_may_not_move
 from .placement import (
     all_draining_moves,
@@ -320,6 +320,13 @@ class ShardedRules(VotingRules):
     def why_all_removals_are_blocked(self, observation: Observation) -> Optional[ReasonToRefuse]:
         table = observation.member_table
         return why_only_repairs_are_allowed(table) if table else _NO_LIST
+
+    def is_member_in_sync(self, name: str, observation: Observation) -> bool:
+        if not observation.member_table:
+            return False
+        shards = get_layout(observation.member_table)
+        member = shards.members[name]
+        return bool(member.slots) or (member.is_synced and not find_misdirection(shards, name))
 
     def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
         table = observation.member_table

@@ -389,6 +389,53 @@ def test_replicas_that_follow_each_other_are_reported_and_left_alone():
     assert ["circle" in fault for fault in observed(nodes, range(1, 9), {}, {})[3].member_table.faults] == [True, True]
 
 
+def old_id(**fields):
+    return Fake(runs=False, flags="fail", **fields)
+
+
+@pytest.mark.parametrize(
+    ("changes", "ran_on", "policy", "expected"),
+    [
+        ({}, {7: 1, 8: 4}, {}, "forget"),
+        ({}, {7: 1}, {}, "forget"),
+        ({}, {}, {}, "max_prune"),
+        ({}, {7: 1, 8: 4}, {"max_prune": 0}, "max_prune"),
+        ({}, {7: 1, 8: 4}, {"max_prune": "0%"}, "max_prune"),
+        ({}, {7: 1, 8: 4}, {"min_nodes": 7}, "min_nodes"),
+        ({}, {7: 1, 8: 4}, {"absent_for": 60}, "not_yet"),
+        ({4: Fake()}, {7: 4, 8: 4}, {}, "max_prune"),
+        ({4: Fake(primary=5, info={"master_replid": "2"})}, {7: 4, 8: 4}, {}, "max_prune"),
+        ({7: Fake(primary=1), 8: Fake(primary=1)}, {7: 1, 8: 4}, {}, "max_prune"),
+        (
+            {3: Fake("10923-16381"), 7: old_id(slots="16382"), 8: old_id(slots="16383")},
+            {7: 1, 8: 4},
+            {"accept_loss": ["*"]},
+            "max_prune",
+        ),
+    ],
+    ids=[
+        "both nodes are back",
+        "one node is back",
+        "the state knows neither",
+        "limit of 0",
+        "limit of 0%",
+        "min_nodes",
+        "absent_for",
+        "the node has no role",
+        "the node follows a replica",
+        "the members run",
+        "the members own slots",
+    ],
+)
+def test_dead_id_does_not_count_towards_max_prune_if_its_node_is_back_in_sync(changes, ran_on, policy, expected):
+    nodes = {**healthy(), 7: old_id(), 8: old_id(), **changes}
+    topology, driver, desired, observation = observed(nodes, range(1, 7), {"max_prune": 1, **policy}, {})
+    absence = AbsenceEvidence(clock=str, ran_on={id_of(old): name(new) for old, new in ran_on.items()})
+    found = plan(Discovery.complete(desired), observation, topology.policy, driver.rules, absence=absence)
+    removals = [one for one in found.actions if "prune" in (one.kind, one.refused)]
+    assert [str(one.reason if one.refused else one.operation) for one in removals] == [expected] * 2
+
+
 def test_partial_discovery_creates_no_cluster():
     found = planned({n: empty() for n in (1, 2, 3)}, (1, 2, 3), is_partial=True, create=True)
     assert {reason for reason, _node in found} == {"partial"}
