@@ -362,6 +362,7 @@ options:
           - With O(driver=rabbitmq), V(transient:*) or V(transient:shop/replies) allows a stop that deletes transient
             messages, or the messages of a non-durable, exclusive or auto-delete queue.
           - With O(driver=redis_cluster), the data of a dead primary is named by its ranges, such as V(slots:0-5460).
+            The same names allow a replica to copy a primary that may lack some of the replica's keys.
         type: list
         elements: str
         default: []
@@ -426,6 +427,7 @@ options:
             pruned. V(0) and V(0%) forbid all prunes.
           - Members pruned in the last 5 minutes by any run that shares the state directory (O(memory)) count towards
             the limit.
+          - The dead ID of a Redis node that has returned under a new ID, and is in sync again, does not count.
         type: str
         default: 34%
       min_nodes:
