@@ -17,6 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cl
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.driver import RedisClusterDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import DataLoss
 
+from tests.harness.etcd_runs import refusals
 from tests.harness.redis_cluster import (
     LIVE,
     Cluster,
@@ -186,7 +187,7 @@ def test_copy_that_a_timed_out_call_left_behind_is_replaced_by_the_next_run(clus
     assert target.call("LRANGE", key, 0, -1) == ["first", "second"]
 
 
-@pytest.mark.parametrize("how", ["failed", "interrupted", "accepted"])
+@pytest.mark.parametrize("how", ["interrupted", "accepted"])
 def test_evictions_by_a_key_that_grew_at_the_last_moment_are_reported(cluster: Cluster, losses, how: str) -> None:
     (key,) = fill_slot_with_lists(cluster[0], 599, 1)
     leave_room(cluster, 10, keys=6000)
@@ -207,6 +208,22 @@ def test_evictions_by_a_key_that_grew_at_the_last_moment_are_reported(cluster: C
     found = re.fullmatch(f"{cluster[1].name} evicted ([0-9,]+) keys while it received slots from .*", description)
     assert found
     assert 0 < int(found[1].replace(",", "")) <= evictions(cluster)
+
+
+def test_drain_that_evicted_keys_fails_and_is_not_repeated(cluster: Cluster) -> None:
+    source = cluster[0]
+    (key,) = fill_slot_with_lists(source, 599, 1)
+    leave_room(cluster, 10, keys=6000)
+    with at_call("MIGRATE", lambda: make_list_large(source, key, 13), is_after=False):
+        result = cluster.heal(cluster[1:], LIVE)
+    assert result["failed"]
+    assert re.search(f"did harm: {cluster[1].name} evicted [0-9,]+ keys", result["msg"]), messages(result)
+
+    for node in cluster:
+        node.configure(maxmemory=0)
+    slots, later = source.slots, cluster.heal(cluster[1:], LIVE)
+    assert (refusals(later), source.slots) == ({source.name: "held"}, slots), messages(later)
+    assert [hold["nodes"] for hold in later["memory"]["holds"]] == [[source.name]]
 
 
 def test_evictions_that_clients_cause_are_not_blamed_on_the_move(losses: list[DataLoss]) -> None:

@@ -106,8 +106,11 @@ class MoveAudit:
             self.on_sender = NodeActivity(self.on_sender.before or info, info)
 
         async def read_receiver() -> None:
-            self._is_receiver_lost = True
-            info = await self._receiver.read_info(*_SECTIONS)
+            try:
+                info = await self._receiver.read_info(*_SECTIONS)
+            except (ClusterError, ValueError):
+                self._is_receiver_lost = True
+                raise
             self.on_receiver, self._is_receiver_lost = NodeActivity(self.on_receiver.before or info, info), False
 
         for error in await asyncio.gather(read_sender(), read_receiver(), return_exceptions=True):
