@@ -53,6 +53,21 @@ def test_program_for_etcd_replaces_a_dead_member():
         assert set(hex_ids(a)) == {a.id, b.id, new.id}
 
 
+@pytest.mark.long
+def test_step_that_costs_the_quorum_fails_the_run_and_is_held(tmp_path):
+    """The program adds a voter where it should add a learner."""
+    program = tmp_path / "program.py"
+    text = Path(__file__).with_name("etcd_program.py").read_text()
+    program.write_text(text.replace('"isLearner": True', '"isLearner": False'))
+    options = {"driver": "external", "driver_config": {"argv": [sys.executable, "-S", str(program)], "timeout": 30}}
+    with etcds(1) as members:
+        new = members.newcomer()
+        with pytest.raises(RoundError, match="did harm: the quorum was lost: 1 of 2 voters run") as raised:
+            heal([*members, new], **options)
+    (hold,) = raised.value.result["memory"]["holds"]
+    assert (hold["operation"], hold["nodes"], hold["until"]) == ("add_learner", ["kv2"], None)
+
+
 @pytest.mark.parametrize(
     ("script", "fact"),
     [
