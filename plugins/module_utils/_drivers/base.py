@@ -119,7 +119,7 @@ class Driver:
         raise NotImplementedError
 
     async def find_broken_paths(self, pairs: Iterable[tuple[str, str]]) -> Sequence[BrokenPath]:
-        """Have the two nodes of each pair connect to each other, and return the pairs that fail in both directions.
+        """Have the two nodes of each pair connect to each other, and return the pairs that cannot be linked.
 
         This method changes nothing and does not raise. A pair that cannot be tested is not returned.
         """

@@ -11,7 +11,7 @@ from .plan import Action
 
 
 class BrokenPath(NamedTuple):
-    """Two nodes of which neither can open a connection to the other. ``cause`` describes both attempts."""
+    """Two nodes that cannot be linked, because of the network between them. ``cause`` names both nodes."""
 
     one: str
     other: str

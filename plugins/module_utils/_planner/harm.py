@@ -13,6 +13,14 @@ from .._model.harm import Baseline, BrokenPath, Harm, Hold, StepKey
 from .._model.names import abbreviate_names
 from .._model.observation import Observation
 from .._model.plan import CONNECT, PRUNE, Action
+from .._rules.base import Rules
+
+
+def is_connect_harmless(rules: Rules, observation: Observation) -> bool:
+    """Return True if a connect only adds a link, and no member drops other links in response."""
+    if rules.keeps_table or rules.comes_back or CONNECT not in rules.by_link:
+        return False
+    return all(view.synced is None for view in observation.views.values())
 
 
 def take_baseline(
@@ -83,7 +91,9 @@ def find_harm(baseline: Baseline, now: Observation, broken: Sequence[BrokenPath]
     if baseline.is_complete:
         return harm._replace(doubt="the cluster was unharmed when the step had finished")
     if stopped:
-        return harm._replace(doubt=f"{abbreviate_names(stopped)} stopped responding or restarted at about that time")
+        return harm._replace(
+            doubt=f"{abbreviate_names(stopped)} stopped, restarted or began to leave at about that time"
+        )
     return harm
 
 

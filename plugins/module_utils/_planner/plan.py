@@ -41,9 +41,10 @@ def plan(
         raise ValueError("cannot plan from a failed discovery")
     policy = policy.with_resolved_scope(discovery)
     members = _desired_and_in_scope_nodes(discovery, observation, policy)
-    prunes = tuple(
-        prune_actions(discovery, observation, policy, rules, earlier, recently_pruned, absence, gates.maintenance)
-    )
+    held = (Action(PRUNE, name, Reason.NOT_DESIRED) for status in gates.holds for name in status.hold.nodes)
+    kept = _find_held_actions(held, observation, rules, gates)
+    kept.update((name, ReasonToRefuse(Reason.MAINTENANCE, detail)) for name, detail in gates.maintenance.items())
+    prunes = tuple(prune_actions(discovery, observation, policy, rules, earlier, recently_pruned, absence, kept))
     leaving = frozenset(action.node for action in prunes if action.kind == PRUNE)
     # Every member of a table takes part in its votes, whatever the scope.
     staying = members.union(observation.member_table.by_name if observation.member_table else ()) - leaving

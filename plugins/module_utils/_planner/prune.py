@@ -17,7 +17,7 @@ from .._model.observation import Observation
 from .._model.plan import KEEP, PRUNE, REFUSE, Action
 from .._model.policy import PRUNE_WINDOW, AbsenceEvidence, Policy, format_minutes
 from .._model.reasons import Reason
-from .._rules.base import Rules
+from .._rules.base import ReasonToRefuse, Rules
 from .other_membership import why_disconnect_is_unsafe
 
 _DELETE_DATABASE_ADVICE = (
@@ -37,11 +37,13 @@ def prune_actions(
     earlier: Sequence[Discovery],
     recently_pruned: frozenset[str],
     absence: AbsenceEvidence,
-    maintenance: Mapping[str, str],
+    kept: Mapping[str, ReasonToRefuse],
 ) -> Iterator[Action]:
     """Yield a prune, keep or refuse action for each member that the source does not list, ordered by name.
 
     Only members that are linked to a listed node are considered.
+
+    :param kept: the members that must stay for now, such as those in maintenance.
     """
     if policy.remove is not None:
         policy = replace(policy, prune=True, absent_for=0.0, absent_for_live=0.0, max_prune="100%")
@@ -55,7 +57,7 @@ def prune_actions(
         verdict = (
             _keep_if_exempt(name, observation, policy)
             or _refuse_unless_named(name, observation, policy)
-            or (_refuse_prune(name, Reason.MAINTENANCE, maintenance[name]) if name in maintenance else None)
+            or (_refuse_prune(name, *kept[name]) if name in kept else None)
             or _refuse_if_absence_unproven(
                 observation.name_in_source(name, absence.known), name, discovery, policy, absence
             )

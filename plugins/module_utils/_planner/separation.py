@@ -21,11 +21,12 @@ _MAX_PATHS_SHOWN = 3
 
 
 def find_pairs_to_be_linked(connects: Sequence[Action], observation: Observation) -> Iterator[tuple[str, str]]:
-    """Yield each pair of responding nodes that the connects would link. The node of the smaller island is first."""
-    views = observation.views
+    """Yield each pair of nodes that the connects would link, except for hidden nodes and nodes that are down."""
+    left_out = {name for name, view in observation.views.items() if view.hidden}
+    left_out.update(name for name, why in observation.unreachable.items() if why.is_down)
     earlier: list[str] = []
     for island in _find_islands_to_merge(connects, observation):
-        visible = [name for name in island if name in views and not views[name].hidden]
+        visible = [name for name in island if name not in left_out]
         yield from ((name, other) for name in visible for other in earlier)
         earlier += visible
 
@@ -93,9 +94,9 @@ def _why_paths_are_broken(
     paths = [path for path in broken if _are_split([path.one], [path.other], island, accepted)]
     if not paths:
         return None
-    shown = [f"{path.one} and {path.other} cannot reach each other ({path.cause})" for path in paths[:_MAX_PATHS_SHOWN]]
+    shown = [path.cause for path in paths[:_MAX_PATHS_SHOWN]]
     if len(paths) > len(shown):
-        shown.append(f"nor can {len(paths) - len(shown)} more pairs")
+        shown.append(f"{len(paths) - len(shown)} more pairs fail too")
     return ReasonToRefuse(
         Reason.NO_PATH,
         f"{'; '.join(shown)}. Connecting could split the cluster. This clears when the firewall and name resolution "

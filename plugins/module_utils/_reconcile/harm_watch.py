@@ -9,12 +9,13 @@ break seconds after a run has ended.
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Mapping, Optional, Sequence
 
 from .._drivers.base import Driver
 from .._model.harm import Baseline, Harm, Hold, StepKey
 from .._model.names import abbreviate_names
-from .._model.nodes import Node
+from .._model.nodes import TERMINATING, Node
 from .._model.observation import Observation
 from .._model.outcomes import Failed, Outcome, Unknown
 from .._model.plan import PRUNE, Action
@@ -25,6 +26,7 @@ from .._planner.harm import (
     find_lost_links,
     find_nodes_back_in_mesh,
     have_links_settled,
+    is_connect_harmless,
     take_baseline,
 )
 from .._results.operations import verb_for_action
@@ -57,24 +59,25 @@ class HarmWatch:
         :param before: the cluster before the first stage of the plan.
         """
         # A connect that failed has changed nothing, unless the node had to leave first.
+        is_harmless = is_connect_harmless(self._driver.rules, before)
         actions = [
             action
             for action, outcome in outcomes.items()
-            if action.kind == PRUNE or action.rejoin or not isinstance(outcome, Failed)
+            if action.kind == PRUNE or action.rejoin or not (is_harmless or isinstance(outcome, Failed))
         ]
         if actions:
             last = self._holds.baseline
             earlier = last.steps if last and not last.is_complete else ()
-            listed, now = frozenset(node.name for node in desired), self._state.store.clock().wall
+            listed, now = self._staying_nodes(desired, before), self._state.store.clock().wall
             self._holds.replace_baseline(None, take_baseline(before, listed, actions, earlier, now))
             self._has_unknown_outcome = any(isinstance(outcome, Unknown) for outcome in outcomes.values())
         losses = self._driver.take_losses()
         for action, loss, is_certain in losses:
-            doubt = "" if is_certain else "clients or expiry may be the cause"
+            doubt = "" if is_certain else "the run cannot tell whether the step was the cause"
             self._report(Harm((StepKey(action.kind, action.node, action.operation_name),), loss, doubt), record)
         return any(loss.is_certain for loss in losses)
 
-    async def find_harm(self, observation: Observation) -> Optional[Harm]:
+    async def find_harm(self, desired: Sequence[Node], observation: Observation) -> Optional[Harm]:
         """Compare the cluster with the stored baseline, and end the watch or the holds that are no longer needed."""
         self._holds.release(lambda hold: find_nodes_back_in_mesh(hold, observation))
         baseline = self._holds.baseline
@@ -83,8 +86,11 @@ class HarmWatch:
         age = abs(self._state.store.clock().wall - baseline.at)
         harm = None
         if age < _MAX_AGE[baseline.is_complete]:
-            lost = find_lost_links(baseline, observation) if self._driver.tests_paths else ()
-            harm = find_harm(baseline, observation, await self._driver.find_broken_paths(lost) if lost else ())
+            staying = self._staying_nodes(desired, observation)
+            views = {name: view for name, view in observation.views.items() if name in staying}
+            now = observation if observation.member_table else replace(observation, views=views)
+            lost = find_lost_links(baseline, now) if self._driver.tests_paths else ()
+            harm = find_harm(baseline, now, await self._driver.find_broken_paths(lost) if lost else ())
         if harm:
             return doubt_harm_of_repair(harm, self._active_holds())
         if age > _DAMAGE_SHOWS_WITHIN and self._has_unknown_outcome is None:
@@ -116,6 +122,11 @@ class HarmWatch:
             if undone:
                 record.record_progress("")
                 record.warn(f"{abbreviate_names(undone)} was disconnected again, so that the mesh can be repaired")
+
+    def _staying_nodes(self, desired: Sequence[Node], observation: Observation) -> frozenset[str]:
+        """Return the listed nodes that are not expected to leave by themselves."""
+        in_maintenance = self._state.maintenance.unexpired_records(observation.member_table, desired)
+        return frozenset(node.name for node in desired if node.state != TERMINATING).difference(in_maintenance)
 
     def _active_holds(self) -> Sequence[Hold]:
         return [status.hold for status in self._holds.statuses() if not status.is_due]

@@ -122,6 +122,10 @@ class Reconciler:
                         break
                 finally:
                     self._state.lock.release()
+        except BaseException:
+            for text in self.record.harm:  # the run fails with another message
+                self.record.warn(text)
+            raise
         finally:
             if not check_mode:
                 self._state.run_log.record_run(
@@ -166,7 +170,7 @@ class Reconciler:
                 discovery, earlier = await self._repeat_discovery_before_pruning(discovery)
                 draft = self._build_plan(discovery, earlier, await self._wait_for_mesh_to_complete(discovery, earlier))
 
-            harm = await self._harm.find_harm(draft.observation)
+            harm = await self._harm.find_harm(discovery.nodes, draft.observation)
             if harm and (harm.doubt or mode is not RunMode.APPLY):
                 self._harm.conclude(harm, self.record)
                 draft, harm = self._build_plan(discovery, draft.earlier, draft.observation), None
@@ -458,7 +462,7 @@ class Reconciler:
                 observation.member_table, lambda entry: entry.name in pending, is_over
             )
             self._state.cluster.record_cluster(observation.member_table, may_replace=True)
-        harm = await self._harm.find_harm(observation)
+        harm = await self._harm.find_harm(discovery.nodes, observation)
         if harm:
             self._harm.conclude(harm, self.record)
         return self._make_final_plan(discovery, earlier, observation)

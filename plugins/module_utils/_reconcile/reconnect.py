@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import Iterable, Sequence
 
 from .._drivers.base import Driver
+from .._model.errors import RoundAborted
 from .._model.harm import BrokenPath
 from .._model.nodes import Discovery
 from .._model.observation import Observation
@@ -58,9 +59,8 @@ class Reconnector:
         if not needs_no_rejoin(observation):  # a mesh that is completing itself must not be torn by a rejoin
             in_scope = self._policy.with_resolved_scope(discovery).is_member_in_scope
             observation = await self._driver.settle(discovery.nodes, in_scope, needs_no_rejoin)
-        harm = await self._executor.harm.find_harm(observation) if self._has_connected else None
-        if harm:
-            self._executor.harm.conclude(harm, self._record)
+        if self._has_connected:
+            await self._fail_if_connect_did_harm(discovery, observation)
         self._record.observation = observation
         planned = Plan(tuple(plan_links(observation)))
         return plan_links(observation, await find_broken_paths(self._driver, self._state, planned, observation))
@@ -104,6 +104,17 @@ class Reconnector:
         finally:
             lock.release()
         return next((outcome.reason for outcome in outcomes.values() if not isinstance(outcome, Done)), "")
+
+    async def _fail_if_connect_did_harm(self, discovery: Discovery, observation: Observation) -> None:
+        watch = self._executor.harm
+        harm = await watch.find_harm(discovery.nodes, observation)
+        if harm:
+            watch.conclude(harm, self._record)
+            await watch.undo_connects(watch.find_connects_to_undo(observation), self._record)
+        if self._record.harm:
+            raise RoundAborted(f"{'; '.join(self._record.harm)}. A converge run reconnects the other members")
+        if harm:
+            self._state.warn(f"{harm.loss}, but the cause is unclear, because {harm.doubt}")
 
     def _plan_without_prunes(
         self, discovery: Discovery, observation: Observation, gates: ChangeBlockers

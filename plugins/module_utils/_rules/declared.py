@@ -41,6 +41,7 @@ def rules_from_facts_option(facts: UserDeclaredClusterBehaviour) -> Rules:
         leaves_itself=facts.prune_needs_answer,
         spreads=facts.prune_spreads,
         comes_back=facts.comes_back,
+        by_link=frozenset(),
     )
 
 

@@ -56,12 +56,8 @@ def test_node_behind_a_firewall_is_refused_and_the_other_new_node_joins() -> Non
             assert refusals(result) == {blocked.name: "no_path"}, result["warnings"]
             assert [pair["node"] for pair in result["connected"]] == [other.name]
             (cause,) = result["refusal_causes"]
-            named = set(
-                re.findall(
-                    r"(app@\S+) and (app@\S+) cannot reach each other \(from the first: no reply", cause["detail"]
-                )
-            )
-            assert named == {(blocked.name, one.name) for one in mesh[2:]}, cause
+            named = set(re.findall(r"(app@\S+) and (app@\S+) cannot reach each other \(no reply", cause["detail"]))
+            assert named == {(one.name, blocked.name) for one in mesh[2:]}, cause
             assert ("connect_failed", blocked.name) in {(one["event"], one["node"]) for one in result["events"]}
             assert refusals(net.inspect(nodes, driver_config={"timeout": 2})) == {blocked.name: "no_path"}
             assert not blocked.ups(), "the test must not create a link"
@@ -70,19 +66,27 @@ def test_node_behind_a_firewall_is_refused_and_the_other_new_node_joins() -> Non
 
 
 @pytest.mark.isolated
-def test_only_a_pair_that_fails_in_both_directions_is_refused() -> None:
-    with beams(2) as nodes, beams(1, port=nodes[0].port) as (new,):
-        join(nodes)
-        connect_from_own_address([*nodes, new])
+def test_only_a_pair_that_cannot_be_linked_is_refused() -> None:
+    """Of two simultaneous connects, Erlang keeps the one from the greater name, even if its packets are dropped."""
+    with beams(3) as nodes:
+        *mesh, new = nodes
+        join(mesh)
+        connect_from_own_address(nodes)
         options = {"inspects": True, "driver_config": {"timeout": 2}}
-        there, back = both_ways(new.address, [nodes[1].address])
-        for pairs, expected in (([there], {}), ([back], {}), ([there, back], {new.name: "no_path"})):
+        from_greater, from_lesser = both_ways(new.address, [mesh[1].address])
+        refused = {new.name: "no_path"}
+        for pairs, expected in (([from_lesser], {}), ([from_greater], refused), ([from_greater, from_lesser], refused)):
             with dropping(pairs):
-                assert refusals(run([*nodes, new], **options)) == expected
-        # A node that cannot make the test is connected as before.
-        new.eval("application:set_env(kernel, inet_dist_connect_options, [no_such_option])")
-        with dropping([there, back]):
-            assert refusals(run([*nodes, new], **options)) == {}
+                assert refusals(run(nodes, **options)) == expected
+        with dropping([from_lesser], verdict="reject with tcp reset"):  # an attempt that fails is a lost link
+            assert refusals(run(nodes, **options)) == refused
+        with dropping([("127.0.0.1", new.address), from_lesser]):  # only one member reaches it, and we do not
+            assert refusals(run(nodes, **options)) == refused
+        # Nodes that cannot make the test are connected without it.
+        for node in nodes:
+            node.eval("application:set_env(kernel, inet_dist_connect_options, [no_such_option])")
+        with dropping([from_greater, from_lesser]):
+            assert refusals(run(nodes, **options)) == {}
 
 
 @pytest.mark.isolated
@@ -231,3 +235,40 @@ def test_split_after_a_complete_connect_is_repaired_with_a_warning(five: list[Be
     result = run(five, tmp_path)
     assert (result["verdict"], result["memory"]["holds"]) == ("whole", [])
     assert any("3 of 6 links were lost" in text and "not held" in text for text in result["warnings"])
+
+
+@pytest.mark.parametrize("mode", ["terminating", "no-connect-all"])
+def test_link_that_an_application_drops_during_a_connect_is_no_harm(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, mode: str
+) -> None:
+    with beams(4, connect_all=mode == "terminating") as nodes:
+        *mesh, new = nodes
+        mesh[1].connect(mesh[2])
+        join(mesh)
+        perform = ErlangDriver.perform
+
+        async def perform_after_disconnect(*arguments: Any) -> None:
+            monkeypatch.undo()
+            mesh[2].eval("global:disconnect()")
+            wait_whole(mesh[:2])
+            await perform(*arguments)
+
+        monkeypatch.setattr(ErlangDriver, "perform", perform_after_disconnect)
+        listed = [{"name": node.name} for node in nodes]
+        listed[2]["state"] = "terminating" if mode == "terminating" else "ready"
+        result = run_once(topology(listed, new.port), memory=str(tmp_path))
+        assert (result.get("msg"), result["memory"]["holds"]) == (None, [])
+        assert new.peers() >= {node.name for node in mesh[:2]}
+
+
+def test_end_of_a_maintenance_fails_if_its_connect_costs_links(five: list[Beam], tmp_path: Path) -> None:
+    *mesh, node = five
+    join(five)
+    wanted = topology([one.name for one in five], node.port)
+    assert "msg" not in maintain_once(wanted, tmp_path, MaintenanceRequest(node.name, True, 20))
+    node.restart()
+    node.wait_ready()
+    wait_whole(mesh)
+    break_mesh_on_connect(node, mesh)
+    result = maintain_once(wanted, tmp_path, MaintenanceRequest(node.name, False, 60))
+    assert f"the step to connect {node.name} did harm" in result["msg"]

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import defaultdict
-from typing import Any, Iterable, Mapping, Sequence, Tuple
+from typing import Any, Iterable, Mapping, NamedTuple, Optional, Sequence, Tuple
 
 from ...._erldist.errors import BadRpc
 from ...._erldist.terms import Atom
@@ -23,7 +23,7 @@ from .members import BeamMembers
 Pair = Tuple[str, str]
 
 _QUICK_TIMEOUT = 0.5
-"""Seconds for the test in one direction. Only the pairs that fail it are tested in both, with the full timeout."""
+"""Seconds for the first test. Only what fails it is tested again, with the driver's timeout."""
 
 # The result has an entry for each target: ok, {Stage, Error}, or unknown if the node cannot make the test.
 _PROBE = """
@@ -82,21 +82,47 @@ _CONNECT_ERRORS = {
 """The errors that come from the network. Others, such as a lack of file descriptors, prove nothing about it."""
 
 
+class _Failure(NamedTuple):
+    text: str
+    is_timeout: bool
+
+
 async def find_broken_paths(members: BeamMembers, pairs: Iterable[Pair]) -> Sequence[BrokenPath]:
-    """Return the pairs of responding nodes that fail in both directions. A test that cannot be made is no failure."""
-    timeout = members.timeout
-    doubtful = sorted(await _test_directions(members, pairs, min(timeout, _QUICK_TIMEOUT)))
-    found = await _test_directions(members, [*doubtful, *((other, one) for one, other in doubtful)], timeout)
-    causes = ((one, other, found.get((one, other)), found.get((other, one))) for one, other in doubtful)
-    return [
-        BrokenPath(one, other, there if there == back else f"from the first: {there}; from the second: {back}")
-        for one, other, there, back in causes
-        if there and back
-    ]
+    """Return the pairs of nodes that cannot be linked safely. A test that cannot be made is no failure.
+
+    A node that does not respond to the driver cannot test. Failures to reach it count only if other nodes do reach it.
+    """
+    responds = members.is_responding
+    directions = [(source, target) for pair in pairs for source, target in (pair, pair[::-1]) if responds(source)]
+    quick = await _test_directions(members, directions, min(members.timeout, _QUICK_TIMEOUT))
+    reached = {target for (_source, target), failure in quick.items() if not failure}
+    doubtful = [pair for pair, failure in quick.items() if failure and (responds(pair[1]) or pair[1] in reached)]
+    found = {**quick, **await _test_directions(members, doubtful, members.timeout)}
+    causes = {pair: _describe_broken_path(*pair, found) for pair in {(max(pair), min(pair)) for pair in doubtful}}
+    return [BrokenPath(*pair, cause) for pair, cause in sorted(causes.items()) if cause]
 
 
-async def _test_directions(members: BeamMembers, pairs: Iterable[Pair], timeout: float) -> Mapping[Pair, str]:
-    """Have the first node of each pair connect to the second, and return the cause for each pair that did not pass."""
+def _describe_broken_path(greater: str, lesser: str, found: Mapping[Pair, Optional[_Failure]]) -> str:
+    """Return why the two nodes must not be linked, or an empty string if they may.
+
+    In a mesh both nodes connect at once, and a failed attempt counts as a lost link. Only an attempt of the lesser
+    name that is still waiting is harmless, because the attempt of the greater name replaces it.
+    """
+    there, back = found.get((greater, lesser)), found.get((lesser, greater))
+    if there and back:
+        both = there.text if there == back else f"{there.text}, and in the other direction {back.text}"
+        return f"{greater} and {lesser} cannot reach each other ({both})"
+    if there:
+        return f"{greater} cannot reach {lesser} ({there.text})"
+    if back and not (back.is_timeout and (greater, lesser) in found):
+        return f"{lesser} cannot reach {greater} ({back.text})"
+    return ""
+
+
+async def _test_directions(
+    members: BeamMembers, pairs: Iterable[Pair], timeout: float
+) -> Mapping[Pair, Optional[_Failure]]:
+    """Have the first node of each pair connect to the second. Return each completed test's failure, or None."""
     targets: dict[str, list[str]] = defaultdict(list)
     for source, target in pairs:
         targets[source].append(target)
@@ -109,22 +135,25 @@ async def _test_directions(members: BeamMembers, pairs: Iterable[Pair], timeout:
             return ()
         return answers if isinstance(answers, list) else ()
 
-    results = zip(targets, await asyncio.gather(*map(test_from, targets)))
-    return {
-        (source, target): _describe_failure(answer)
-        for source, answers in results
-        for target, answer in zip(targets[source], answers)
-        if answer != "ok"
-    }
+    results: dict[Pair, Optional[_Failure]] = {}
+    for source, answers in zip(targets, await asyncio.gather(*map(test_from, targets))):
+        for target, answer in zip(targets[source], answers):
+            failure = _parse_failure(answer)
+            if failure or answer == "ok":
+                results[source, target] = failure
+    return results
 
 
-def _describe_failure(answer: Any) -> str:
-    """Return the cause of a failed test, or an empty string if the answer proves nothing."""
+def _parse_failure(answer: Any) -> Optional[_Failure]:
+    """Return the failure in a node's answer, or None if the answer shows no fault of the network."""
     stage, error = answer if isinstance(answer, tuple) and len(answer) == 2 else (None, None)
+    is_timeout = error in ("timeout", "etimedout")
     if stage == "name":
-        return "the host name does not resolve"
+        return _Failure(
+            "the name server does not reply" if is_timeout else "the host name does not resolve", is_timeout
+        )
     if stage == "epmd":
-        return "epmd does not reply" if error == "timeout" else "epmd is unreachable or does not know the node"
+        return _Failure("no reply from epmd" if is_timeout else "epmd is down or does not know the node", is_timeout)
     if isinstance(stage, int) and isinstance(error, str) and error in _CONNECT_ERRORS:
-        return f"{_CONNECT_ERRORS[error]} at port {stage}"
-    return ""
+        return _Failure(f"{_CONNECT_ERRORS[error]} at port {stage}", is_timeout)
+    return None

@@ -10,7 +10,14 @@ from dataclasses import replace
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.repairs import RedisOperation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import BrokenPath, DataLoss, Hold, HoldStatus
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import (
+    BrokenPath,
+    DataLoss,
+    Harm,
+    Hold,
+    HoldStatus,
+    StepKey,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,
     RUNS,
@@ -138,7 +145,7 @@ def test_damage_long_after_a_step_is_not_blamed_on_it(tmp_path):
     ("fault", "doubt"),
     [
         (lambda cluster: cluster.isolate(D), f"{D} may have restarted"),
-        (lambda cluster: (cluster.links.clear(), cluster.alive.remove(D)), f"{D} stopped responding or restarted"),
+        (lambda cluster: (cluster.links.clear(), cluster.alive.remove(D)), f"{D} stopped, restarted"),
     ],
 )
 def test_loss_with_another_possible_cause_is_a_warning(tmp_path, fault, doubt):
@@ -164,6 +171,13 @@ def test_planned_rejoin_is_no_harm(tmp_path):
     runs = Runs(tmp_path, Cluster(MESH))
     runs.cluster.cut(C, D)
     assert (runs.converge(MESH)["verdict"], runs.warnings) == ("whole", [])
+
+
+def test_held_prune_does_not_delay_other_prunes(tmp_path):
+    runs = Runs(tmp_path, Cluster(NODES), policy={"absent_for": 0, "max_prune": 1})
+    runs.open_state().holds.hold_steps(Harm((StepKey(PRUNE, Y),), "keys were lost"))
+    result = runs.converge([*MESH, X])
+    assert (pruned(result), refusals(result)) == ([Z], {Y: "held"})
 
 
 @pytest.mark.parametrize("is_certain", [True, False])
