@@ -114,6 +114,7 @@ class MemberTable:
     ``foreign_nodes``: the missing nodes that belong to another cluster, each with a description and advice.
     ``needs_leader``: whether the system needs a leader.
     ``is_partitioned``: whether the cause of ``blocker`` is a partition.
+    ``fork_peer``: a listed node whose reply shows that the members are a fork of its cluster.
     ``joinable``: the responding nodes that would lose nothing by joining.
     ``unjoinable``: the nodes that cannot be brought into the cluster, each with a reason and an explanation.
     ``unremovable``: the members that the servers' settings make indispensable, likewise.
@@ -156,6 +157,7 @@ class MemberTable:
     member_lists: Mapping[str, frozenset[str]] = field(default_factory=dict)
     extra: Mapping[str, Any] = field(default_factory=dict)
     driver_data: Any = None
+    fork_peer: str = ""
 
     def member_role(self, entry: MemberEntry) -> str:
         if entry.role or not self.needs_leader:

@@ -251,6 +251,7 @@ class Reconciler:
     async def _observe(self, discovery: Discovery) -> Observation:
         observation = await self._read_views(discovery)
         self._state.absence.record_members(observation)
+        self._state.cluster.record_fork(discovery, observation)
         return observation
 
     async def _read_views(self, discovery: Discovery) -> Observation:
@@ -311,7 +312,7 @@ class Reconciler:
         :param policy: a policy to use instead of the topology's.
         """
         state, rules = self._state, self.driver.rules
-        observation = observation.with_added_members(state.table.added_members)
+        observation = state.cluster.with_known_fork(observation.with_added_members(state.table.added_members))
         maintenance = state.maintenance.describe_members(observation.member_table)
         gates = ChangeBlockers(
             paused=state.pause.pause_message(),

@@ -1,17 +1,20 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Stores the cluster's identity, to stop later runs from replacing the cluster with a new, empty one.
+"""Stores the cluster's identity, to stop later runs from replacing the cluster with a new, empty one or with a fork.
 
-This applies only to drivers that can create a cluster by joining nodes. They set ``cluster_id``.
+A new cluster is a risk only with drivers that can create one by joining nodes. They set ``cluster_id``.
 """
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import AbstractSet, Optional
 
 from .._model.member_table import MemberTable
 from .._model.names import abbreviate_names
+from .._model.nodes import COMPLETE, Discovery
+from .._model.observation import Observation
 from .schema import KnownCluster
 from .store import StateStore
 
@@ -57,6 +60,31 @@ class ClusterIdentity:
         seen = KnownCluster(table.cluster_id, {entry.id: entry.name for entry in table.entries})
         if is_stored and seen != known:
             self._store.update(lambda state: setattr(state, "cluster", seen))
+
+    def record_fork(self, discovery: Discovery, observation: Observation) -> None:
+        """Store the node that exposes a fork. Forget it once it agrees, has stopped, or is no longer listed."""
+        table, stored = observation.member_table, self._store.state.fork_peer
+        if not table or table.fork_peer == stored:
+            return
+        if stored in discovery.names:
+            why = observation.unreachable.get(stored)
+            is_over = not why or why.refused or stored in table.foreign_nodes
+        else:
+            is_over = discovery.status == COMPLETE
+        if table.fork_peer or is_over:
+            self._store.update(lambda state: setattr(state, "fork_peer", table.fork_peer))
+
+    def with_known_fork(self, observation: Observation) -> Observation:
+        """Return the observation with a blocker, if the node that exposed a fork may still run but does not respond."""
+        table, peer = observation.member_table, self._store.state.fork_peer
+        if not (table and peer) or table.fork_peer:
+            return observation
+        blocker = (
+            f"{peer} showed in an earlier run that these members may be a fork that lacks acknowledged writes. It "
+            f"does not respond now, so nothing is changed. Bring {peer} back. To keep the data of these members "
+            f"instead, stop {peer} for good, and leave it out of the source for one run"
+        )
+        return replace(observation, member_table=replace(table, blocker=blocker, is_partitioned=True))
 
     def record_removal(self, names: AbstractSet[str]) -> None:
         """Remove pruned members from the member list that is stored to recognise the cluster in later runs.

@@ -126,6 +126,7 @@ class State:
     ``holds``, ``baseline``: the steps that did harm, and what the cluster had before the last steps. Both have Unix
     times.
     ``ran_on``: maps member IDs to the listed nodes on which the members ran.
+    ``fork_peer``: the listed node that has shown the members to be a fork, until it has stopped or agrees with them.
     ``copied``: a digest of the state file that was last copied into this state.
     ``container``: the identity of the file or object to which the state was written. Earlier versions stored none.
     ``saved``: when the document was written that this state was read from.
@@ -156,6 +157,7 @@ class State:
     copied: str = ""
     holds: List[Hold] = field(default_factory=list)
     baseline: Optional[Baseline] = None
+    fork_peer: str = ""
     container: Dict[str, str] = field(default_factory=dict, compare=False)
     saved: Optional[ClockReading] = field(default=None, compare=False)
     ran_on: Dict[str, str] = field(default_factory=dict)
@@ -185,6 +187,7 @@ class State:
         self.ran_on = {**self.ran_on, **own.ran_on}
         self.cluster = self.cluster or own.cluster
         self.holds = list(dict.fromkeys([*self.holds, *own.holds]))
+        self.fork_peer = own.fork_peer or self.fork_peer
         self.baseline = own.baseline or self.baseline
 
 
@@ -246,6 +249,7 @@ def encode_state(state: State, now: ClockReading) -> bytes:
         "ran_on": state.ran_on,
         "holds": state.holds,
         "baseline": state.baseline,
+        "fork_peer": state.fork_peer,
         "container": state.container,
     }
     return json.dumps(content, separators=(",", ":")).encode()
@@ -314,6 +318,7 @@ def _decode_state(stored: Mapping[str, Any], now: ClockReading) -> State:
         str(stored.get("copied", "")),
         [_decode_hold(*one) for one in stored.get("holds", ())],
         _decode_baseline(*stored["baseline"]) if stored.get("baseline") else None,
+        str(stored.get("fork_peer", "")),
         container={str(key): str(value) for key, value in stored.get("container", {}).items()},
         saved=saved,
         ran_on={str(number): str(place) for number, place in stored.get("ran_on", {}).items()},

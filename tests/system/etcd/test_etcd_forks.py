@@ -46,6 +46,11 @@ def test_fork_gets_no_members_until_the_operator_has_stopped_its_former_peer() -
             assert evidence in warnings(result)
             assert "To keep the data of kv3, stop kv1" in warnings(result)
             assert "was removed" not in str(result)
+        current.freeze()
+        result = heal(members, driver_config={"timeout": 2})
+        current.thaw()
+        assert (result["verdict"], result["changed"], hex_ids(fork)) == ("partitioned", False, [fork.id])
+        assert "kv3 showed in an earlier run" in warnings(result)
         result = heal(members, driver="external", driver_config={"argv": PROGRAM, "timeout": 30})
         assert (result["verdict"], result["changed"], hex_ids(fork)) == ("partitioned", False, [fork.id])
 

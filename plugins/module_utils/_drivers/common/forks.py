@@ -10,15 +10,22 @@ majority that was removed.
 
 from __future__ import annotations
 
-from typing import Callable, Optional
+from typing import Callable, NamedTuple, Optional
 
 from ..._model.member_table import quorum_size
 from ..._model.names import abbreviate_names
 from .member_lists import ClusterSnapshot, MemberReport, R
 
 
-def describe_fork(snapshot: ClusterSnapshot[R], position_of: Callable[[R], Optional[int]], unit: str) -> str:
-    """Return why the members may be a fork of the cluster that a desired node belongs to, or an empty string.
+class Fork(NamedTuple):
+    """The former peer that exposes a fork, and the message about it. Both are empty if there is no sign of a fork."""
+
+    peer: str = ""
+    message: str = ""
+
+
+def find_fork(snapshot: ClusterSnapshot[R], position_of: Callable[[R], Optional[int]], unit: str) -> Fork:
+    """Return the sign that the members are a fork of the cluster that a desired node belongs to.
 
     :param position_of: returns how much data a node has applied, or None if that is unknown.
     :param unit: the system's word for that position.
@@ -36,13 +43,14 @@ def describe_fork(snapshot: ClusterSnapshot[R], position_of: Callable[[R], Optio
         else:
             continue
         members = abbreviate_names(snapshot.member_names_by_id.values())
-        return (
+        return Fork(
+            name,
             f"{name} is missing from the member list of {members}, but {evidence}. That list may have been forced, as "
             f"in a disaster recovery, and its members may lack acknowledged writes, so nothing is changed. To keep the "
             f"data of {name}, stop {members}, move that data away, and start the other voters that {name} lists. To "
-            f"keep the data of {members} instead, stop {name} and those voters, and move their data away"
+            f"keep the data of {members} instead, stop {name} and those voters, and move their data away",
         )
-    return ""
+    return Fork()
 
 
 def _has_lost_a_quorum(main: MemberReport, former: MemberReport) -> bool:

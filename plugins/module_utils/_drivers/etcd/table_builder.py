@@ -12,7 +12,7 @@ from typing import Iterator, Mapping, Optional
 from ..._model.member_table import DEAD, UNSTARTED, MemberEntry, MemberTable
 from ..._model.nodes import Node
 from ..._model.reasons import Reason
-from ..common.forks import describe_fork
+from ..common.forks import find_fork
 from ..common.member_lists import Member, describe_responding_voters
 from .layout import GuessedPeerUrls, MemberUrlGuesser, format_start_advice
 from .ports import node_peer_addresses
@@ -31,7 +31,11 @@ def annotate_table(
     """
     members = snapshot.main.members
     risks = SettingsRisks(table, snapshot)
-    split = _describe_split_brain(snapshot) or _describe_stale_fork(snapshot)
+    fork = find_fork(snapshot, lambda report: report.revision, "revision")
+    table = replace(table, fork_peer=fork.peer)
+    split = _describe_split_brain(snapshot) or (
+        fork.message and f"{fork.message}. In both cases, remove any --force-new-cluster or ETCD_FORCE_NEW_CLUSTER"
+    )
     moves = {
         entry.name: layout.guess_new_peer_urls(nodes[entry.name], member)
         for entry, member in zip(table.entries, members)
@@ -162,11 +166,6 @@ def _describe_split_brain(snapshot: Snapshot) -> str:
                 "whose data you do not want to keep"
             )
     return ""
-
-
-def _describe_stale_fork(snapshot: Snapshot) -> str:
-    fork = describe_fork(snapshot, lambda report: report.revision, "revision")
-    return fork and f"{fork}. In both cases, remove any --force-new-cluster or ETCD_FORCE_NEW_CLUSTER"
 
 
 def _why_changes_are_blocked(table: MemberTable, snapshot: Snapshot) -> str:

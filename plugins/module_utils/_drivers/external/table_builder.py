@@ -12,7 +12,7 @@ from typing import Iterable, Iterator, NamedTuple, Optional
 from ..._model.member_table import RUNS, UNSTARTED, MemberDetails, MemberEntry, MemberTable, quorum_size
 from ..._model.names import abbreviate_names
 from ..._model.reasons import Reason
-from ..common.forks import describe_fork
+from ..common.forks import find_fork
 from ..common.member_lists import ClusterSnapshot, Member, MemberReport, choose_trusted_report
 from .protocol import PROMOTE, Json
 
@@ -174,7 +174,7 @@ def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
     stale = {*(one.id for one in find_lagging_reports(snapshot)), *_cut_off_ids(snapshot)}
     behind = table.running_member_names.intersection(map(names.get, stale))
     current = table.running_member_names - behind - {names.get(key) for key in _ids_without_data(snapshot)}
-    fork = describe_fork(snapshot, lambda report: report.position, "position")
+    fork_peer, fork = find_fork(snapshot, lambda report: report.position, "position")
     blocker = (table.blocker or describe_contradiction(snapshot)) if lead.proven else _describe_no_quorum(table)
     table = replace(
         table,
@@ -183,6 +183,7 @@ def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
         needs_leader=bool(lead.leader or not lead.proven),
         blocker=fork or blocker,
         is_partitioned=bool(fork),
+        fork_peer=fork_peer,
         cluster_id=lead.cluster,
         note="; ".join(
             f"driver_config.lost: {names[key]} is running. Delete {key} from the option, or the member may be removed "
