@@ -13,4 +13,5 @@ bugfixes:
   - >-
     The drivers ``etcd`` and ``external`` no longer add nodes to a member that has split off with a forced member list,
     while a former peer that may have more data still runs. The run reports ``partitioned``, and says how to keep either
-    side.
+    side. If most members have vanished from the list since the last run, adding them again needs one run with
+    ``policy.allow_new_cluster``.

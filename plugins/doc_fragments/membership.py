@@ -389,6 +389,8 @@ options:
           - With V(external), V(rabbitmq) and V(redis_cluster), whether a run may create or adopt a cluster in place of
             the cluster that the state directory knows. Otherwise such a run changes nothing, and its verdict is not
             V(whole).
+          - With V(etcd) and V(external), also whether a run may add members again after most of them have vanished from
+            the member list at once, as they do after C(--force-new-cluster).
           - Set it for one run after the old cluster is lost, or permanently if the cluster's data is disposable. The
             first cluster of a topology does not need it.
         type: bool

@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Stores the cluster's identity, to stop later runs from replacing the cluster with a new, empty one or with a fork.
 
-A new cluster is a risk only with drivers that can create one by joining nodes. They set ``cluster_id``.
+Drivers that can create a cluster by joining nodes set ``cluster_id``, and any other cluster is refused. Without it, as
+after etcd's restore from a snapshot, another cluster is refused only if it would take in the former members.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import AbstractSet, Optional
 
-from .._model.member_table import MemberTable
+from .._model.member_table import MemberTable, quorum_size
 from .._model.names import abbreviate_names
 from .._model.nodes import COMPLETE, Discovery
 from .._model.observation import Observation
@@ -32,8 +33,17 @@ class ClusterIdentity:
     def describe_mismatch(self, table: Optional[MemberTable]) -> Optional[str]:
         """Return an error message if the observed cluster is not the stored one and a new cluster is not allowed."""
         known = self._store.state.cluster
-        if self._allows_new or not known or not table or table.cluster_id is None or _is_same_cluster(known, table):
+        if self._allows_new or not known or not table or _is_same_cluster(known, table):
             return None
+        dropped = _find_dropped_majority(known, table)
+        if dropped:
+            return (
+                f"{abbreviate_names(dropped)} were most of the cluster that earlier runs saw, but are missing from the "
+                f"member list of {abbreviate_names(table.by_name)}. That list may have been forced or started afresh, "
+                "and the missing members may have the only copy of acknowledged writes. Keep their data. To go back "
+                f"to it, stop {abbreviate_names(table.by_name)} and start the missing members. To give it up, run once "
+                "with policy.allow_new_cluster: true"
+            )
         return (
             f"earlier runs saw a cluster with the members {abbreviate_names(known.members.values())}, but discovery "
             f"now finds a new or different cluster, on {abbreviate_names(table.by_name)}. The old members may have "
@@ -48,7 +58,7 @@ class ClusterIdentity:
 
         :param may_replace: False in a read-only run, which never replaces the stored cluster.
         """
-        if not table or table.cluster_id is None:
+        if not table or (table.cluster_id is None and (table.blocker or not table.needs_leader)):
             return
         known = self._store.state.cluster
         if not known:
@@ -57,7 +67,7 @@ class ClusterIdentity:
             is_stored = not table.blocker
         else:
             is_stored = may_replace and self._allows_new
-        seen = KnownCluster(table.cluster_id, {entry.id: entry.name for entry in table.entries})
+        seen = KnownCluster(table.cluster_id or "", {entry.id: entry.name for entry in table.entries})
         if is_stored and seen != known:
             self._store.update(lambda state: setattr(state, "cluster", seen))
 
@@ -98,6 +108,14 @@ class ClusterIdentity:
             self._store.update(lambda state: setattr(state, "cluster", rest))
 
 
+def _find_dropped_majority(known: KnownCluster, table: MemberTable) -> list[str]:
+    """Return the stored members that a leader's list lacks, if they were a majority and one is to be added again."""
+    ids = {entry.id for entry in table.entries}
+    dropped = [name for member_id, name in known.members.items() if member_id not in ids]
+    is_majority = table.needs_leader and len(dropped) >= quorum_size(len(known.members))
+    return dropped if is_majority and not table.missing.isdisjoint(dropped) else []
+
+
 def _is_same_cluster(known: KnownCluster, table: MemberTable) -> bool:
     """Return True if the member table belongs to the cluster that earlier runs stored.
 
@@ -105,6 +123,10 @@ def _is_same_cluster(known: KnownCluster, table: MemberTable) -> bool:
     needs only one member ID in common. Any other table must have exactly the stored IDs, because it may come from a
     member that lost its disk and started again alone.
     """
+    if _find_dropped_majority(known, table):
+        return False
+    if table.cluster_id is None:
+        return True
     if known.id and table.cluster_id:
         return known.id == table.cluster_id
     ids = {entry.id for entry in table.entries}

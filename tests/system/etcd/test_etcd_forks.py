@@ -10,7 +10,7 @@ import sys
 import pytest
 
 from tests.harness.etcd import Member, etcds, hex_ids
-from tests.harness.etcd_runs import heal, operations, start_options, warnings
+from tests.harness.etcd_runs import AT_ONCE, heal, operations, refusals, start_options, warnings
 from tests.harness.paths import ROOT
 from tests.harness.waiting import wait_until
 
@@ -64,3 +64,25 @@ def test_fork_gets_no_members_until_the_operator_has_stopped_its_former_peer() -
         result = heal(members)
         assert operations(result["steps"]) == ["add_learner"], warnings(result)
         assert start_options(result)["ETCD_NAME"] == rebooting.name
+
+
+@pytest.mark.parametrize("way", ["forced", "empty"])
+def test_members_that_vanished_together_are_added_again_only_if_the_operator_allows_it(way: str) -> None:
+    with etcds(3) as members:
+        assert heal(members)["verdict"] == "whole"
+        for member in members:
+            member.kill()
+        survivor = members[0]
+        if way == "forced":
+            survivor.variables = {"ETCD_FORCE_NEW_CLUSTER": "true"}
+        else:
+            survivor.wipe()
+            survivor.options = {"initial-cluster": f"{survivor.name}=http://{survivor.address}:2380"}
+        survivor.start()
+        survivor.wait_until_healthy()
+        result = heal(members)
+        assert (result["changed"], refusals(result)["kv2"]) == (False, "new_cluster"), warnings(result)
+        assert "kv2, kv3 were most of the cluster" in warnings(result)
+        allowed = heal(members, policy={**AT_ONCE, "allow_new_cluster": True})
+        assert operations(allowed["steps"]) == ["add_learner"], warnings(allowed)
+        assert "new_cluster" not in refusals(heal(members)).values()
