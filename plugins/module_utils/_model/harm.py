@@ -11,7 +11,7 @@ from .plan import Action
 
 
 class BrokenPath(NamedTuple):
-    """Two nodes that cannot be linked, because of the network between them. ``cause`` names both nodes."""
+    """Two nodes that cannot be linked, because of the network or their cookies. ``cause`` names both nodes."""
 
     one: str
     other: str
@@ -45,6 +45,7 @@ class Baseline(NamedTuple):
     ``running``: the running voters and listed nodes, each with its incarnation (see ``Observation``), if it has one.
     ``voters``: the names of the running voters, by id.
     ``has_quorum``: whether those voters were a majority.
+    ``was_steady``: whether no mesh was already losing or lacking links.
     ``is_complete``: whether a run has seen that the steps took full effect and cost nothing.
     """
 
@@ -54,6 +55,7 @@ class Baseline(NamedTuple):
     running: Mapping[str, str]
     voters: Mapping[str, str]
     has_quorum: bool
+    was_steady: bool
     is_complete: bool = False
 
 

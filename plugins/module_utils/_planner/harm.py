@@ -33,8 +33,11 @@ def take_baseline(
     table, rejoining = before.member_table, {action.node for action in actions if action.rejoin}
     voters = {entry.id: entry.name for entry in table.running_voters} if table else {}
     running = sorted({*voters.values(), *(listed & before.peer_lists.keys())})
-    meshes = () if table else _find_full_meshes(before, listed - rejoining)
     steps = [*earlier]
+    settled = set() if table else (listed & before.views.keys()) - {step.node for step in steps}
+    lacking = missing_links_within_connected_groups(before.views, settled)
+    groups = find_connected_groups(before.views, settled - rejoining - set(vertex_cover(lacking)))
+    meshes = tuple(group for group in groups if len(group) > 1)
     for action in actions:
         if table or action.kind == PRUNE:
             steps.append(StepKey(action.kind, action.node, action.operation_name))
@@ -50,15 +53,8 @@ def take_baseline(
         {name: before.incarnations.get(name, "") for name in running},
         voters,
         bool(table and len(table.running_voters) >= table.quorum),
+        not lacking,
     )
-
-
-def _find_full_meshes(observation: Observation, among: AbstractSet[str]) -> tuple[tuple[str, ...], ...]:
-    """Return the islands of responding nodes, without the nodes that lack links."""
-    views = observation.views
-    responding = among & views.keys()
-    lacking = vertex_cover(missing_links_within_connected_groups(views, responding))
-    return tuple(mesh for mesh in find_connected_groups(views, responding - frozenset(lacking)) if len(mesh) > 1)
 
 
 def find_lost_links(baseline: Baseline, now: Observation) -> list[tuple[str, str]]:
@@ -90,6 +86,8 @@ def find_harm(baseline: Baseline, now: Observation, broken: Sequence[BrokenPath]
     stopped = [name for name in baseline.running if name not in removed and not _is_same_process(name, baseline, now)]
     if baseline.is_complete:
         return harm._replace(doubt="the cluster was unharmed when the step had finished")
+    if not baseline.was_steady:
+        return harm._replace(doubt="the mesh already lacked links before the step")
     if stopped:
         return harm._replace(
             doubt=f"{abbreviate_names(stopped)} stopped, restarted or began to leave at about that time"
@@ -148,6 +146,24 @@ def _find_quorum_harm(baseline: Baseline, now: Observation) -> Optional[Harm]:
     return Harm(baseline.steps, loss, "" if gained or dropped else "the step did not change the running voters")
 
 
+def find_stalled_connect(baseline: Baseline, now: Observation) -> Optional[Harm]:
+    """Return the connected nodes that are linked to only a part of the mesh. The caller must have allowed them time."""
+    if baseline.is_complete or not (baseline.was_steady and baseline.meshes):
+        return None
+    mesh = baseline.meshes[0]
+    stalled = [step for step in baseline.steps if step.kind == CONNECT and _is_partly_linked(step.node, mesh, now)]
+    if not stalled:
+        return None
+    node = stalled[0].node
+    lacking = abbreviate_names((now.views.keys() & mesh) - now.views[node].peers)
+    return Harm(tuple(stalled), f"{node} stayed without a link to {lacking}, which blocks `global`", mesh=mesh)
+
+
+def _is_partly_linked(name: str, mesh: Sequence[str], now: Observation) -> bool:
+    responding, view = now.views.keys() & mesh, now.views.get(name)
+    return bool(view and responding & view.peers and responding - view.peers)
+
+
 def have_links_settled(baseline: Baseline, now: Observation) -> bool:
     """Return True if the nodes that the steps connected form one full mesh with the largest earlier mesh."""
     joined = {step.node for step in baseline.steps if step.kind == CONNECT}
@@ -179,12 +195,12 @@ def doubt_harm_of_repair(harm: Harm, holds: Sequence[Hold]) -> Harm:
 
 
 def find_connects_to_undo(holds: Sequence[Hold], now: Observation) -> list[Hold]:
-    """Return the holds whose mesh lacks links, each reduced to its nodes that are linked to that mesh."""
+    """Return the holds whose nodes are linked to their mesh while links are missing, each with only those nodes."""
     if now.embedded_database_reports:  # cutting links would partition the database
         return []
     found = []
     for hold in holds:
         linked = [name for name in hold.nodes if name in now.views and not now.views[name].peers.isdisjoint(hold.mesh)]
-        if linked and missing_links(now.views, hold.mesh):
+        if linked and missing_links(now.views, [*hold.mesh, *linked]):
             found.append(hold._replace(nodes=tuple(linked)))
     return found

@@ -99,6 +99,6 @@ def _why_paths_are_broken(
         shown.append(f"{len(paths) - len(shown)} more pairs fail too")
     return ReasonToRefuse(
         Reason.NO_PATH,
-        f"{'; '.join(shown)}. Connecting could split the cluster. This clears when the firewall and name resolution "
-        "let these nodes connect to each other",
+        f"{'; '.join(shown)}. Connecting could split the cluster. This clears when these nodes can connect to each "
+        "other",
     )

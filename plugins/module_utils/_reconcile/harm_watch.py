@@ -25,6 +25,7 @@ from .._planner.harm import (
     find_harm,
     find_lost_links,
     find_nodes_back_in_mesh,
+    find_stalled_connect,
     have_links_settled,
     is_connect_harmless,
     take_baseline,
@@ -35,6 +36,8 @@ from .._state.topology_state import TopologyState
 
 _DAMAGE_SHOWS_WITHIN = 60.0
 """Seconds after a step at which an unharmed cluster ends the watch. Erlang gives up on a connection after 7 s."""
+_CONNECT_STALLS_AFTER = 30.0
+"""Seconds after which a node that is still linked to only some members does not finish joining."""
 _MAX_AGE = {True: 600.0, False: 7200.0}
 """Seconds after which a baseline proves nothing, by whether its steps were seen to complete."""
 
@@ -69,7 +72,9 @@ class HarmWatch:
             last = self._holds.baseline
             earlier = last.steps if last and not last.is_complete else ()
             listed, now = self._staying_nodes(desired, before), self._state.store.clock().wall
-            self._holds.replace_baseline(None, take_baseline(before, listed, actions, earlier, now))
+            # A rejoin only finishes an earlier connect, so that connect stays responsible.
+            if not (earlier and all(action.rejoin for action in actions)):
+                self._holds.replace_baseline(None, take_baseline(before, listed, actions, earlier, now))
             self._has_unknown_outcome = any(isinstance(outcome, Unknown) for outcome in outcomes.values())
         losses = self._driver.take_losses()
         for action, loss, is_certain in losses:
@@ -91,6 +96,8 @@ class HarmWatch:
             now = observation if observation.member_table else replace(observation, views=views)
             lost = find_lost_links(baseline, now) if self._driver.tests_paths else ()
             harm = find_harm(baseline, now, await self._driver.find_broken_paths(lost) if lost else ())
+            if not harm and not lost and age > _CONNECT_STALLS_AFTER and self._driver.undoes_connects:
+                harm = find_stalled_connect(baseline, now)
         if harm:
             return doubt_harm_of_repair(harm, self._active_holds())
         if age > _DAMAGE_SHOWS_WITHIN and self._has_unknown_outcome is None:
@@ -121,7 +128,7 @@ class HarmWatch:
             undone = await self._driver.undo_connects(hold.nodes, hold.mesh)
             if undone:
                 record.record_progress("")
-                record.warn(f"{abbreviate_names(undone)} was disconnected again, so that the mesh can be repaired")
+                record.warn(f"disconnected {abbreviate_names(undone)} again, so that the mesh can be repaired")
 
     def _staying_nodes(self, desired: Sequence[Node], observation: Observation) -> frozenset[str]:
         """Return the listed nodes that are not expected to leave by themselves."""

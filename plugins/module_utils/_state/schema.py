@@ -341,7 +341,7 @@ def _decode_hold(
 
 
 def _decode_baseline(
-    at: Any, steps: Any, meshes: Any, running: Any, voters: Any, has_quorum: Any, is_complete: Any
+    at: Any, steps: Any, meshes: Any, running: Any, voters: Any, has_quorum: Any, was_steady: Any, is_complete: Any
 ) -> Baseline:
     return Baseline(
         _decode_number(at),
@@ -350,6 +350,7 @@ def _decode_baseline(
         {str(name): str(incarnation) for name, incarnation in running.items()},
         {str(member_id): str(name) for member_id, name in voters.items()},
         bool(has_quorum),
+        bool(was_steady),
         bool(is_complete),
     )
 

@@ -130,6 +130,18 @@ def five() -> Iterator[list[Beam]]:
         yield nodes
 
 
+def test_node_for_which_a_member_has_another_cookie_is_refused(five: list[Beam]) -> None:
+    *mesh, new = five
+    mesh[2].eval(f"erlang:set_cookie('{new.name}', 'a-cookie-for-one-pair')")
+    result = run(five)
+    assert refusals(result) == {new.name: "no_path"}
+    assert f"{mesh[2].name} has another cookie for {new.name}" in result["refusal_causes"][0]["detail"]
+    assert "a-cookie-for-one-pair" not in str(result)
+    new.eval(f"erlang:set_cookie('{mesh[2].name}', 'a-cookie-for-one-pair')")
+    assert run(five)["verdict"] == "whole"
+    assert lost_links(five) == {}
+
+
 def break_mesh_on_connect(node: Beam, mesh: Sequence[Beam]) -> None:
     """Make two members drop their link once ``node`` is linked. ``global`` does that too, but only in most cases."""
     mesh[2].eval(
@@ -170,12 +182,12 @@ def test_connect_that_costs_links_fails_the_run_and_is_held_until_it_is_cleared(
     assert "Held steps" in page.read_text()
     assert 'selfheal_cluster_holds{topology="chat"} 1' in metrics.read_text()
 
+    mesh[2].eval(f"erlang:set_cookie('{new.name}', erlang:get_cookie())")
     clearing = (*inventory, "-e", "converge_clear_holds=true")
     assert "would connect" in ansible.playbook("selfheal.cluster.converge", *clearing, "--check").ok().text
     assert f"refused to connect {new.name}: held" in ansible.playbook("selfheal.cluster.converge", *inventory).ok().text
     assert (new.ups(), lost_links(mesh)) == ([], {})
 
-    mesh[2].eval(f"erlang:set_cookie('{new.name}', erlang:get_cookie())")
     ansible.playbook("selfheal.cluster.converge", *clearing).ok()
     wait_whole(five)
 

@@ -25,7 +25,7 @@ Pair = Tuple[str, str]
 _QUICK_TIMEOUT = 0.5
 """Seconds for the first test. Only what fails it is tested again, with the driver's timeout."""
 
-# The result has an entry for each target: ok, {Stage, Error}, or unknown if the node cannot make the test.
+# The result has an entry for each target: {ok, HasOwnCookie}, {Stage, Error}, or unknown if the node cannot test.
 _PROBE = """
 Family = case init:get_argument(proto_dist) of
     error -> inet;
@@ -39,10 +39,10 @@ end,
 Epmd = net_kernel:epmd_module(),
 Resolver = case erlang:function_exported(Epmd, address_please, 3) of true -> Epmd; false -> erl_epmd end,
 Options = [Family, {active, false} | application:get_env(kernel, inet_dist_connect_options, [])],
-Open = fun(Address, Port) ->
+Open = fun(Target, Address, Port) ->
     put(stage, Port),
     case gen_tcp:connect(Address, Port, Options) of
-        {ok, Socket} -> gen_tcp:close(Socket);
+        {ok, Socket} -> gen_tcp:close(Socket), {ok, erlang:get_cookie(Target) =/= erlang:get_cookie()};
         {error, Error} -> {Port, Error}
     end
 end,
@@ -50,11 +50,11 @@ Probe = fun(Target) when Family =/= unknown ->
     {Name, [$@ | Host]} = lists:splitwith(fun(C) -> C =/= $@ end, atom_to_list(Target)),
     put(stage, name),
     case Resolver:address_please(Name, Host, Family) of
-        {ok, Address, Port, _} -> Open(Address, Port);
+        {ok, Address, Port, _} -> Open(Target, Address, Port);
         {ok, Address} ->
             put(stage, epmd),
             case Epmd:port_please(Name, Address) of
-                {port, Port, _} -> Open(Address, Port);
+                {port, Port, _} -> Open(Target, Address, Port);
                 _ -> {epmd, noport}
             end;
         {error, Error} -> {name, Error}
@@ -82,9 +82,12 @@ _CONNECT_ERRORS = {
 """The errors that come from the network. Others, such as a lack of file descriptors, prove nothing about it."""
 
 
-class _Failure(NamedTuple):
-    text: str
-    is_timeout: bool
+class _Attempt(NamedTuple):
+    """One node's test of another. ``has_own_cookie``: whether it has a cookie for that node besides its usual one."""
+
+    failure: str = ""
+    is_timeout: bool = False
+    has_own_cookie: bool = False
 
 
 async def find_broken_paths(members: BeamMembers, pairs: Iterable[Pair]) -> Sequence[BrokenPath]:
@@ -95,34 +98,38 @@ async def find_broken_paths(members: BeamMembers, pairs: Iterable[Pair]) -> Sequ
     responds = members.is_responding
     directions = [(source, target) for pair in pairs for source, target in (pair, pair[::-1]) if responds(source)]
     quick = await _test_directions(members, directions, min(members.timeout, _QUICK_TIMEOUT))
-    reached = {target for (_source, target), failure in quick.items() if not failure}
-    doubtful = [pair for pair, failure in quick.items() if failure and (responds(pair[1]) or pair[1] in reached)]
-    found = {**quick, **await _test_directions(members, doubtful, members.timeout)}
-    causes = {pair: _describe_broken_path(*pair, found) for pair in {(max(pair), min(pair)) for pair in doubtful}}
-    return [BrokenPath(*pair, cause) for pair, cause in sorted(causes.items()) if cause]
+    reached = {target for (_source, target), one in quick.items() if not one.failure}
+    doubtful = [pair for pair, one in quick.items() if one.failure and (responds(pair[1]) or pair[1] in reached)]
+    found = {pair: one for pair, one in quick.items() if not one.failure}
+    found.update(await _test_directions(members, doubtful, members.timeout))
+    suspects = {(max(pair), min(pair)) for pair, one in found.items() if one.failure or one.has_own_cookie}
+    causes = ((pair, _describe_broken_path(*pair, found)) for pair in sorted(suspects))
+    return [BrokenPath(*pair, cause) for pair, cause in causes if cause]
 
 
-def _describe_broken_path(greater: str, lesser: str, found: Mapping[Pair, Optional[_Failure]]) -> str:
+def _describe_broken_path(greater: str, lesser: str, found: Mapping[Pair, _Attempt]) -> str:
     """Return why the two nodes must not be linked, or an empty string if they may.
 
     In a mesh both nodes connect at once, and a failed attempt counts as a lost link. Only an attempt of the lesser
     name that is still waiting is harmless, because the attempt of the greater name replaces it.
     """
     there, back = found.get((greater, lesser)), found.get((lesser, greater))
-    if there and back:
-        both = there.text if there == back else f"{there.text}, and in the other direction {back.text}"
+    if there and back and there.failure and back.failure:
+        both = there.failure if there == back else f"{there.failure}, and in the other direction {back.failure}"
         return f"{greater} and {lesser} cannot reach each other ({both})"
-    if there:
-        return f"{greater} cannot reach {lesser} ({there.text})"
-    if back and not (back.is_timeout and (greater, lesser) in found):
-        return f"{lesser} cannot reach {greater} ({back.text})"
+    if there and there.failure:
+        return f"{greater} cannot reach {lesser} ({there.failure})"
+    if back and back.failure:
+        return "" if back.is_timeout and there else f"{lesser} cannot reach {greater} ({back.failure})"
+    # Both nodes have accepted the driver's cookie, so their usual cookies are the same.
+    if there and back and there.has_own_cookie != back.has_own_cookie:
+        one, other = (greater, lesser) if there.has_own_cookie else (lesser, greater)
+        return f"{one} has another cookie for {other} (set with erlang:set_cookie/2 or -setcookie)"
     return ""
 
 
-async def _test_directions(
-    members: BeamMembers, pairs: Iterable[Pair], timeout: float
-) -> Mapping[Pair, Optional[_Failure]]:
-    """Have the first node of each pair connect to the second. Return each completed test's failure, or None."""
+async def _test_directions(members: BeamMembers, pairs: Iterable[Pair], timeout: float) -> Mapping[Pair, _Attempt]:
+    """Have the first node of each pair connect to the second, and return the attempts that prove something."""
     targets: dict[str, list[str]] = defaultdict(list)
     for source, target in pairs:
         targets[source].append(target)
@@ -135,25 +142,23 @@ async def _test_directions(
             return ()
         return answers if isinstance(answers, list) else ()
 
-    results: dict[Pair, Optional[_Failure]] = {}
-    for source, answers in zip(targets, await asyncio.gather(*map(test_from, targets))):
-        for target, answer in zip(targets[source], answers):
-            failure = _parse_failure(answer)
-            if failure or answer == "ok":
-                results[source, target] = failure
-    return results
+    return {
+        (source, target): attempt
+        for source, answers in zip(targets, await asyncio.gather(*map(test_from, targets)))
+        for target, attempt in zip(targets[source], map(_parse_attempt, answers))
+        if attempt
+    }
 
 
-def _parse_failure(answer: Any) -> Optional[_Failure]:
-    """Return the failure in a node's answer, or None if the answer shows no fault of the network."""
-    stage, error = answer if isinstance(answer, tuple) and len(answer) == 2 else (None, None)
-    is_timeout = error in ("timeout", "etimedout")
+def _parse_attempt(answer: Any) -> Optional[_Attempt]:
+    stage, result = answer if isinstance(answer, tuple) and len(answer) == 2 else (None, None)
+    is_timeout = result in ("timeout", "etimedout")
+    if stage == "ok":
+        return _Attempt(has_own_cookie=result == "true")
     if stage == "name":
-        return _Failure(
-            "the name server does not reply" if is_timeout else "the host name does not resolve", is_timeout
-        )
+        return _Attempt("no reply from the name server" if is_timeout else "the host name does not resolve", is_timeout)
     if stage == "epmd":
-        return _Failure("no reply from epmd" if is_timeout else "epmd is down or does not know the node", is_timeout)
-    if isinstance(stage, int) and isinstance(error, str) and error in _CONNECT_ERRORS:
-        return _Failure(f"{_CONNECT_ERRORS[error]} at port {stage}", is_timeout)
+        return _Attempt("no reply from epmd" if is_timeout else "epmd is down or does not know the node", is_timeout)
+    if isinstance(stage, int) and isinstance(result, str) and result in _CONNECT_ERRORS:
+        return _Attempt(f"{_CONNECT_ERRORS[result]} at port {stage}", is_timeout)
     return None

@@ -134,6 +134,28 @@ def test_paused_run_holds_the_step_and_changes_nothing(tmp_path):
     assert not runs.cluster.links
 
 
+def test_node_that_stays_linked_to_a_part_of_the_mesh_is_disconnected_and_held(tmp_path, monkeypatch):
+    async def undo_connects(_driver, nodes, _mesh):
+        for node in nodes:
+            runs.cluster.isolate(node)
+        return nodes
+
+    monkeypatch.setattr(SimulatedDriver, "undoes_connects", True)
+    monkeypatch.setattr(SimulatedDriver, "undo_connects", undo_connects)
+    runs = connect_halfway(tmp_path)
+    runs.clock.advance(31)
+    assert f"{X} stayed without a link to {B}, {C}, {D}" in harm_of(runs, [*MESH, X])
+    assert (runs.cluster.island(A), held_nodes(runs, [*MESH, X])) == (set(MESH), [[X]])
+
+
+def test_mesh_that_was_already_falling_apart_is_not_blamed_on_the_step(tmp_path):
+    runs = Runs(tmp_path, FragileCluster(MESH))
+    runs.cluster.cut(C, D)
+    runs.cluster.harmful = frozenset({D})
+    assert runs.converge(MESH)["memory"]["holds"] == []
+    assert any("already lacked links" in text for text in runs.warnings)
+
+
 def test_damage_long_after_a_step_is_not_blamed_on_it(tmp_path):
     runs = connect_halfway(tmp_path)
     runs.cluster.links.clear()
