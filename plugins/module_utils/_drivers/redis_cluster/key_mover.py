@@ -66,6 +66,7 @@ class KeyMover:
         on_both: set[tuple[int, bytes]] = set()
         while True:
             try:
+                keys = keys if keys is measured else await self.transfer.measure(keys)
                 refused = await self._send_in_rounds(keys, may_replace)
             except CommandRefusedError as error:
                 failures += 1
@@ -87,7 +88,6 @@ class KeyMover:
                     f"{self._sender.server.name} still lists keys in slot {max(left)} that MIGRATE does not move. "
                     "Check for expired keys that the server may not delete"
                 )
-            keys = await self.transfer.measure(keys)
 
     async def wait_until_both_serve(self) -> bool:
         async def do_both_serve() -> bool:

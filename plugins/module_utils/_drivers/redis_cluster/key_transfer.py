@@ -37,6 +37,8 @@ _SIZES_PER_PIPELINE = 2000
 _BYTES_PER_PIPELINE = 16 * 2**20
 """The limits of one pipeline of measurements, during which the server may serve no other client."""
 _EXACT = (b"SAMPLES", b"0")
+_KEY_IS_GONE = ("ASK", "MOVED", "TRYAGAIN")
+"""The errors that, like nil, are the reply for a key that has just been deleted or has expired."""
 _BYTES_PER_SECOND = 20_000_000
 """The memory of one key that may move for each second of cluster-node-timeout. A sorted set moves 4 times faster."""
 _MIGRATE_TIMEOUT = 60.0
@@ -100,7 +102,7 @@ class Key(NamedTuple):
 class KeyTransfer:
     """Sends keys from ``sender`` to ``receiver``.
 
-    ``may_measure``: False once the sender has refused MEMORY USAGE. Each key then counts as an average one.
+    ``may_measure``: False if MEMORY USAGE is disabled or not permitted. Each key then counts as an average one.
     ``size_limit``: the memory of the largest key that can move within ``node_timeout``.
 
     :param address: the sender's CLUSTER NODES line about the receiver.
@@ -210,8 +212,9 @@ class KeyTransfer:
         if self._is_importing:
             commands = [one for command in commands for one in (("ASKING",), command)]
         replies = await self.sender.try_in_database(database, commands)
-        # A key that has just been deleted or has expired is answered with nil or a redirection.
-        if any(isinstance(reply, CommandRefusedError) and reply.code in ("NOPERM", "ERR") for reply in replies):
+        refusals = [one for one in replies if isinstance(one, CommandRefusedError) and one.code not in _KEY_IS_GONE]
+        raise_first_refusal([one for one in refusals if one.code not in ("NOPERM", "ERR")])
+        if refusals:
             self.may_measure = False
             self._warn(
                 "keys were not measured before they moved, so a large key could block two primaries. The driver's "

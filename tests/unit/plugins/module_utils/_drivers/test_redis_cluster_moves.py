@@ -9,13 +9,22 @@ import asyncio
 from types import SimpleNamespace
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.connection import (
+    CommandRefusedError,
+    ConnectionSettings,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.key_transfer import (
+    Key,
+    KeyTransfer,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.migration import _choose_batch
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.move_audit import MoveAudit
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.server import Server
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.slot_survey import slot_of_key
 from hypothesis import given
 from hypothesis import strategies as st
 
-from .test_redis_cluster import healthy, planned
+from .test_redis_cluster import healthy, planned, report_of
 
 IDLE = {"maxmemory": "1000", "used_memory": "500", "used_memory_dataset": "5000", "cmdstat_del": "calls=7"}
 
@@ -47,6 +56,33 @@ def test_primary_without_the_search_indexes_gets_no_slots():
     nodes = healthy()
     nodes[1].info = {"search_number_of_indexes": "1"}
     assert ("data", 1) in planned(nodes, [2, 3, 5, 6], policy={"min_tolerance": 0}, min_primaries=2)
+
+
+def measured_size(reply):
+    """Return the size of a key for which MEMORY USAGE gets this reply. The average key takes 100 bytes."""
+
+    async def try_in_database(_database, commands):
+        return [CommandRefusedError(reply, reply) if isinstance(reply, str) else reply for _command in commands]
+
+    nodes = healthy()
+    nodes[1].info = {"used_memory": "900"}
+    server = Server("node", report_of(1, nodes))
+    endpoint = SimpleNamespace(server=server, try_in_database=try_in_database)
+    transfer = KeyTransfer(endpoint, endpoint, server.report.own_cluster_nodes_line, ConnectionSettings(1), print)
+    return asyncio.run(transfer.measure([Key(0, 0, b"key", 0)]))[0].size
+
+
+@pytest.mark.parametrize(
+    ("reply", "size"), [(7, 7), (None, 0), ("ASK", 0), ("MOVED", 0), ("TRYAGAIN", 0), ("NOPERM", 100), ("ERR", 100)]
+)
+def test_only_a_key_that_is_gone_has_no_size(reply, size):
+    assert measured_size(reply) == size
+
+
+@pytest.mark.parametrize("code", ["BUSY", "LOADING", "CLUSTERDOWN", "NOAUTH"])
+def test_refused_measurement_is_an_error(code):
+    with pytest.raises(CommandRefusedError, match=code):
+        measured_size(code)
 
 
 def losses(sender, receiver, sent_bytes=10, shortfall=0, sent_keys=1):
