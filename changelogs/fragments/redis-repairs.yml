@@ -15,3 +15,6 @@ bugfixes:
   - >-
     The old IDs of Redis nodes that have returned without their data, and are in sync again, no longer count towards
     ``policy.max_prune``. After ``rolling`` over pods without volumes, they exceeded the limit in every later run.
+  - >-
+    The driver ``redis_cluster`` does not reconnect a primary that has restarted with older data than its replica,
+    which would make the replica lose data. It reconnects the other shards.

@@ -33,6 +33,8 @@ from tests.harness.waiting import wait_until
 pytestmark = pytest.mark.long
 
 CLOSED_PORT = 16380
+RARELY = "3600 1000000"
+"""A value of ``save`` with which a server has persistence, but saves only when the test tells it to."""
 
 
 def attach(cluster: Cluster, node: RedisNode, primary: RedisNode | None) -> RedisNode:
@@ -148,6 +150,7 @@ def test_replica_that_dials_an_old_address_is_repaired_unless_it_has_the_only_co
             wait_until(lambda one=node: has_written_log(one), PATIENCE, "the append-only file")
         for node in (with_snapshot[1], with_snapshot[0], emptied[1]):
             node.call("SAVE")
+        emptied[1].options["save"] = RARELY
         keys = emptied[1].call("DBSIZE")
         move_all_pods(cluster)
         before = cluster.status()
@@ -155,7 +158,10 @@ def test_replica_that_dials_an_old_address_is_repaired_unless_it_has_the_only_co
         assert messages(before).count("still connects to") == 3, messages(before)
 
         result = cluster.heal(cluster)
-        assert sorted(steps(result)) == sorted(("replicate", one[1].name) for one in shards[:2]), messages(result)
+        assert steps(result) == [("replicate", with_snapshot[1].name)], "equal key counts are no proof"
+        slots = with_log[0].slots
+        result = cluster.heal(cluster, {**AT_ONCE, "accept_loss": [f"slots:{slots[0]}-{slots[-1]}"]})
+        assert steps(result) == [("replicate", with_log[1].name)], messages(result)
         assert [dialled_host(replica) == primary.address for primary, replica in shards] == [True, True, False]
         assert (result["verdict"], emptied[1].call("DBSIZE")) == ("not_whole", keys)
         with pytest.raises(RoundError, match="may have keys"):
@@ -167,24 +173,51 @@ def test_replica_that_dials_an_old_address_is_repaired_unless_it_has_the_only_co
         assert (cluster.heal(cluster)["verdict"], cluster.missing()) == ("whole", [])
 
 
-def test_moved_pods_are_not_reconnected_while_a_replica_would_copy_an_emptied_primary() -> None:
-    with redis_cluster(replicas=0) as cluster:
-        emptied, replica = cluster[0], attach(cluster, cluster.newcomer(), cluster[0])
-        wait_healthy(cluster)
-        for node in cluster[1:]:
+def restart_at_new_addresses(cluster: Cluster) -> None:
+    for node in cluster:
+        node.kill()
+    for node in cluster:
+        node.address = next(cluster.addresses)
+        node.start()
+
+
+def test_moved_primary_is_left_out_while_its_replica_has_a_newer_snapshot() -> None:
+    with redis_cluster(keys=30, configure=lambda node: node.options.update(save=RARELY)) as cluster:
+        stale, replica, others = cluster[0], cluster[3], cluster[1:]
+        stale.call("SAVE")
+        cluster.fill(3000)
+        for node in reversed(cluster[1:]):  # as in a clean shutdown, no primary saves before its replica
             node.call("SAVE")
-        for node in cluster:
-            node.kill()
-        (emptied.directory / "dump.rdb").unlink(missing_ok=True)
-        for node in cluster:
-            node.address = next(cluster.addresses)
-            node.start()
+        keys = replica.call("DBSIZE")
+        restart_at_new_addresses(cluster)
         result = cluster.heal(cluster)
-        assert (result["changed"], result["verdict"]) == (False, "partitioned"), messages(result)
+        assert (result["verdict"], replica.call("DBSIZE")) == ("partitioned", keys), messages(result)
         assert f"CLUSTER FAILOVER TAKEOVER on {replica.name}" in messages(result)
+        for node in cluster:
+            found = [one for one in cluster if node.lines()[one.id][1].startswith(f"{one.address}:") and one != node]
+            assert found == [one for one in others if node in others and one != node]
+        assert not cluster.heal(cluster)["changed"]
+
         replica.call("CLUSTER", "FAILOVER", "TAKEOVER")
         cluster.heal_until_whole(cluster)
-        assert (emptied.primary_id, cluster.missing()) == (replica.id, [])
+        assert (stale.primary_id, cluster.missing()) == (replica.id, [])
+
+
+@pytest.mark.parametrize("appendonly", ["no", "yes"])
+def test_moved_pods_without_snapshots_are_reconnected(appendonly: str) -> None:
+    with redis_cluster(replicas=0, configure=lambda node: node.options.update(appendonly=appendonly)) as cluster:
+        primary, replica = cluster[0], attach(cluster, cluster.newcomer(), cluster[0])
+        wait_healthy(cluster)
+        if appendonly == "yes":
+            wait_until(lambda: replica.number("aof_rewrite_in_progress") == 0, PATIENCE, "the append-only file")
+        restart_at_new_addresses(cluster)
+        assert replica.call("DBSIZE"), "the replica has loaded the data of its first sync"
+        result = cluster.heal(cluster)
+        assert steps(result)[0][0] == "meet", messages(result)
+        assert "TAKEOVER" not in messages(result)
+        wait_healthy(cluster)
+        assert replica.call("DBSIZE") == primary.call("DBSIZE")
+        assert appendonly == "no" or cluster.missing() == []
 
 
 def heal_while_port_is_closed(cluster: Cluster, nodes: Sequence[RedisNode], **config: Any) -> dict[str, Any]:

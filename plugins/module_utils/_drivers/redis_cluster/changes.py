@@ -25,6 +25,7 @@ from .connection import BUS_OFFSET, Command, CommandRefusedError, NodeConnection
 from .functions import copy_function_libraries
 from .key_transfer import MigrationEndpoint
 from .layout import eligible_slot_receivers, empty_primaries, get_layout
+from .misdirected import find_members_to_reconnect
 from .nodes import RedisNodes
 from .placement import (
     SlotMove,
@@ -42,6 +43,8 @@ from .table_builder import find_unlinked_member_pairs
 
 GOSSIP = 30.0
 """Seconds to wait for gossip to spread a change, which takes up to half of cluster-node-timeout (default: 15 s)."""
+_HANDSHAKE = 3.0
+"""Seconds to wait for two nodes that have been introduced directly to connect."""
 _FAILOVER = 6.0
 """Seconds to wait for one attempt at a failover. A replica gives up after 5 s."""
 
@@ -89,16 +92,30 @@ class ClusterChanger:
         return outcome if isinstance(outcome, Done) else await self._explain_one_way_join(name) or outcome
 
     async def reconnect_members(self) -> Outcome:
-        """Reconnect members that cannot reach each other, by sending CLUSTER MEET with their current addresses."""
-        names = {self._reports[name].id: name for name in self._running}
+        """Reconnect members that cannot reach each other, by sending CLUSTER MEET with their current addresses.
+
+        Replicas meet their primaries first. A Redis replica that learns its primary's address from a third node goes on
+        replicating from the old address.
+        """
+        members = find_members_to_reconnect(self._shards)
+        names = {self._reports[name].id: name for name in members}
         pairs = find_unlinked_member_pairs({number: self._reports[name] for number, name in names.items()})
         others = sorted({other for _one, other in pairs})
         commands = dict(zip(others, await asyncio.gather(*(self._build_meet_command(names[one]) for one in others))))
+        first = [(one, other) for one, other in pairs if self._shards.members[names[one]].primary == names[other]]
+        for one, other in first:
+            await self._connection_to_member(names[one]).run_status_commands([commands[other]])
+
+        def have_replicas_found_primaries(reports: Reports) -> bool:
+            return set(first).isdisjoint(find_unlinked_member_pairs({one.id: one for one in reports.values()}))
+
+        if first:
+            await self._poll_nodes_until(members, have_replicas_found_primaries, _HANDSHAKE)
         for number, name in names.items():
             await self._connection_to_member(name).run_status_commands(
                 [commands[other] for one, other in pairs if one == number]
             )
-        return await self._wait_for_bus_links(self._running)
+        return await self._wait_for_bus_links(members)
 
     async def add_slots(self) -> Outcome:
         """Divide the slots of a new cluster among its first primaries."""

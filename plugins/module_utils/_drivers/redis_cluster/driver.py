@@ -31,7 +31,7 @@ from .connection import ANSWER, CONNECTION, CommandRefusedError, NotConnectedErr
 from .display import COLUMNS, METRICS, build_display
 from .layout import get_layout
 from .maintenance import build_maintenance_readiness
-from .misdirected import find_misdirection
+from .misdirected import find_misdirection, why_reconnect_would_lose_keys
 from .move_checks import describe_unknown_capacity, find_likely_receivers
 from .newcomers import is_half_joined
 from .nodes import NodeEndpoint, RedisNodes, check_nodes, node_client_port
@@ -214,6 +214,8 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             table = (await self.observe(desired, in_scope)).member_table
             shards = get_layout(table) if table else None
             if not table or not shards or shards.resharding or shards.interrupted:
+                return True
+            if why_reconnect_would_lose_keys(shards):  # the members cannot agree while a primary is left out
                 return True
             running = table.running_member_names
             replicas = [name for name in running if shards.members[name].primary in running]

@@ -4,7 +4,8 @@
 """Finds the replicas that do not replicate directly from their shard's primary, and whether a repair is safe. No I/O.
 
 Such a replica follows another replica, or connects to an address that its primary no longer has. CLUSTER REPLICATE
-repairs both, but the replica then drops any data that the primary lacks.
+repairs both, but the replica then drops any data that the primary lacks. So does a replica that is reconnected to its
+primary on the cluster bus.
 """
 
 from __future__ import annotations
@@ -89,19 +90,84 @@ def may_have_only_copy(layout: Layout, name: str) -> bool:
 
 
 def why_reconnect_would_lose_keys(layout: Layout) -> str:
-    """Return a message if a replica that has keys would find its primary empty and copy it, or an empty string."""
+    """Return a message about the replicas that would find their primaries and lose keys, or an empty string."""
+    return ". ".join(
+        f"primary {name} is not reconnected, because its replica {replica.name} would copy it, and may "
+        f"have writes that the primary lacks (it has {replica.report.keys:,} keys, and the primary has "
+        f"{layout.servers[name].report.keys:,}). To keep the replica's data, run CLUSTER FAILOVER TAKEOVER on "
+        f"{replica.name}. To keep the primary's, list {' and '.join(_name_slots(layout, name))} in policy.accept_loss"
+        for name, replica in _find_endangered_replicas(layout).items()
+    )
+
+
+def find_members_to_reconnect(layout: Layout) -> list[str]:
+    """Return the running members that can be introduced to each other without making a replica lose keys.
+
+    The primary of an endangered replica is left out, with its other replicas, and so takes no writes. The replica is
+    included: if the members flagged it as failed, its primary could be elected again after a takeover. No member is
+    returned if gossip could spread the primary's address, or if the members could elect the replica on their own.
+    """
+    running = layout.members.keys() & layout.servers.keys()
+    endangered = _find_endangered_replicas(layout)
+    left_out = {name for name in running if endangered.keys() & {name, *_follow_primaries(layout, name)}}
+    left_out -= {one.name for one in endangered.values()}
+    others = sorted(running - left_out)
+    is_linked = any(_has_link(layout, a, b) or _has_link(layout, b, a) for a in left_out for b in others)
+    return [] if is_linked or any(map(_may_be_elected, endangered.values())) else others
+
+
+def _may_be_elected(replica: Server) -> bool:
+    """Return False if a replica is known not to stand for election when its primary is flagged as failed."""
+    is_too_old = _has_never_synced(replica) and replica.setting("cluster-replica-validity-factor") not in (None, "0")
+    return replica.fails_over_automatically and not is_too_old
+
+
+def _has_never_synced(replica: Server) -> bool:
+    return replica.report.info.get("master_link_down_since_seconds") == "-1"
+
+
+def find_cut_off_members(layout: Layout) -> list[str]:
+    """Return the members that another member cannot reach, and that a run may reconnect."""
+    members = find_members_to_reconnect(layout) if layout.cut_off else []
+    return [
+        name
+        for name in layout.cut_off
+        if name in members and not all(_has_link(layout, one, name) for one in members if one != name)
+    ]
+
+
+def _has_link(layout: Layout, name: str, other: str) -> bool:
+    line = layout.servers[name].report.lines.get(layout.servers[other].report.id)
+    return bool(line and line.has_bus_link)
+
+
+def _find_endangered_replicas(layout: Layout) -> dict[str, Server]:
+    """Return, by primary, the most advanced of the replicas that a reconnect could make lose keys."""
+    found = {}
     for name in sorted(layout.slot_counts_by_primary.keys() & layout.servers.keys()) if layout.cut_off else ():
-        primary = layout.servers[name]
-        for replica in (layout.servers[one] for one in layout.replicas_of_primary(name) if one in layout.servers):
-            line = replica.report.lines.get(primary.report.id)
-            if not (primary.report.keys or (line and line.has_bus_link) or _may_drop_copy(layout, replica, primary)):
-                return (
-                    f"the members are not reconnected, because primary {name} has no keys, and its replica "
-                    f"{replica.name} would copy it and lose {replica.report.keys:,} keys. To keep them, run CLUSTER "
-                    f"FAILOVER TAKEOVER on {replica.name}. To discard them, list "
-                    f"{' and '.join(_name_slots(layout, name))} in policy.accept_loss"
-                )
-    return ""
+        replicas = [layout.servers[one] for one in layout.replicas_of_primary(name) if one in layout.servers]
+        endangered = [one for one in replicas if not _may_reconnect(layout, one, layout.servers[name])]
+        if endangered:
+            found[name] = max(endangered, key=lambda one: (one.report.replication_offset, one.report.keys))
+    return found
+
+
+def _may_reconnect(layout: Layout, replica: Server, primary: Server) -> bool:
+    """Return True if a replica may learn its primary's address, which makes the replica copy the primary."""
+    # A link to an old address also shows as connected, until the attempt to connect times out.
+    knows_address = _has_link(layout, replica.name, primary.name) and (
+        replica.report.lines[primary.report.id].ip == primary.report.peer_ip
+        or _connects_to_old_address(replica, primary)
+    )
+    if knows_address or _may_drop_copy(layout, replica, primary):
+        return True
+    # An append-only file stores no replication id, so nothing can prove that it is complete. As in a restart at the
+    # same address, it is trusted unless there is a sign that it is behind. Only the primary deletes expired keys.
+    return (
+        bool(primary.number("aof_enabled") and primary.report.keys)
+        and not _is_ahead(replica.report, primary.report)
+        and _count_lasting_keys(primary.report) >= _count_lasting_keys(replica.report)
+    )
 
 
 def _name_slots(layout: Layout, primary: str) -> list[str]:
@@ -158,13 +224,19 @@ def _may_drop_copy(layout: Layout, replica: Server, primary: Server) -> bool:
     owners = [layout.servers[name] for name in layout.slot_counts_by_primary if name in layout.servers]
     if not replica.report.keys or any(_has_all_writes(one.report, replica.report) for one in (primary, *owners)):
         return True
-    # A server that starts from its append-only file has its writes, but a new replication id. Only the primary
-    # deletes expired keys, so keys with a timeout are not compared.
+    # Without persistence, a replica that has not synced since its start has only the file that an earlier sync left.
     return (
-        bool(primary.number("aof_enabled") and primary.report.keys)
-        and replica.report.info.get("master_replid") != primary.report.info.get("master_replid2")
-        and _count_lasting_keys(primary.report) >= _count_lasting_keys(replica.report)
+        replica.is_known_not_to_persist
+        and primary.is_known_not_to_persist
+        and _has_never_synced(replica)
+        and not _is_ahead(replica.report, primary.report)
     )
+
+
+def _is_ahead(replica: NodeReport, primary: NodeReport) -> bool:
+    """Return True if the primary has started from an earlier point of the replica's replication history."""
+    is_same_history = replica.info.get("master_replid") == primary.info.get("master_replid2")
+    return is_same_history and not _has_all_writes(primary, replica)
 
 
 def _has_all_writes(primary: NodeReport, replica: NodeReport) -> bool:

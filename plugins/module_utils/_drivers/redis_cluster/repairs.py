@@ -12,7 +12,7 @@ from ..._model.plan import CONNECT, Action
 from ..._model.reasons import BaseOperation, Reason
 from ..._rules.base import ReasonToRefuse
 from .layout import get_layout
-from .misdirected import find_misdirected_replicas, why_reconnect_would_lose_keys
+from .misdirected import find_cut_off_members, find_misdirected_replicas
 from .shards import describe_slots
 
 
@@ -26,15 +26,15 @@ class RedisOperation(BaseOperation):
     DRAIN = "drain", "drain and forget", "drained and forgot"
 
 
-def plan_most_urgent_repair(table: MemberTable) -> list[Action]:
-    """Return the actions of the most urgent repair.
+def plan_repairs(table: MemberTable) -> list[Action]:
+    """Return the repairs that are safe now. A repair never adds or removes a member.
 
-    The order is: reconnect members, fail over, finish a migration, and attach misdirected replicas. A repair never adds
-    or removes a member.
+    Members are reconnected before anything else is planned. The other repairs do not wait for each other, because one
+    may be held. A migration comes last, because it may fail in every run until its cause is fixed.
     """
     shards = get_layout(table)
-    cut_off = [name for name in shards.cut_off if name in shards.desired]
-    if cut_off and not why_reconnect_would_lose_keys(shards):
+    cut_off = [name for name in find_cut_off_members(shards) if name in shards.desired]
+    if cut_off:
         detail = f"some members cannot reach {', '.join(cut_off)}"
         return [
             connect_action(
@@ -43,9 +43,14 @@ def plan_most_urgent_repair(table: MemberTable) -> list[Action]:
         ]
     if table.blocker:
         return []
+    return [*_plan_failovers(table), *_plan_reattachments(table), *_plan_end_of_migration(table)]
+
+
+def _plan_failovers(table: MemberTable) -> list[Action]:
+    shards = get_layout(table)
     # Members do not fail over a primary at whose address another node answers.
     heirs = {shards.members[one.name].heir: one for one in table.voters if one.lost and not one.may_be}
-    failovers = [
+    return [
         connect_action(
             RedisOperation.FAILOVER,
             heir,
@@ -56,8 +61,12 @@ def plan_most_urgent_repair(table: MemberTable) -> list[Action]:
         for heir, one in heirs.items()
         if heir
     ]
-    if failovers or not shards.interrupted or shards.uncovered or _refusal_if_member_is_unresponsive(table):
-        return failovers or _plan_reattachments(table)
+
+
+def _plan_end_of_migration(table: MemberTable) -> list[Action]:
+    shards = get_layout(table)
+    if not shards.interrupted or shards.uncovered or _refusal_if_member_is_unresponsive(table):
+        return []
     source, _target, slots = shards.interrupted
     detail = f"an interrupted run left {describe_slots(slots)} open"
     return [

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The rules of a cluster whose primaries own hash slots, and whose replicas take over when a primary fails.
 
-Repairs come first: disconnected members are reconnected, a replica replaces a primary that lost its disk, an
-interrupted migration is finished, and misdirected replicas are attached to their primaries. Then dead members are
+Repairs come first: disconnected members are reconnected, a replica replaces a primary that lost its disk,
+misdirected replicas are attached to their primaries, and an interrupted migration is finished. Then dead members are
 removed, empty nodes join and get a role, and last a running primary fails over to a listed replica or is drained. A
 member that owns slots is never removed.
 """
@@ -38,7 +38,7 @@ from .repairs import (
     RedisOperation,
     choose_member_to_call,
     connect_action,
-    plan_most_urgent_repair,
+    plan_repairs,
     refusal_because_shard_changed,
     refusal_if_slots_are_unserved,
     why_changes_are_blocked,
@@ -103,7 +103,7 @@ class ShardedRules(VotingRules):
             is_planned = any(
                 (one.node, one.operation) == (name, operation)
                 and (operation != RedisOperation.REPLICATE or one.observer == action.observer)
-                for one in plan_most_urgent_repair(table)
+                for one in plan_repairs(table)
             )
             return None if is_planned else refusal_because_shard_changed(name)
         if operation == RedisOperation.MEET:
@@ -142,7 +142,7 @@ class ShardedRules(VotingRules):
         table = observation.member_table
         if not table:
             return
-        repairs = plan_most_urgent_repair(table)
+        repairs = plan_repairs(table)
         yield from repairs
         for node in sorted(wanted.intersection(table.foreign_nodes)):
             yield refuse_connect(node, *table.unjoinable[node])

@@ -18,6 +18,7 @@ SETTINGS = (
     "cluster-announce-port",
     "cluster-databases",
     "cluster-node-timeout",
+    "cluster-replica-validity-factor",
     "min-replicas-to-write",
     "save",
     "stop-writes-on-bgsave-error",

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import asyncio
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
@@ -56,6 +56,7 @@ class Fake:
     knows: set[int] | None = None
     keys: int = 0
     info: dict[str, str] = field(default_factory=dict)
+    settings: dict[str, str] | None = None
 
 
 def healthy():
@@ -77,7 +78,8 @@ def report_of(number, nodes):
     link = "up" if me.primary and nodes[me.primary].runs else "down"
     info = {"redis_version": "7.0.15", "master_repl_offset": "1", "master_link_status": link, "db0": f"keys={me.keys}"}
     info = {**info, "master_replid": str(me.primary or number), **me.info}
-    return replies.build_node_report(info, "\n".join(lines).encode(), b"cluster_state:ok", [], f"10.0.0.{number}")
+    report = replies.build_node_report(info, "\n".join(lines).encode(), b"cluster_state:ok", [], f"10.0.0.{number}")
+    return replace(report, settings=me.settings)
 
 
 def observed(nodes, listed, policy, config):
@@ -317,10 +319,7 @@ AOF = {"aof_enabled": "1"}
         ({"master_repl_offset": "2"}, RESTARTED, False),
         ({"master_repl_offset": "2"}, {**RESTARTED, **AOF}, False),
         ({}, {"db0": "keys=99"}, False),
-        ({}, AOF, True),
-        ({}, {**AOF, "db0": "keys=8"}, False),
-        ({"db0": "keys=12,expires=3"}, AOF, True),
-        ({"db0": "keys=9,expires=9"}, {**AOF, "db0": "keys=0"}, False),
+        ({}, AOF, False),
         ({"master_replid": "1", "master_host": "10.0.0.1"}, {}, False),
     ],
     ids=[
@@ -331,10 +330,7 @@ AOF = {"aof_enabled": "1"}
         "the primary's snapshot is older",
         "the primary's snapshot is older, and it has an append-only file",
         "the primary came back empty and has new keys",
-        "append-only file",
-        "append-only file with fewer keys",
-        "append-only file and expired keys",
-        "empty append-only file",
+        "an append-only file and equal key counts prove nothing",
         "the address is right",
     ],
 )
@@ -356,14 +352,71 @@ def test_replica_that_may_have_the_only_copy_stays_as_it_is_unless_the_loss_is_a
     assert planned({**nodes, 6: Fake(primary=1, keys=9, info=STALE)}, range(1, 7), replicas=1) == []
 
 
+AHEAD = {"master_repl_offset": "2"}
+LOADED = {"master_link_down_since_seconds": "-1"}
+EMPTIED = {"db0": "keys=0"}
+
+
 @pytest.mark.parametrize(
-    ("keys", "accepted", "expected"), [(1, [], [("meet", 1)]), (0, [], []), (0, ["slots:*"], [("meet", 1)])]
+    ("replica", "primary", "saves", "is_reconnected"),
+    [
+        pytest.param({}, RESTARTED, None, True, id="clean shutdown"),
+        pytest.param({}, {**RESTARTED, "db0": "keys=1"}, None, True, id="the replica has missed deletions"),
+        pytest.param(AHEAD, RESTARTED, None, False, id="older snapshot with as many keys"),
+        pytest.param({}, {"db0": "keys=99"}, None, False, id="unrelated snapshot"),
+        pytest.param({}, EMPTIED, None, False, id="emptied"),
+        pytest.param(AOF, AOF, None, True, id="append-only files"),
+        pytest.param({"db0": "keys=12,expires=3"}, AOF, None, True, id="append-only file and expired keys"),
+        pytest.param(AOF, {**AOF, "db0": "keys=8"}, None, False, id="append-only file with fewer keys"),
+        pytest.param({"db0": "keys=9,expires=9"}, {**AOF, **EMPTIED}, None, False, id="empty append-only file"),
+        pytest.param(AHEAD, {**AOF, **RESTARTED}, None, False, id="append-only file and an older offset"),
+        pytest.param(LOADED, EMPTIED, ("", ""), True, id="cache"),
+        pytest.param(LOADED, EMPTIED, ("60 1", ""), False, id="only the replica saves"),
+        pytest.param(LOADED, EMPTIED, ("", "60 1"), False, id="only the primary saves"),
+        pytest.param(LOADED, EMPTIED, None, False, id="the settings are unknown"),
+        pytest.param({}, EMPTIED, ("", ""), False, id="cache whose replica has kept running"),
+        pytest.param({**LOADED, **AHEAD}, RESTARTED, ("", ""), False, id="snapshots made by hand"),
+    ],
 )
-def test_members_are_not_reconnected_if_a_replica_would_copy_an_emptied_primary(keys, accepted, expected, monkeypatch):
+def test_shard_is_reconnected_only_if_its_primary_is_not_behind(replica, primary, saves, is_reconnected, monkeypatch):
     monkeypatch.setattr(replication, "_CATCH_UP", 0.0)
-    nodes = {**healthy(), 1: Fake(THIRDS[0], flags="fail?", keys=keys)}
-    nodes[4].info = STALE
-    assert planned(nodes, range(1, 7), {"accept_loss": accepted}) == expected
+    nodes = {**healthy(), 1: Fake(THIRDS[0], flags="fail?", keys=9, info=primary)}
+    nodes[4].info = {**STALE, **replica}
+    if saves:
+        nodes[4].settings, nodes[1].settings = ({"save": one} for one in saves)
+    assert planned(nodes, range(1, 7)) == [("meet", 1)] * is_reconnected
+    assert planned(nodes, range(1, 7), {"accept_loss": ["slots:*"]}) == [("meet", 1)]
+
+
+@pytest.mark.parametrize(
+    ("reachable", "info", "factor", "is_reconnected"),
+    [
+        pytest.param(None, LOADED, "10", True, id="all have moved"),
+        pytest.param(7, LOADED, "10", False, id="gossip could pass through another replica"),
+        pytest.param(5, LOADED, "10", False, id="the primary reaches a member"),
+        pytest.param(None, LOADED, "0", False, id="the replica could be elected with data of any age"),
+        pytest.param(None, {}, "10", False, id="the replica has synced recently"),
+    ],
+)
+def test_other_members_are_reconnected_without_a_stale_primary(reachable, info, factor, is_reconnected, monkeypatch):
+    monkeypatch.setattr(replication, "_CATCH_UP", 0.0)
+    nodes = {**healthy(), 7: Fake(primary=1)}
+    nodes[4].info, nodes[4].settings = {**STALE, **info}, {"cluster-replica-validity-factor": factor}
+    for number, node in nodes.items():
+        node.flags = "" if number == reachable else "fail?"
+    assert planned(nodes, range(1, 8)) == [("meet", 2)] * is_reconnected
+
+
+def test_replica_is_attached_before_an_open_slot_is_finished():
+    nodes = {**healthy(), 7: Fake(primary=6, keys=9, info={"master_replid": "3"})}
+    nodes[1].own = f"[5459->-{id_of(2)}] [5460->-{id_of(2)}]"
+    assert planned(nodes, range(1, 8)) == [("replicate", 7), ("finish_migration", 1)]
+
+
+def test_replica_is_attached_without_waiting_for_the_failover_of_another_shard():
+    nodes = {**healthy(), 7: Fake(primary=6, keys=9, info={"master_replid": "3"})}
+    nodes[1] = Fake(THIRDS[0], runs=False, flags="noaddr")
+    assert planned(nodes, range(2, 8)) == [("owns_slots", 1), ("failover", 4), ("replicate", 7)]
 
 
 @pytest.mark.parametrize(("host", "expected"), [("10.0.0.7", [("replicate", 4)]), ("10.9.9.9", [])])
