@@ -14,6 +14,9 @@ minor_changes:
     than its host.
 bugfixes:
   - >-
+    redis_cluster - slots move key by key on Valkey 9 too, which takes longer. ``CLUSTER MIGRATESLOTS`` moved keys that
+    were not measured, and could crash a replica in every run.
+  - >-
     redis_cluster - a slot whose keys have begun to move is no longer undone, which could lose clients' writes. It stays
     open until the cause is fixed, also if the drain is cancelled.
   - >-

@@ -59,7 +59,6 @@ _BASELINES = {
     "Drain 5,461 slots of Redis": "redis-cli --cluster rebalance",
     "Drain 5,461 slots of Redis: a client's p99 latency": "redis-cli --cluster rebalance",
     "Drain 5,461 slots of Redis: peak memory": None,
-    "Drain 5,461 slots of Valkey 9": "CLUSTER MIGRATESLOTS by hand",
 }
 """The operations in the table, each with its baseline. The table shows the largest size."""
 

@@ -34,13 +34,10 @@ from tests.harness.redis_cluster import (
     Writer,
     at_call,
     cheap_drain,
-    has_atomic_migration,
-    key_moving_command,
     messages,
     redis_cluster,
     wait_healthy,
 )
-from tests.harness.waiting import wait_until
 
 ANY_NUMBER = {**LIVE, "max_prune": "100%"}
 
@@ -57,18 +54,12 @@ def add_row(
 
 
 def _killed_run(topology: dict[str, Any], state: str) -> None:
-    with at_call(key_moving_command(), lambda: os.kill(os.getpid(), signal.SIGKILL), is_after=True):
+    with at_call("MIGRATE", lambda: os.kill(os.getpid(), signal.SIGKILL), is_after=True):
         run_once(parse_topology(topology), memory=state)
 
 
 def heal_until_whole(cluster: Cluster, nodes: Sequence[RedisNode], **config: Any) -> list[dict[str, Any]]:
     return cluster.heal_until_whole(nodes, ANY_NUMBER, **config)
-
-
-def is_migrating(node: RedisNode) -> bool:
-    """Return True if a Valkey node has an atomic slot migration that has not ended."""
-    jobs = [dict(zip(job[::2], job[1::2])) for job in node.call("CLUSTER", "GETSLOTMIGRATIONS")]
-    return any(job["state"] not in ("success", "failed", "cancelled") for job in jobs)
 
 
 def test_failed_empty_or_incomplete_discovery_removes_no_redis_member(rows: list[Row]) -> None:
@@ -105,7 +96,7 @@ def test_drain_is_resumed_by_another_controller_after_the_first_is_killed(rows: 
             killed.start()
             killed.join()
             assert killed.exitcode == -signal.SIGKILL
-            assert leaving.open_slots or has_atomic_migration()
+            assert leaving.open_slots
             results = heal_until_whole(cluster, staying)
         wait_healthy(staying)
         assert writer.lost() == []
@@ -114,12 +105,10 @@ def test_drain_is_resumed_by_another_controller_after_the_first_is_killed(rows: 
 
 def test_interrupted_drain_leaves_no_redis_slot_half_migrated() -> None:
     with cheap_drain() as cluster:
-        with at_call(key_moving_command(), lambda: os.kill(os.getpid(), signal.SIGINT), is_after=True):
+        with at_call("MIGRATE", lambda: os.kill(os.getpid(), signal.SIGINT), is_after=True):
             result = cluster.heal(cluster[1:], LIVE)
         assert (result["failed"], result["changed"], result["pruned"]) == (True, True, [])
         assert "slots" in result["steps"][-1]["progress"]
-        if has_atomic_migration():  # the servers continue a migration that outlasts the run
-            wait_until(lambda: not is_migrating(cluster[0]), PATIENCE, "the migration to end")
         wait_healthy(cluster)
         assert cluster.missing() == []
 
@@ -133,7 +122,7 @@ def test_no_key_is_lost_if_the_target_node_dies_during_a_slot_migration(rows: li
             cluster.wait_replicated()  # what a primary has not yet sent to its replica is lost in any failover
             target.kill()
 
-        with at_call(key_moving_command(), kill_target, is_after=not has_atomic_migration()):
+        with at_call("MIGRATE", kill_target, is_after=True):
             first = cluster.heal(staying, LIVE)
         assert first["pruned"] == []
         cluster.wait_failed(target)
@@ -192,9 +181,7 @@ def test_no_member_is_removed_while_a_listed_member_is_unresponsive(rows: list[R
 @pytest.mark.parametrize("fault", ["garbage", "silence"])
 def test_invalid_or_missing_reply_at_any_step_of_a_drain_loses_no_key(rows: list[Row], fault: str) -> None:
     """Each run gets one bad reply, at a later call than the run before. The server has run the command."""
-    migration = (
-        ["MIGRATESLOTS"] if has_atomic_migration() else ["IMPORTING", "MIGRATING", "GETKEYSINSLOT", "MIGRATE", "NODE"]
-    )
+    migration = ["IMPORTING", "MIGRATING", "GETKEYSINSLOT", "MIGRATE", "NODE"]
     words, exchange = ["LIST", *migration, "RESET", "FORGET"], connection._send_and_read_replies
 
     async def faulty(client: Any, commands: Any) -> list[Any]:

@@ -60,12 +60,8 @@ def server_version() -> tuple[int, ...]:
 
 
 def has_atomic_migration() -> bool:
-    """Return True if the server is Valkey 9 or newer, on which the driver does not move keys itself."""
+    """Return True if the server is Valkey 9 or newer."""
     return server_program() == "valkey-server" and server_version() >= (9,)
-
-
-def key_moving_command() -> str:
-    return "MIGRATESLOTS" if has_atomic_migration() else "MIGRATE"
 
 
 def call_on(connection: redis.Connection, *commands: Sequence[Any]) -> list[Any]:

@@ -47,12 +47,6 @@ def use_earlier_account(cluster: Cluster, more: str = "") -> None:
     cluster.driver_config |= {"username": "earlier", "password": "secret"}
 
 
-def move_key_by_key(cluster: Cluster) -> None:
-    """Make Valkey 9 refuse atomic migrations, as it does with a module that does not support them."""
-    for node in cluster if has_atomic_migration() else ():
-        node.call("ACL", "SETUSER", "default", "-cluster|migrateslots")
-
-
 def open_slots(source: RedisNode, target: RedisNode, slots: Iterable[int]) -> None:
     target.pipeline([("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id) for slot in slots])
     source.pipeline([("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id) for slot in slots])

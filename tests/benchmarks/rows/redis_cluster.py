@@ -1,10 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Redis Cluster: draining a primary beside the server's own tools, and reading 30 nodes beside the bare commands.
-
-With Valkey 9 on the PATH (scripts/with-conda valkey-server=9), the baseline of the drain is CLUSTER MIGRATESLOTS.
-"""
+"""Redis Cluster: draining a primary beside the server's own tools, and reading 30 nodes beside the bare commands."""
 
 from __future__ import annotations
 
@@ -26,16 +23,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs i
 
 from tests.benchmarks.findings import Finding, time_alternately
 from tests.harness.erlang.clusters import run_once
-from tests.harness.redis_cluster import LIVE, PATIENCE, Cluster, Writer, has_atomic_migration, redis_cluster
-from tests.harness.waiting import wait_until
+from tests.harness.redis_cluster import LIVE, Cluster, Writer, redis_cluster
 
 _KEYS = 100_000
 """The keys in the slots that are drained."""
 _BARE = "as many bare commands, side by side"
 _REBALANCE = "redis-cli --cluster rebalance"
-_BY_HAND = "CLUSTER MIGRATESLOTS by hand"
-_ALLOWANCE = 1.0
-"""Seconds that a run may take beyond 1.2 times CLUSTER MIGRATESLOTS."""
 
 
 def _run(topology: str, state: str) -> float:
@@ -64,13 +57,6 @@ def _rebalance(cluster: Cluster, *options: str) -> None:
     subprocess.run([*command, *options], stdout=subprocess.DEVNULL, check=False)
 
 
-def _migrate_by_hand(cluster: Cluster) -> None:
-    source = cluster[0]
-    for target, first, last in ((cluster[1], 2730, 5460), (cluster[2], 0, 2729)):
-        source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, last, "NODE", target.id)
-        wait_until(lambda slot=first: slot not in source.slots, PATIENCE, "the migration")
-
-
 def _measure(drain: Callable[[Cluster], Any], keys: int) -> tuple[float, float]:
     """Return the seconds of one drain, and the 99th percentile of a client's latency in milliseconds."""
     with redis_cluster(replicas=0, keys=0) as cluster:
@@ -86,17 +72,10 @@ def _measure(drain: Callable[[Cluster], Any], keys: int) -> tuple[float, float]:
 def _drains(controller: ProcessPoolExecutor, quick: bool) -> Iterator[Finding]:
     keys = _KEYS // 100 if quick else _KEYS
     ways: dict[str, Callable[[Cluster], Any]] = {"membership": partial(_drain, controller)}
-    if has_atomic_migration():
-        ways[_BY_HAND] = _migrate_by_hand
-    else:
-        ways[_REBALANCE] = _rebalance
-        ways["the same with --cluster-pipeline 1000"] = lambda one: _rebalance(one, "--cluster-pipeline", "1000")
+    ways[_REBALANCE] = _rebalance
+    ways["the same with --cluster-pipeline 1000"] = lambda one: _rebalance(one, "--cluster-pipeline", "1000")
     runs = [{name: _measure(drain, keys) for name, drain in ways.items()} for _run in range(1 if quick else 3)]
     seconds, latencies = ({name: [run[name][column] for run in runs] for name in ways} for column in (0, 1))
-    if has_atomic_migration():
-        limit = 1.2 * statistics.median(seconds[_BY_HAND]) + _ALLOWANCE
-        yield Finding("Drain 5,461 slots of Valkey 9", keys, seconds, at_most=round(limit, 2))
-        return
     yield Finding("Drain 5,461 slots of Redis", keys, seconds, goals={_REBALANCE: 0.5})
     yield Finding("Drain 5,461 slots of Redis: a client's p99 latency", keys, latencies, unit="ms")
     for count in (keys,) if quick else (keys // 10, keys):

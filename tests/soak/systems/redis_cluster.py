@@ -145,7 +145,7 @@ class RedisCluster(System):
     def _reshard(self, giver: Server, taker: Server, listed: Sequence[Server]) -> None:
         ids = [_call(server, "CLUSTER", "MYID") for server in (giver, taker)]
         options = f"--cluster-from {ids[0]} --cluster-to {ids[1]} --cluster-slots {_UNBALANCED_SLOTS} --cluster-yes"
-        command = ["redis-cli", "--cluster", "reshard", f"{giver.address}:{_PORT}", *options.split()]
+        command = [f"{self.program}-cli", "--cluster", "reshard", f"{giver.address}:{_PORT}", *options.split()]
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
 
     def _lift_memory_limits(self, servers: Sequence[Server]) -> None:
@@ -252,21 +252,13 @@ class RedisCluster(System):
 
 
 class Valkey(RedisCluster):
-    """Valkey 9 moves slots atomically if the receiver has room, and has several databases in a cluster."""
+    """Valkey 9 has several databases in a cluster."""
 
     program = "valkey"
     package = "valkey-server=9"
 
     def choose_settings(self, rng: random.Random) -> dict[str, str]:
         return {**super().choose_settings(rng), "cluster-databases": rng.choice(("1", "4", "4"))}
-
-    def _reshard(self, giver: Server, taker: Server, listed: Sequence[Server]) -> None:
-        """``valkey-cli`` would take half a minute, because each ``CLUSTER SETSLOT`` waits for the replicas."""
-        slots = sorted(_slots_by_owner(listed)[giver])[:_UNBALANCED_SLOTS]
-        firsts, lasts = ([slot for slot in slots if slot + step not in slots] for step in (-1, 1))
-        bounds = [slot for pair in zip(firsts, lasts) for slot in pair]
-        _call(giver, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", *bounds, "NODE", _call(taker, "CLUSTER", "MYID"))
-        wait_until(lambda: slots[0] not in _slots_by_owner([giver])[giver], 60, "the slots to move")
 
 
 def _command_that_stores(element: str) -> tuple[Any, ...]:

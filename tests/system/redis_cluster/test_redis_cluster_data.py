@@ -24,8 +24,6 @@ from tests.harness.redis_cluster import (
     RedisNode,
     at_call,
     cheap_drain,
-    has_atomic_migration,
-    key_moving_command,
     keys_in_slots,
     messages,
 )
@@ -34,7 +32,6 @@ from tests.harness.redis_migration import (
     FIRST_BATCH,
     Appender,
     fill_slot_with_lists,
-    move_key_by_key,
     open_slots,
     use_earlier_account,
 )
@@ -63,7 +60,6 @@ def record_losses(monkeypatch: pytest.MonkeyPatch) -> list[DataLoss]:
 @pytest.fixture(name="cluster")
 def start_cluster() -> Iterator[Cluster]:
     with cheap_drain() as cluster:
-        move_key_by_key(cluster)
         yield cluster
 
 
@@ -234,7 +230,7 @@ def test_evictions_that_clients_cause_are_not_blamed_on_the_move(losses: list[Da
         def fill_receiver() -> None:
             cluster[1].pipeline([("SETRANGE", key, 5 * MB, "end"), ("PING",)])
 
-        with at_call(key_moving_command(), fill_receiver, is_after=False):
+        with at_call("MIGRATE", fill_receiver, is_after=False):
             result = cluster.heal(cluster[1:], LIVE)
         assert (result["pruned"], [one.is_certain for one in losses]) == ([], [False]), messages(result)
 
@@ -244,11 +240,8 @@ def test_evictions_that_clients_cause_are_not_blamed_on_the_move(losses: list[Da
         assert (cluster.heal(cluster[1:], LIVE)["pruned"], losses, cluster.missing()) == ([], [], [])
 
 
-@pytest.mark.parametrize("is_atomic", [False, True][: 1 + has_atomic_migration()])
-def test_expiry_and_deletes_during_a_move_are_not_a_loss(losses: list[DataLoss], is_atomic: bool) -> None:
+def test_expiry_and_deletes_during_a_move_are_not_a_loss(losses: list[DataLoss]) -> None:
     with cheap_drain() as cluster:
-        if not is_atomic:
-            move_key_by_key(cluster)
         source = cluster[0]
         keys = fill_slot_with_lists(source, 599, 300)
         source.pipeline([("PEXPIRE", key, 10**7) for key in keys[:100]])
@@ -257,7 +250,7 @@ def test_expiry_and_deletes_during_a_move_are_not_a_loss(losses: list[DataLoss],
             source.pipeline([("PEXPIRE", key, 1) for key in keys[:100]])
             source.pipeline([("DEL", key) for key in keys[100:150]] + [("LPOP", key) for key in keys[150:200]])
 
-        with at_call("MIGRATESLOTS" if is_atomic else "MIGRATE", remove_keys, is_after=False):
+        with at_call("MIGRATE", remove_keys, is_after=False):
             result = cluster.heal(cluster[1:], LIVE)
         assert (result["verdict"], losses, cluster[1].call("EXISTS", *keys)) == ("whole", [], 100), messages(result)
 

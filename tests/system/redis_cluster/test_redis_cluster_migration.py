@@ -31,7 +31,6 @@ from tests.harness.redis_cluster import (
 from tests.harness.redis_migration import (
     FIRST_BATCH,
     has_redis_imports,
-    move_key_by_key,
     open_slots,
     use_earlier_account,
 )
@@ -83,7 +82,6 @@ def test_batch_that_holds_most_of_the_data_is_measured_before_it_moves() -> None
 
 def test_drain_stops_when_the_receiver_starts_to_evict() -> None:
     with cheap_drain() as cluster:
-        move_key_by_key(cluster)
 
         def evict() -> None:
             for node in cluster[1:]:
@@ -99,7 +97,6 @@ def test_drain_stops_when_the_receiver_starts_to_evict() -> None:
 
 def test_slot_stays_open_if_the_receiver_fills_up_in_the_middle_of_it() -> None:
     with cheap_drain(replicas=1) as cluster:
-        move_key_by_key(cluster)
         receivers, staying = cluster[1:3], [node for node in cluster if node not in cluster[::3]]
         (tag,) = keys_in_slots([599], 1)
         crowded = [f"{{{tag}}}{number}" for number in range(150)]  # more than one call moves
@@ -134,7 +131,6 @@ def test_listing_a_node_again_cancels_a_drain_whose_open_slots_have_not_begun_to
 
 def test_value_above_the_receivers_bulk_limit_opens_no_slot() -> None:
     with cheap_drain() as cluster:
-        move_key_by_key(cluster)
         (large,) = keys_in_slots([500], 1)
         cluster[0].configure(rdbcompression="no")
         cluster[0].call("SETRANGE", large, 3_000_000, "end")
@@ -147,7 +143,6 @@ def test_value_above_the_receivers_bulk_limit_opens_no_slot() -> None:
 
 def test_key_that_could_outlast_the_node_timeout_moves_only_after_the_timeout_is_raised() -> None:
     with cheap_drain() as cluster:
-        move_key_by_key(cluster)
         (large,) = keys_in_slots([599], 1)
         cluster[0].call("SETRANGE", large, 81_000_000, "end")
         result = cluster.heal(cluster[1:], LIVE)
@@ -161,7 +156,6 @@ def test_key_that_could_outlast_the_node_timeout_moves_only_after_the_timeout_is
 
 def test_migration_waits_for_a_receiver_that_answers_clusterdown_for_a_while() -> None:
     with cheap_drain(keys=20000) as cluster:
-        move_key_by_key(cluster)
         target = cluster[1]
 
         def go_down() -> None:
@@ -174,7 +168,6 @@ def test_migration_waits_for_a_receiver_that_answers_clusterdown_for_a_while() -
 
 def test_migration_does_not_outrun_the_replica_of_the_receiver() -> None:
     with cheap_drain(replicas=1) as cluster:
-        move_key_by_key(cluster)
         target, replica, staying = cluster[1], cluster[4], [node for node in cluster if node not in cluster[::3]]
         (large,) = keys_in_slots([599], 1)
         cluster[0].call("SETRANGE", large, 3_000_000, "end")
@@ -195,7 +188,6 @@ def test_migration_does_not_outrun_the_replica_of_the_receiver() -> None:
 
 def test_frozen_receiver_blocks_the_sender_for_only_one_call() -> None:
     with cheap_drain(keys=20000) as cluster:
-        move_key_by_key(cluster)
         with at_call("MIGRATE", cluster[1].freeze, is_after=False):
             result = cluster.heal(cluster[1:], LIVE, timeout=5)
         assert result["pruned"] == []
@@ -215,7 +207,6 @@ def test_keys_move_over_the_plain_port_if_only_clients_use_tls(tmp_path: Path, a
         node.options |= {"tls-port": 6380, "tls-cert-file": own, "tls-key-file": own, "tls-auth-clients": "no"}
 
     with cheap_drain(configure=configure) as cluster:
-        move_key_by_key(cluster)
         if account == "earlier":
             use_earlier_account(cluster)
         nodes, tls = [f"{node.address}:6380" for node in cluster], {"ca_cert": str(authority.certificate)}

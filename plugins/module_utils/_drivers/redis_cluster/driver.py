@@ -133,8 +133,6 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         """Lock the cluster, read its state again, and continue the change if it is still safe."""
         if self._mover.failure:
             return Failed(self._mover.failure)
-        if self._mover.job:
-            return await self._mover.wait_for_job()
         obstacle = await self._lock_cluster() or await self._wait_until_action_is_allowed(step.action)
         if obstacle and obstacle.reason in _NEED_AN_OPERATOR:
             return Failed(obstacle.detail)

@@ -24,9 +24,9 @@ from .replies import (
     ClusterNodesLine,
     count_keys_by_database,
     info_number,
+    is_valkey_9_or_newer,
     parse_info,
     parse_keys,
-    supports_migrateslots,
 )
 from .server import DEFAULT_NODE_TIMEOUT, Server
 
@@ -61,7 +61,7 @@ class MigrationEndpoint(NamedTuple):
 
     async def databases(self) -> list[int]:
         """Return the databases that may hold keys now. Before Valkey 9, a cluster has only database 0."""
-        if not supports_migrateslots(self.server.report.info):
+        if not is_valkey_9_or_newer(self.server.report.info):
             return [0]
         return sorted({0, *count_keys_by_database(await self.read_info("keyspace"))})
 

@@ -82,19 +82,14 @@ class MoveAudit:
 
     ``sent_keys``, ``sent_bytes``: what has been offered to the receiver. The caller adds to them.
     ``shortfall``: how many fewer keys the slots had after their move than before. The caller adds to it.
-
-    :param is_atomic: whether the servers move the keys, with commands that look like those of clients.
     """
 
-    def __init__(
-        self, sender: MigrationEndpoint, receiver: MigrationEndpoint, accept_eviction: bool, is_atomic: bool = False
-    ) -> None:
+    def __init__(self, sender: MigrationEndpoint, receiver: MigrationEndpoint, accept_eviction: bool) -> None:
         self.sent_keys = self.sent_bytes = self.shortfall = 0
         self.on_sender = self.on_receiver = NodeActivity({}, {})
         self._sender = sender
         self._receiver = receiver
         self._accept_eviction = accept_eviction
-        self._is_atomic = is_atomic
         self._counted_shortfall = 0
         self._is_receiver_lost = False
 
@@ -160,7 +155,7 @@ class MoveAudit:
     def _has_move_caused_evictions(self) -> bool:
         """Return True if no client used the receiver, or the moved keys alone exceed the room that it had."""
         sender, receiver = self.on_sender, self.on_receiver
-        if self._is_atomic or "config|set" in receiver.client_calls:
+        if "config|set" in receiver.client_calls:
             return False
         # The sender's memory also shows a key that grew after it was measured.
         freed = _dataset_bytes(sender.before) - _dataset_bytes(sender.after)
@@ -171,7 +166,7 @@ class MoveAudit:
     def _find_missing_keys(self) -> Loss:
         sides = self.on_sender, self.on_receiver
         keys = self._counted_shortfall and max(0, self._counted_shortfall - sum(one.removals for one in sides))
-        is_certain = bool(keys) and not (self._is_atomic or any(one.may_have_removed_more for one in sides))
+        is_certain = bool(keys) and not any(one.may_have_removed_more for one in sides)
         route = f"{self._sender.server.name} sent to {self._receiver.server.name}"
         return Loss(f"{{:,}} keys are missing from the slots that {route}", keys, is_certain)
 

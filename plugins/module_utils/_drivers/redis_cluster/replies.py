@@ -227,13 +227,13 @@ def parse_keys(reply: Any) -> list[bytes]:
     return reply
 
 
-def supports_migrateslots(info: Mapping[str, str]) -> bool:
+def is_valkey_9_or_newer(info: Mapping[str, str]) -> bool:
     return parse_version(info.get("valkey_version", "0")) >= (9,)
 
 
 def command_to_list_migrations(info: Mapping[str, str]) -> Optional[tuple[str, ...]]:
     """Return the command that lists atomic slot migrations, or None if the server does not support them."""
-    if supports_migrateslots(info):
+    if is_valkey_9_or_newer(info):
         return ("CLUSTER", "GETSLOTMIGRATIONS")
     return ("CLUSTER", "MIGRATION", "STATUS", "ALL") if parse_version(info["redis_version"]) >= (8, 4) else None
 

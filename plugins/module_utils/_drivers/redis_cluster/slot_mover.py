@@ -1,7 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Chooses how slots move between two primaries, and keeps the state of a migration for the length of a run."""
+"""Moves slots between two primaries, and keeps the state of a migration for the length of a run.
+
+The servers' atomic migrations are not used. They do not measure keys, and can crash a replica of Valkey 9.1.
+"""
 
 from __future__ import annotations
 
@@ -13,14 +16,12 @@ from ..._model.errors import ClusterError
 from ..._model.harm import DataLoss
 from ..._model.outcomes import Pending
 from ..._model.plan import Action
-from .atomic_migration import AtomicMigration, AtomicMigrationError
 from .connection import CommandRefusedError, ConnectionSettings
 from .functions import copy_function_libraries
 from .key_transfer import MigrationEndpoint
 from .layout import Layout
 from .migration import KeyMigration, MigrationCancelledError
 from .move_audit import MoveAudit
-from .replies import supports_migrateslots
 from .server import describe_unread_settings
 from .slot_survey import SlotSurvey
 
@@ -31,21 +32,18 @@ _PART = 2.0
 class SlotMover:
     """Moves slots in parts of about two seconds.
 
-    ``job``: the current step's unfinished atomic migration, if there is one.
     ``failure``: why the current step cannot go on. The step reports the slots that have moved before it fails.
     ``warnings``: what the migrations of this run could not check, or did in another way than usual.
     ``receivers``: the primaries to which this run has sent keys.
     """
 
     def __init__(self, access: ConnectionSettings) -> None:
-        self.job: Optional[AtomicMigration] = None
         self.failure = ""
         self.warnings: list[str] = []
         self.receivers: set[str] = set()
         self._access = access
         self._survey: Optional[SlotSurvey] = None
         self._lost_keys: Counter[tuple[str, bool]] = Counter()
-        self._has_atomic_migration_failed = False
 
     def warn(self, text: str) -> None:
         if text and text not in self.warnings:
@@ -53,10 +51,8 @@ class SlotMover:
 
     def end_step(self, action: Action) -> list[DataLoss]:
         """Forget the state of the step that has ended, and return the keys that it has lost."""
-        if self.job:
-            self._record_losses([self.job.audit])
         lost, self._lost_keys = self._lost_keys, Counter()
-        self.job, self.failure, self._survey = None, "", None
+        self.failure, self._survey = "", None
         return [DataLoss(action, text.format(keys), is_certain) for (text, is_certain), keys in lost.items()]
 
     async def move(self, source: MigrationEndpoint, target: MigrationEndpoint, slots: int, layout: Layout) -> Pending:
@@ -65,10 +61,6 @@ class SlotMover:
         await copy_function_libraries(source, target, self.warn)
         if source.server.report.keys:
             self.receivers.add(target.server.name)
-        if self._may_move_atomically(source, target, layout):
-            audit = MoveAudit(source, target, layout.accept_eviction, is_atomic=True)
-            self.job = AtomicMigration(source, target, slots, layout.memory_limit(target.server.name), audit)
-            return await self.wait_for_job()
         migration = KeyMigration(source, target, self._access, layout, self.warn)
         migration.survey = self._survey
         try:
@@ -102,31 +94,6 @@ class SlotMover:
         except MigrationCancelledError as error:
             self.warn(f"an interrupted migration could not be finished: {error}")
 
-    async def wait_for_job(self) -> Pending:
-        """Wait a limited time for the atomic migration. If it goes on, the next call continues to wait for it."""
-        job = self.job
-        if not job:
-            raise ValueError("no slot migration is running")
-        try:
-            if not await job.start_and_wait(_PART):
-                return unfinished_step(f"{job} are being copied")
-            progress = f"{job} moved"
-        except AtomicMigrationError as error:
-            self._has_atomic_migration_failed = True
-            self.warn(f"the slots were moved key by key, because CLUSTER MIGRATESLOTS did not work: {error}")
-            progress = ""
-            await job.audit.read_last_counters()
-        except (ClusterError, ValueError):
-            await job.audit.read_last_counters()
-            raise
-        self.job = None
-        self._record_losses([job.audit])
-        try:
-            job.audit.check_that_nothing_was_lost()
-        except CommandRefusedError as error:
-            self.failure = str(error)
-        return unfinished_step(progress)
-
     @asynccontextmanager
     async def _auditing(self, audits: Sequence[MoveAudit]) -> AsyncIterator[None]:
         """Record the losses of one part of a migration, however the part ends."""
@@ -143,20 +110,6 @@ class SlotMover:
         for audit in audits:
             for loss in audit.find_losses():
                 self._lost_keys[loss.text, loss.is_certain] += loss.keys
-
-    def _may_move_atomically(self, source: MigrationEndpoint, target: MigrationEndpoint, layout: Layout) -> bool:
-        """Return True if all servers support atomic migrations, and the target has room for all the source's keys.
-
-        An atomic migration does not measure its keys, and its slots may hold most of the source's data.
-        """
-        room = layout.memory_limit(target.server.name).free_bytes(target.server.report.info)
-        return (
-            not self._has_atomic_migration_failed
-            and all(
-                supports_migrateslots(one.report.info) for name, one in layout.servers.items() if name in layout.members
-            )
-            and source.server.data_bytes <= room
-        )
 
 
 def unfinished_step(progress: str) -> Pending:
