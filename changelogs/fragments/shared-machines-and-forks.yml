@@ -6,6 +6,8 @@ minor_changes:
   - Each entry of ``ok_to_stop`` in the result of ``membership_info`` has the member's ``hosts``.
 bugfixes:
   - >-
+    The driver ``etcd`` no longer takes a healthy member for cut off (``peer_url``) after a peer has applied a snapshot.
+  - >-
     ``rolling`` and ``maintenance`` count every member of a machine, also an unlisted one, one that is listed by host
     name and registered by IP address, and one under a second DNS name. A reboot could cost the quorum. Pods on one
     Kubernetes node, and nodes with the same attribute ``host``, share a machine too. The warnings of the ``etcd`` and

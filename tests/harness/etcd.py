@@ -141,7 +141,7 @@ class Member:
 
     def is_connected_to(self, member_id: str) -> bool:
         """Return True if this member's metrics list the other member as an active peer."""
-        return bool(re.search(f'active_peers{{.*Remote="{member_id}"}} 1\n', self._request("/metrics", 10).decode()))
+        return bool(re.search(f'active_peers{{.*Remote="{member_id}"}} [1-9]', self._request("/metrics", 10).decode()))
 
     def _request(self, path: str, timeout: float, content: bytes | None = None) -> bytes:
         """Return the reply's body. urllib would load the system's certificates for each request, even without TLS."""

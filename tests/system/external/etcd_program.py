@@ -36,7 +36,7 @@ def read(node):
         }
         for one in call(node, "v3/cluster/member/list").get("members", ())
     ]
-    peers = {str(int(one, 16)) for one in re.findall(r'active_peers{.*Remote="(\w+)"} 1', call(node, "metrics"))}
+    peers = {str(int(one, 16)) for one in re.findall(r'active_peers{.*Remote="(\w+)"} [1-9]', call(node, "metrics"))}
     return {
         "cluster": status["header"]["cluster_id"],
         "id": own,

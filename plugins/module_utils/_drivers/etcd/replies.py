@@ -16,7 +16,8 @@ from ..._model.member_table import MemberDetails
 from ..common.member_lists import ClusterSnapshot, Member, MemberReport
 from .settings import MemberSettings, parse_quota
 
-_ACTIVE_PEER_METRIC = re.compile(r'\netcd_network_active_peers\{[^}]*Remote="([0-9a-f]{1,16})"[^}]*\} 1$', re.MULTILINE)
+_ACTIVE_PEER_METRIC = re.compile(r'\netcd_network_active_peers\{[^}]*Remote="([0-9a-f]{1,16})"[^}]*\} [1-9]')
+"""The gauge can exceed 1: when a member applies a snapshot, a peer that it is stopping can be counted as active too."""
 _MAX_MEMBERS = 1000
 _VERSION = re.compile(r"[0-9.]{1,16}")
 

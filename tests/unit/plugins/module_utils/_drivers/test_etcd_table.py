@@ -231,11 +231,12 @@ def test_different_member_lists_are_reported() -> None:
 
 def test_connected_peers_are_parsed_from_the_metrics() -> None:
     lines = [
-        f'etcd_network_active_peers{{Local="1",Remote="{remote}"}} {active}' for remote, active in (("ab", 1), ("2", 0))
+        f'etcd_network_active_peers{{Local="1",Remote="{remote}"}} {active}'
+        for remote, active in (("ab", 1), ("2", 0), ("3", 2))
     ]
     assert parse_connected_peers(
         "\n".join(["# HELP etcd_network_active_peers …", *lines, "etcd_server_has_leader 1"])
-    ) == {"ab"}
+    ) == {"ab", "3"}
 
 
 def test_display_name_is_the_same_whether_or_not_the_source_lists_the_member() -> None:
