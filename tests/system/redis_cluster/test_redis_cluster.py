@@ -16,6 +16,7 @@ from tests.harness.redis_cluster import (
     empty_nodes,
     messages,
     redis_cluster,
+    server_program,
     steps,
     wait_healthy,
 )
@@ -83,25 +84,27 @@ def test_redis_cluster_is_created_only_on_request_and_not_in_place_of_a_previous
 
 @pytest.mark.long
 def test_shard_is_added_and_removed_without_losing_a_write() -> None:
-    with redis_cluster() as cluster, Writer(cluster) as writer:
-        primary, replica = cluster.newcomer(), cluster.newcomer()
-        grown = [*cluster, primary, replica]
-        predicted = cluster.check(grown, replicas=1, rebalance=True)
-        result = cluster.heal(grown, replicas=1, rebalance=True)
+    # Valkey waits for the replicas in each CLUSTER SETSLOT, which takes minutes for 8,192 slots on a busy machine.
+    replicas = 0 if server_program() == "valkey-server" else 1
+    with redis_cluster(replicas=replicas) as cluster, Writer(cluster) as writer:
+        primary, *others = shard = [cluster.newcomer() for _node in range(1 + replicas)]
+        grown = [*cluster, *shard]
+        predicted = cluster.check(grown, replicas=replicas, rebalance=True)
+        result = cluster.heal(grown, replicas=replicas, rebalance=True)
         assert (result["verdict"], steps(result)) == ("whole", steps(predicted)), messages(result)
         wait_healthy(grown)
         assert [len(node.slots) for node in (*cluster[:3], primary)] == [SLOTS // 4] * 4
-        assert replica.primary_id == primary.id
-        assert not cluster.heal(grown, replicas=1, rebalance=True)["changed"]
+        assert [one.primary_id for one in others] == [primary.id] * replicas
+        assert not cluster.heal(grown, replicas=replicas, rebalance=True)["changed"]
 
         assert refusals(cluster.heal(cluster))[primary.name] == "prune_live"
         assert refusals(cluster.heal(cluster, {**AT_ONCE, "prune_live": True}))[primary.name] == "drain"
-        result = cluster.heal(cluster, LIVE, replicas=1)
-        assert steps(result) == [("drain", primary.name), ("forget", replica.name)], messages(result)
+        result = cluster.heal(cluster, LIVE, replicas=replicas)
+        assert steps(result) == [("drain", primary.name), *(("forget", one.name) for one in others)], messages(result)
         assert result["verdict"] == "whole", messages(result)
         wait_healthy(cluster)
         assert sorted(len(node.slots) for node in cluster[:3]) == [5461, 5461, 5462]
-        for node in (primary, replica):
+        for node in shard:
             assert (len(node.lines()), node.call("DBSIZE")) == (1, 0)
             assert node.call("CLUSTER", "MYID") != node.id
             node.kill()
