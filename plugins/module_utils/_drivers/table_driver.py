@@ -25,7 +25,7 @@ from typing import AbstractSet, Callable, Generic, Hashable, Iterable, Mapping, 
 from .._io.net import resolve_hosts
 from .._model.endpoints import try_parse_endpoint
 from .._model.errors import ClusterError, UnreachableError
-from .._model.member_table import DEAD, MemberTable
+from .._model.member_table import DEAD, SILENT, MemberTable
 from .._model.nodes import TERMINATING, Node
 from .._model.observation import Observation, Unreachable
 from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
@@ -389,8 +389,8 @@ class TableDriver(BaseTableDriver[R]):
         blank = {name: (nodes[name], report) for name, report in snapshot.foreign_nodes.items() if report.blank}
         members = {snapshot.member_names_by_id[member_id]: one for member_id, one in snapshot.responding.items()}
         for entry in table.entries:
-            if entry.state == DEAD and entry.start_instructions and entry.name in unreachable:
-                why = unreachable[entry.name]
+            why = unreachable.get(entry.name)
+            if why and entry.start_instructions and (entry.state == DEAD or (entry.state == SILENT and why.refused)):
                 unreachable[entry.name] = replace(why, reason=f"{why.reason}. {entry.start_instructions}")
         unreachable.update((name, Unreachable(why)) for name, why in table.foreign_nodes.items())
         for name, other in snapshot.member_names_by_alias.items():

@@ -9,7 +9,7 @@ from dataclasses import replace
 from itertools import permutations
 from typing import Iterator, Mapping, Optional
 
-from ..._model.member_table import DEAD, UNSTARTED, MemberEntry, MemberTable
+from ..._model.member_table import DEAD, SILENT, UNSTARTED, MemberEntry, MemberTable
 from ..._model.nodes import Node
 from ..._model.reasons import Reason
 from ..common.forks import find_fork
@@ -85,6 +85,12 @@ def _add_member_advice(
             f"The other members cannot reach member {member.id} either: start it again. {_lost_data_advice(member.id)}"
         )
         return entry._replace(start_instructions=todo)
+    is_reported = any(member.id in peers for peers in snapshot.connected.values())
+    if entry.state == SILENT and is_reported and member.id not in snapshot.responding_reports:
+        # After applying a snapshot, a voter can count a peer twice, and then reports it even when it has stopped.
+        by_hand = f"If the member is gone for good or has lost its data, {command}"
+        todo = f"Some voters still report a connection to it. If it has stopped, start it again. {by_hand}"
+        return entry._replace(start_instructions=todo, why=f"{entry.why}. {by_hand}")
     if entry.state == UNSTARTED and member.peers:
         options = layout.startup_environment(member, snapshot.main.members, entry.name, node)
         todo = format_start_advice(member, options)

@@ -99,6 +99,14 @@ def test_member_declared_lost_is_reported_if_it_is_still_running() -> None:
     assert note.startswith("driver_config.lost: b is running, so remove 2 ")
 
 
+def test_stopped_member_that_a_voter_still_reports_as_connected_gets_advice() -> None:
+    connected = {"1": {"2"}, "2": {"1", "3"}}
+    found = table(snapshot_of({"a": report(1), "b": report(2)}, silent={"c": {"10.0.0.3"}}, connected=connected))
+    entry = found.by_name["c"]
+    assert entry.state == SILENT
+    assert all("etcdctl member remove 3" in text for text in (entry.start_instructions, entry.why))
+
+
 def test_unreachable_node_is_matched_to_an_etcd_member_by_address() -> None:
     snapshot = snapshot_of({"a": report(1), "b": report(2)}, silent={"c": {"10.0.0.3"}})
     found = table(snapshot)
