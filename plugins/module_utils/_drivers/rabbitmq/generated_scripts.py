@@ -293,8 +293,8 @@ amqqueue:get_name(Queue)}, Problem} || Queue <- Queues, Node <- F@replica_nodes(
 <- [F@local_problem(Queue, maps:get(Node, Local))], Problem =/= none]) end end,
 
 F@retained_messages = fun (Node) -> MayHold = case F@retained_tables(Node) of unknown -> [Other || Other <- [node() |
-nodes()], [_ | _] <- [F@retained_tables(Other)]] =/= []; Own -> lists:any(fun(Table) -> rpc:call(Node, dets, info,
-[Table, size], 2000) =/= 0 end, Own) end, [{<<"plugin">>, <<"mqtt">>, <<"retained">>} || MayHold] end,
+nodes()] -- [Node], [_ | _] <- [F@retained_tables(Other)]] =/= []; Own -> lists:any(fun(Table) -> rpc:call(Node, dets,
+info, [Table, size], 2000) =/= 0 end, Own) end, [{<<"plugin">>, <<"mqtt">>, <<"retained">>} || MayHold] end,
 
 F@retained_tables = fun (Node) -> case F@call_if_connected(Node, fun() -> rpc:call(Node, dets, all, [], 2000) end) of
 All when is_list(All) -> [Table || Table <- All, string:find(io_lib:format("~p", [Table]), "mqtt_retained") =/=

@@ -26,7 +26,7 @@ delayed_exchanges(Node) ->
 %% retained messages if any running member has such a file.
 retained_messages(Node) ->
     MayHold = case retained_tables(Node) of
-        unknown -> [Other || Other <- [node() | nodes()], [_ | _] <- [retained_tables(Other)]] =/= [];
+        unknown -> [Other || Other <- [node() | nodes()] -- [Node], [_ | _] <- [retained_tables(Other)]] =/= [];
         Own -> lists:any(fun(Table) -> rpc:call(Node, dets, info, [Table, size], 2000) =/= 0 end, Own)
     end,
     [{<<"plugin">>, <<"mqtt">>, <<"retained">>} || MayHold].
