@@ -10,6 +10,7 @@ YAML nodes: the key lands outside its topology, in a text or in a free-form dict
 from __future__ import annotations
 
 import re
+from collections import deque
 from collections.abc import Collection, Iterator, Mapping
 from itertools import chain
 from typing import Any, NamedTuple
@@ -263,13 +264,13 @@ def _children(node: Node) -> list[Node]:
 
 def _descendants(node: Node) -> list[Node]:
     """Return the node and all values below it, each once."""
-    found, seen = [node], {node}
-    for one in found:
-        for child in _children(one):
-            if child not in seen:
-                seen.add(child)
-                found.append(child)
-    return found
+    found, waiting = {node: None}, deque([node])
+    while waiting:
+        for child in _children(waiting.popleft()):
+            if child not in found:
+                found[child] = None
+                waiting.append(child)
+    return list(found)
 
 
 def _indentation(line: str) -> int:
