@@ -156,7 +156,9 @@ def find_stalled_connect(baseline: Baseline, now: Observation) -> Optional[Harm]
         return None
     node = stalled[0].node
     lacking = abbreviate_names((now.views.keys() & mesh) - now.views[node].peers)
-    return Harm(tuple(stalled), f"{node} stayed without a link to {lacking}, which blocks `global`", mesh=mesh)
+    return Harm(
+        tuple(stalled), f"{node} stayed without a link to {lacking}, which blocks cluster-wide locks", mesh=mesh
+    )
 
 
 def _is_partly_linked(name: str, mesh: Sequence[str], now: Observation) -> bool:

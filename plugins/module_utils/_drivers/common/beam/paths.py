@@ -4,7 +4,7 @@
 """Tests from the Erlang nodes themselves whether they can reach each other's distribution ports.
 
 A node finds the port as its own ``net_kernel`` would, opens a plain TCP connection, and closes it. A ping or a
-distribution connect is no test, because it would create the link.
+distribution connect cannot serve as a test, because it would create the link.
 """
 
 from __future__ import annotations
@@ -91,7 +91,7 @@ class _Attempt(NamedTuple):
 
 
 async def find_broken_paths(members: BeamMembers, pairs: Iterable[Pair]) -> Sequence[BrokenPath]:
-    """Return the pairs of nodes that cannot be linked safely. A test that cannot be made is no failure.
+    """Return the pairs of nodes that cannot be linked safely. A test that cannot be made does not count as failed.
 
     A node that does not respond to the driver cannot test. Failures to reach it count only if other nodes do reach it.
     """
