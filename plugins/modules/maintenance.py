@@ -233,11 +233,11 @@ from typing import Any, Mapping
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._config.topology import parse_topology
 from ..module_utils._config.values import parse_duration
+from ..module_utils._maintenance.request import MaintenanceRequest
+from ..module_utils._maintenance.run import run_maintenance
 from ..module_utils._model.errors import OptionError
 from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, CommandRequest, run_as_module
-from ..module_utils._reconcile.maintenance import run_maintenance
-from ..module_utils._reconcile.maintenance_members import MaintenanceRequest
 from ..module_utils._results.events_file import EventsFile
 from ..module_utils._state.location import locate_state
 from ..module_utils._state.topology_state import open_state

@@ -31,8 +31,8 @@ import pytest
 import redis
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.connection import NodeConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import run_maintenance
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance_members import MaintenanceRequest
+from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.request import MaintenanceRequest
+from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.run import run_maintenance
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect_cluster
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 from redis.crc import key_slot

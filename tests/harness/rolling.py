@@ -25,10 +25,10 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.request import MaintenanceRequest
+from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.run import run_maintenance
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import run_maintenance
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance_members import MaintenanceRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.etcd import Member

@@ -21,7 +21,7 @@ from ..._model.observation import Observation
 from ..._model.plan import CONNECT, PRUNE, REFUSE, Action
 from ..._model.reasons import BaseOperation, Operation, Reason
 from ..._rules.base import ReasonToRefuse, refuse_connect, why_removal_would_lose_data
-from ..._rules.tables.voting import VotingRules
+from ..._rules.tables.replaceable import ReplaceableMemberRules
 from .health import advise_promotion, describe_link_fault
 from .layout import Layout, eligible_slot_receivers, empty_primaries, get_layout, spare_nodes
 from .misdirected import find_misdirected_replicas, find_misdirection, may_have_only_copy
@@ -53,14 +53,13 @@ _NO_LIST = ReasonToRefuse(Reason.NO_QUORUM, "no member returned a member list")
 
 
 @dataclass(frozen=True)
-class ShardedRules(VotingRules):
+class ShardedRules(ReplaceableMemberRules):
     """The rules for changing the members, replicas and hash slots of a sharded cluster.
 
     The fields hold the user's options of the same names.
     """
 
     guarded: ClassVar[bool] = False  # the driver calls why_step_is_unsafe itself, under its lock in the cluster
-    rejoin_operations = (RedisOperation.MEET, RedisOperation.REPLICATE)
 
     accept_loss: tuple[str, ...] = ()
     replicas: Optional[int] = None
@@ -78,6 +77,25 @@ class ShardedRules(VotingRules):
         return table is not None and not any(
             called_member in (one.id, one.name) and one.state == SILENT for one in table.entries
         )
+
+    def plan_return_of_empty_node(
+        self, name: str, planned: Sequence[Action], table: MemberTable, why: str
+    ) -> tuple[list[Action], str]:
+        """Return the actions that make an empty node a replica, and why it is not one yet.
+
+        While a shard has no running primary, the node stays out, and only a repair such as a failover is returned.
+        """
+        if table.outage:
+            return [action for action in planned if action.reason == Reason.REPAIR], table.outage
+        joins = (RedisOperation.MEET, RedisOperation.REPLICATE)
+        actions = [
+            action
+            for action in planned
+            if action.reason == Reason.REPAIR
+            or (action.node == name and (action.kind != CONNECT or action.operation in joins))
+        ]
+        is_empty = name in table.joinable or (actions and not why)
+        return actions, "the node is empty, and is not a replica yet" if is_empty else why
 
     def next_operation_for_node(self, verb: str, node: str, table: Optional[MemberTable]) -> BaseOperation:
         if verb == CONNECT:

@@ -15,10 +15,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.check import check_program
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.driver import ExternalDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.process import CommandTimeoutError, FinishedCommand
+from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.request import MaintenanceRequest
+from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.run import MaintenanceRun
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import MaintenanceRun
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance_members import MaintenanceRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state

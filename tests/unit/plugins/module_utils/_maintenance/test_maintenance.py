@@ -14,6 +14,8 @@ from typing import AbstractSet, Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver, OutcomeCallback
+from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.request import MaintenanceRequest
+from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.run import MaintenanceRun
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
     ClusterError,
     OptionError,
@@ -31,8 +33,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes i
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.readiness import ReplicationState
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import machines
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import MaintenanceRun
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance_members import MaintenanceRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules

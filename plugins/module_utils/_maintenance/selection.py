@@ -6,76 +6,64 @@
 from __future__ import annotations
 
 from types import MappingProxyType
-from typing import Mapping, NamedTuple, Optional, Sequence
+from typing import Iterable, Mapping, NamedTuple, Sequence
 
 from .._model.errors import OptionError
 from .._model.machines import members_on_same_machine
 from .._model.names import abbreviate_names, natural_sorted
-from .._model.nodes import Discovery
-from .._model.observation import Observation
-from .._model.readiness import ReplicationState
+from .._reconcile.machines import Placement
 from .._results.node_explanation import matching_nodes
-from .._rules.stopping import StopRules
-from .._state.maintenance import pod_of_node
+from .._state.maintenance import key_by_current_name
 from .._state.schema import MaintenanceRecord
-from .machines import Placement
-
-
-class MaintenanceRequest(NamedTuple):
-    """The options of the module ``maintenance``, with durations in seconds."""
-
-    node: str
-    is_present: bool
-    wait_timeout: float = 600.0
-    expires_after: float = 3600.0
-    force: bool = False
-    holder: str = ""
-    check_mode: bool = False
-    is_machine: bool = False
-    machines: Mapping[str, Sequence[str]] = MappingProxyType({})
-    batch: Optional[Sequence[str]] = None
-    take_over: bool = False
-
-
-class ClusterPoll(NamedTuple):
-    """One observation of the cluster. ``records`` has the maintenance records by each member's current name."""
-
-    discovery: Discovery
-    observation: Observation
-    readiness: ReplicationState
-    rules: StopRules
-    records: Mapping[str, MaintenanceRecord]
-
-    def should_vote(self, name: str) -> bool:
-        """Return True if the member has a vote, or had one when its maintenance began.
-
-        A vote that passes to a replica in a failover does not count.
-        """
-        table, record = self.observation.member_table, self.records.get(name)
-        if not table or table.fails_over:
-            return False
-        return bool(record and record.voter) or any(entry.name == name for entry in table.voters)
-
-    def describe_member(self, name: str) -> MaintenanceRecord:
-        """Return a record with only the fields that identify a member."""
-        table = self.observation.member_table
-        entry = table.by_name.get(name) if table else None
-        node = next((node for node in self.discovery.nodes if node.name == name), None)
-        listed = tuple(sorted(self.discovery.names))
-        return MaintenanceRecord(0.0, entry.id if entry else "", name=name, pod=pod_of_node(node), listed=listed)
+from .poll import ClusterPoll
+from .request import MaintenanceRequest
 
 
 class Selection(NamedTuple):
-    """The members that a call is about.
+    """The members that a call is about, each under the name that it had when it was selected.
 
     ``required``: the members that the option ``node`` specifies, and those that entered maintenance with them.
     ``neighbours``: the other members on their machine, which a reboot would stop too.
     ``batch``: the members for which the other hosts of the play are about to run the same task.
+    ``identities``: the fields by which each required member and each neighbour is recognised after a restart.
+    ``current_names``: the name of each of these members in the latest poll.
+    ``included``: the neighbours whose maintenance the call begins or ends too.
     """
 
-    required: tuple[str, ...]
-    neighbours: tuple[str, ...]
-    batch: frozenset[str]
+    required: tuple[str, ...] = ()
+    neighbours: tuple[str, ...] = ()
+    batch: frozenset[str] = frozenset()
+    identities: Mapping[str, MaintenanceRecord] = MappingProxyType({})
+    current_names: Mapping[str, str] = MappingProxyType({})
+    included: tuple[str, ...] = ()
+
+    @property
+    def names(self) -> list[str]:
+        """The current names of the members whose maintenance the call begins or ends."""
+        return [self.current_names[name] for name in (*self.required, *self.included)]
+
+    @property
+    def subject(self) -> str:
+        return " and ".join(self.names)
+
+    @property
+    def previous_names(self) -> dict[str, str]:
+        """The name under which each member entered maintenance, by its current name."""
+        return {self.current_names[name]: one.name for name, one in self.identities.items()}
+
+    def including(self, neighbours: Iterable[str]) -> Selection:
+        """Return the selection of the required members and these neighbours."""
+        return self._replace(included=tuple(neighbours))
+
+    def with_names_from(self, poll: ClusterPoll) -> Selection:
+        """Return the selection with the names that its members have in a later poll."""
+        found = key_by_current_name(list(self.identities.values()), poll.observation.member_table, poll.discovery.nodes)
+        renamed = {one.name: name for name, one in found.items()}
+        names = {first: renamed.get(self.identities[first].name, name) for first, name in self.current_names.items()}
+        return self._replace(current_names=names)
+
+    def own_records(self, records: Mapping[str, MaintenanceRecord]) -> list[MaintenanceRecord]:
+        return [records[name] for name in self.names if name in records]
 
 
 def select_members(request: MaintenanceRequest, poll: ClusterPoll, placement: Placement) -> Selection:
@@ -99,7 +87,9 @@ def select_members(request: MaintenanceRequest, poll: ClusterPoll, placement: Pl
     required = tuple(dict.fromkeys((*named, *together, *(neighbours if request.is_machine else ()))))
     own, *others = [set(_matching_members(host, poll, matches)) for host in request.batch or ()] or [set()]
     batch = rules.members.intersection(set().union(*others)) if own.intersection(required) else frozenset()
-    return Selection(required, tuple(name for name in neighbours if name not in required), batch)
+    optional = tuple(name for name in neighbours if name not in required)
+    identities = {name: records.get(name) or poll.describe_member(name) for name in (*required, *optional)}
+    return Selection(required, optional, batch, identities, {name: name for name in identities})
 
 
 def _recorded_members(query: str, records: Mapping[str, MaintenanceRecord]) -> list[str]:

@@ -13,15 +13,14 @@ from .._model.harm import BrokenPath
 from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.outcomes import Done
-from .._model.plan import CONNECT, PRUNE, Action, Plan
+from .._model.plan import PRUNE, Action, Plan
 from .._model.policy import Policy
-from .._model.reasons import Reason
 from .._planner.gates import ChangeBlockers
 from .._planner.plan import plan
+from .._reconcile.executor import PlanExecutor
+from .._reconcile.paths import find_broken_paths
 from .._results.record import RunRecord
 from .._state.topology_state import TopologyState
-from .executor import PlanExecutor
-from .paths import find_broken_paths
 
 _LOCK_TIMEOUT = 0.5
 
@@ -65,28 +64,14 @@ class Reconnector:
         planned = Plan(tuple(plan_links(observation)))
         return plan_links(observation, await find_broken_paths(self._driver, self._state, planned, observation))
 
-    def plan_new_replica(self, name: str, discovery: Discovery, observation: Observation) -> list[Action]:
-        """Return the actions that make an empty node a replica, including refused ones.
-
-        While a shard has no running primary, the node stays out, and only a repair such as a failover is planned.
-        """
-        table = observation.member_table
+    def plan_table_additions(self, discovery: Discovery, observation: Observation) -> list[Action]:
+        """Return the planner's additions and repairs for a member table, including refused ones."""
         pending = self._state.table.pending_change(
             lambda member: self._driver.rules.is_timed_out_change_over(member, observation)
         )
         gates = ChangeBlockers(self._state.pause.pause_message(), pending, holds=self._state.holds.statuses())
         self._record.observation = observation
-        may_join = bool(table and table.fails_over and not table.outage)
-        return [
-            action
-            for action in self._plan_without_prunes(discovery, observation, gates)
-            if action.reason == Reason.REPAIR
-            or (
-                may_join
-                and action.node == name
-                and (action.kind != CONNECT or action.operation in self._driver.rules.rejoin_operations)
-            )
-        ]
+        return self._plan_without_prunes(discovery, observation, gates)
 
     async def apply(self, connects: Iterable[Action], discovery: Discovery) -> str:
         """Perform the actions, unless another run has changed the cluster meanwhile. Return the first failure."""

@@ -1,0 +1,185 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Begins a maintenance: waits until the members can stop safely, records that, and hands over their work."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from .._model.errors import RoundAborted
+from .._model.names import abbreviate_names
+from .._model.reasons import Reason
+from .._rules.base import ReasonToRefuse
+from .ownership import refuse_if_other_play_holds
+from .poll import ClusterPoll
+from .request import MaintenanceRequest
+from .selection import Selection
+from .session import Session
+from .waiting import POLL_SECONDS, format_obstacles
+
+
+class Beginning:
+    """One attempt to begin a maintenance, and the changes to undo if it times out."""
+
+    def __init__(self, session: Session) -> None:
+        self._session = session
+        self._is_new = False  # whether this call began the maintenance
+        self._handed_over: set[str] = set()
+
+    async def run(self, poll: ClusterPoll, members: Selection) -> None:
+        """Wait until the members can stop safely, record the maintenance, hand over their work, and check again."""
+        session, request, outcome = self._session, self._session.request, self._session.outcome
+        is_recorded = False
+        while True:
+            if not is_recorded:
+                members, warnings = _include_neighbours(members, poll, request, session.driver.rules.keeps_table)
+                outcome.members = members
+            await self._fail_if_play_would_wait_for_itself(poll, members)
+            obstacles = self._reasons_not_to_stop(poll, members)
+            if not (obstacles or is_recorded or request.check_mode):
+                poll, members, obstacles = await self._acquire_lock(poll, members)
+            if not (obstacles or is_recorded):
+                self._store_records(poll, members)
+                outcome.warnings += warnings
+                is_recorded = True
+            session.state.lock.release()
+            active = [name for name in members.names if name in poll.readiness.active]
+            if not obstacles:  # before a hand-over, which can remove the cause of a warning
+                outcome.warnings += poll.rules.may_stop(*members.names).warnings
+            if active and not obstacles:
+                is_first = not self._handed_over.issuperset(active)
+                problems = {name: await self._hand_over(name, members) for name in active}
+                if is_first and not (any(problems.values()) or request.check_mode):
+                    poll, members = await session.read_again(members)
+                    continue
+                if not request.check_mode:
+                    name = next(filter(problems.get, active), active[0])
+                    why = problems[name] or "the cluster has not confirmed the hand-over yet"
+                    detail = f"{name} has not handed over its work: {why}"
+                    obstacles = self._apply_force_option([ReasonToRefuse(Reason.CHANGING, detail)])
+            outcome.obstacles = obstacles
+            if not obstacles:
+                return
+            if not await session.waiter.wait_for_next_poll(f"{members.subject} may not stop yet", obstacles):
+                consequence = await self._roll_back(poll, members)
+                raise session.waiter.timeout_error(f"{members.subject} may not stop", obstacles, consequence)
+            poll, members = await session.read_again(members)
+
+    async def _fail_if_play_would_wait_for_itself(self, poll: ClusterPoll, members: Selection) -> None:
+        """Fail at once if the play's hosts move in step, and would wait for a maintenance that only they can end."""
+        request, names = self._session.request, frozenset(members.names)
+        others = _other_members_of_play(members, poll, request)
+        if not others:
+            return
+        why = "this cluster allows one maintenance at a time"
+        if not self._session.driver.rules.keeps_table:
+            why = poll.rules.why_members_can_never_stop_together(names | others)
+            if request.force or not why or poll.rules.why_members_can_never_stop_together(names):
+                return
+        detail = f"this play also takes {abbreviate_names(others)} into maintenance, but {why}"
+        self._session.outcome.obstacles = [ReasonToRefuse(Reason.MAINTENANCE, detail)]
+        raise RoundAborted(
+            f"{members.subject} may not stop: {detail}. The play would wait for itself. Set serial: 1 on the play, and "
+            f"end each maintenance before the next begins. {await self._roll_back(poll, members)}"
+        )
+
+    def _reasons_not_to_stop(self, poll: ClusterPoll, members: Selection) -> list[ReasonToRefuse]:
+        held = refuse_if_other_play_holds(members.own_records(poll.records), self._session.request, self._session.state)
+        return held + self._apply_force_option(list(poll.rules.may_stop(*members.names).obstacles))
+
+    def _apply_force_option(self, obstacles: list[ReasonToRefuse]) -> list[ReasonToRefuse]:
+        """Return the obstacles that still block stopping the member, after applying the option ``force``.
+
+        With ``force``, every obstacle becomes a warning, except a conflicting maintenance.
+        """
+        if not self._session.request.force:
+            return obstacles
+        waived = [one for one in obstacles if one.reason != Reason.MAINTENANCE]
+        self._session.outcome.warnings += [
+            f"force: allowing the member to stop although that is not safe: {one.detail}" for one in waived
+        ]
+        return [one for one in obstacles if one not in waived]
+
+    async def _acquire_lock(
+        self, poll: ClusterPoll, members: Selection
+    ) -> tuple[ClusterPoll, Selection, list[ReasonToRefuse]]:
+        """Acquire the cluster lock and repeat the safety checks, observing again if another run held the lock."""
+        lock = self._session.state.lock
+        holder = await lock.acquire(POLL_SECONDS)
+        if holder:
+            return poll, members, [ReasonToRefuse(Reason.CHANGING, f"{holder} is changing this cluster")]
+        if lock.was_contended:
+            poll, members = await self._session.read_again(members)
+        return poll, members, self._reasons_not_to_stop(poll, members)
+
+    def _store_records(self, poll: ClusterPoll, members: Selection) -> None:
+        """Store the members' maintenance records, or renew the existing ones."""
+        session, request, state = self._session, self._session.request, self._session.state
+        old = members.own_records(poll.records)
+        if not request.check_mode:
+            until = state.store.clock().wall + request.expires_after
+            new = [
+                (poll.records[name] if session.is_replaced(name, poll) else poll.describe_member(name))._replace(
+                    until=until, called=request.node, holder=request.holder, voter=poll.should_vote(name)
+                )
+                for name in members.names
+            ]
+            state.maintenance.replace_records(old, new)
+        self._is_new = not old
+        if len(old) < len(members.names) and state.location:
+            session.outcome.add_operation("record")
+
+    async def _hand_over(self, name: str, members: Selection) -> str:
+        self._handed_over.add(name)
+        hand_over = partial(self._session.driver.hand_over, stopping=frozenset(members.names))
+        return await self._session.call_driver("hand_over", hand_over, name)
+
+    async def _roll_back(self, poll: ClusterPoll, members: Selection) -> str:
+        """Undo this call's changes, unless an earlier call began the maintenance. Return a message on the outcome."""
+        session, state = self._session, self._session.state
+        if members.own_records(poll.records) and not self._is_new and state.location:
+            return "The member stays in maintenance"
+        for name in sorted(self._handed_over):
+            problem = await session.call_driver("undo_hand_over", session.driver.undo_hand_over, name)
+            if problem:
+                return f"The member stays in maintenance, because its hand-over could not be undone: {problem}"
+        if "record" in session.outcome.operations:
+            stored = state.maintenance.unexpired_records(poll.observation.member_table, poll.discovery.nodes)
+            state.maintenance.replace_records(members.own_records(stored))
+        # Only a drain can be undone. A new leader or primary keeps its role.
+        moved = self._handed_over.difference(poll.readiness.active, poll.readiness.drained)
+        session.outcome.operations = ["hand_over"] if moved else []
+        if moved:
+            return f"No member was stopped, but {abbreviate_names(moved)} handed over its work"
+        return "Nothing was changed"
+
+
+def _include_neighbours(
+    members: Selection, poll: ClusterPoll, request: MaintenanceRequest, keeps_table: bool
+) -> tuple[Selection, list[str]]:
+    """Add the running members of the same machine, which a reboot stops too. Return a warning if they cannot stop."""
+    rules, names, required = poll.rules, members.current_names, members.including(())
+    everyone = members.including(
+        one for one in members.neighbours if names[one] not in poll.records and not rules.is_down(names[one])
+    )
+    if not everyone.included:
+        return required, []
+    batch = () if keeps_table else _other_members_of_play(required, poll, request)
+    why = rules.why_members_can_never_stop_together({*everyone.names, *batch})
+    if not why and all(map(rules.is_down, required.names)):  # nothing may hold up the repair of a member
+        why = format_obstacles(rules.may_stop(*everyone.names).obstacles)
+    if why:
+        return required, [
+            f"{abbreviate_names(everyone.names)} run on one machine, and cannot all stop: {why}. Only "
+            f"{required.subject} is in maintenance, so do not reboot the machine"
+        ]
+    return everyone, []
+
+
+def _other_members_of_play(members: Selection, poll: ClusterPoll, request: MaintenanceRequest) -> set[str]:
+    """Return the other members that a play whose hosts move in step has in maintenance, or is about to."""
+    if request.batch is None:
+        return set()
+    held = {name for name, record in poll.records.items() if request.holder and record.holder == request.holder}
+    return held.difference(members.names) | members.batch.difference(members.required)

@@ -1,0 +1,103 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Ends a maintenance: returns the members to service, waits until they have recovered, and deletes the records."""
+
+from __future__ import annotations
+
+import asyncio
+
+from .._model.plan import CONNECT
+from .._model.reasons import Reason
+from .._rules.base import ReasonToRefuse
+from .._rules.tables.replaceable import ReplaceableMemberRules
+from .ownership import refuse_if_other_play_holds
+from .poll import ClusterPoll
+from .reconnect import Reconnector
+from .selection import Selection
+from .session import Session
+from .waiting import POLL_SECONDS, format_obstacles
+
+_GOOD_POLLS = 2
+"""The consecutive polls in which a member must be back. One poll could catch it just before it stops."""
+_FORCED_WAIT = 5.0
+"""Seconds for which a forced end of maintenance waits for its own change to show."""
+
+
+async def end_maintenance(session: Session, reconnector: Reconnector, poll: ClusterPoll, members: Selection) -> None:
+    """Undo each hand-over as soon as the member responds, wait until all are back, and delete the records."""
+    request, outcome, waiter = session.request, session.outcome, session.waiter
+    if not members.own_records(poll.records):  # only the drain shows that a neighbour was in maintenance
+        drained = poll.readiness.drained.difference(poll.records)
+        members = outcome.members = members.including(name for name in members.neighbours if name in drained)
+    good_polls = 0
+    while True:
+        obstacles = refuse_if_other_play_holds(members.own_records(poll.records), request, session.state)
+        away = members.names
+        if request.force or not obstacles:
+            causes = {name: await _return_to_service(session, reconnector, name, poll) for name in away}
+            away = [name for name in away if causes[name]] or away
+            details = [f"{name}: {causes[name]}" if len(away) > 1 else causes[name] for name in away if causes[name]]
+            obstacles += [ReasonToRefuse(Reason.CHANGING, detail) for detail in details]
+        outcome.obstacles = obstacles
+        subject = f"{' and '.join(away)} {'are' if len(away) > 1 else 'is'} not back"
+        good_polls = 0 if obstacles else good_polls + 1
+        if good_polls >= (1 if request.check_mode else _GOOD_POLLS):
+            break
+        if not obstacles:
+            await asyncio.sleep(POLL_SECONDS)
+        elif request.force and not (outcome.operations and waiter.elapsed < _FORCED_WAIT):
+            outcome.warnings.append(f"force: the maintenance ends although {subject}: {format_obstacles(obstacles)}")
+            outcome.obstacles = ()
+            break
+        elif not await waiter.wait_for_next_poll(f"{subject} yet", obstacles):
+            consequence = (
+                "The member stays in maintenance. Repair it and run again. To end its maintenance without a "
+                "repair, run selfheal.cluster.maintenance with state: absent and the option force"
+            )
+            raise waiter.timeout_error(subject, obstacles, consequence if members.own_records(poll.records) else "")
+        poll, members = await session.read_again(members)
+    _delete_records(session, poll, members)
+
+
+def _delete_records(session: Session, poll: ClusterPoll, members: Selection) -> None:
+    records = members.own_records(poll.records)
+    if not records:
+        return
+    if not session.request.check_mode:
+        replaced = {poll.records[name].id: name for name in members.names if session.is_replaced(name, poll)}
+        session.state.successors.record_members(poll.observation.member_table, poll.discovery.nodes, replaced)
+        session.state.maintenance.replace_records(records)
+    session.outcome.add_operation("clear")
+
+
+async def _return_to_service(session: Session, reconnector: Reconnector, name: str, poll: ClusterPoll) -> str:
+    """Resume a drained member, or reconnect a node. Return why it has not recovered, or an empty string."""
+    why, table, rules = (
+        poll.rules.why_member_has_not_recovered(name),
+        poll.observation.member_table,
+        session.driver.rules,
+    )
+    if name in poll.readiness.drained:
+        problem = await session.call_driver("undo_hand_over", session.driver.undo_hand_over, name)
+        return "" if session.request.check_mode else f"{why}{problem and f': {problem}'}"
+    if table and isinstance(rules, ReplaceableMemberRules) and (name in table.joinable or poll.has_new_id(name)):
+        planned = reconnector.plan_table_additions(poll.discovery, poll.observation)
+        actions, why = rules.plan_return_of_empty_node(name, planned, table, why)
+    elif not rules.keeps_table and name in poll.observation.views:
+        actions = await reconnector.plan_mesh_links(name, poll.discovery, poll.observation)
+    elif table and not why and poll.should_vote(name) and not table.by_name[name].voter:
+        return (
+            "the member has lost its vote. If the cluster does not promote it, end the maintenance with the option "
+            "force, and run converge"
+        )
+    else:
+        return why
+    connects = [action for action in actions if action.kind == CONNECT]
+    if not connects:
+        return ": ".join([why, *(action.detail for action in actions[:1])]) if why else ""
+    session.outcome.add_operation("connect")
+    if session.request.check_mode:
+        return ""
+    failure = await reconnector.apply(connects, poll.discovery)
+    return ": ".join(filter(None, (why or "it lacks links to other nodes", failure)))

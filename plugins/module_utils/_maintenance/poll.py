@@ -1,0 +1,111 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reads the source, the cluster and the maintenance records."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+from typing import Awaitable, Callable, Mapping, NamedTuple, Optional
+
+from .._drivers.base import Driver
+from .._model.errors import RoundAborted
+from .._model.nodes import FAILED, Discovery
+from .._model.observation import Observation
+from .._model.policy import Policy
+from .._model.readiness import ReplicationState
+from .._reconcile.debug_log import log_discovery, log_observation
+from .._rules.stopping import StopRules
+from .._state.maintenance import pod_of_node
+from .._state.schema import MaintenanceRecord
+from .._state.topology_state import TopologyState
+
+_DISCOVERY_INTERVAL = 2.0
+"""Seconds for which a discovery is reused. A member may come back at another address."""
+
+
+class ClusterPoll(NamedTuple):
+    """One observation of the cluster. ``records`` has the maintenance records by each member's current name."""
+
+    discovery: Discovery
+    observation: Observation
+    readiness: ReplicationState
+    rules: StopRules
+    records: Mapping[str, MaintenanceRecord]
+
+    def has_new_id(self, name: str) -> bool:
+        """Return True if a member of a table has another ID than when its maintenance began."""
+        record = self.records.get(name)
+        return bool(self.observation.member_table and record and record.id != self.describe_member(name).id)
+
+    def should_vote(self, name: str) -> bool:
+        """Return True if the member has a vote, or had one when its maintenance began.
+
+        A vote that passes to a replica in a failover does not count.
+        """
+        table, record = self.observation.member_table, self.records.get(name)
+        if not table or table.fails_over:
+            return False
+        return bool(record and record.voter) or any(entry.name == name for entry in table.voters)
+
+    def describe_member(self, name: str) -> MaintenanceRecord:
+        """Return a record with only the fields that identify a member."""
+        table = self.observation.member_table
+        entry = table.by_name.get(name) if table else None
+        node = next((node for node in self.discovery.nodes if node.name == name), None)
+        listed = tuple(sorted(self.discovery.names))
+        return MaintenanceRecord(0.0, entry.id if entry else "", name=name, pod=pod_of_node(node), listed=listed)
+
+
+class ClusterReader:
+    """Polls a cluster, and queries its source at most once in each interval."""
+
+    def __init__(
+        self, policy: Policy, driver: Driver, state: TopologyState, poll_source: Callable[[], Awaitable[Discovery]]
+    ) -> None:
+        self._policy = policy
+        self._driver = driver
+        self._state = state
+        self._poll_source = poll_source
+        self._discovery: Optional[Discovery] = None
+        self._discovered_at = -math.inf
+
+    async def read(self, observe_twice: bool = False) -> ClusterPoll:
+        """Observe the cluster.
+
+        :raises RoundAborted: the source has not listed a node yet.
+        """
+        self._state.lock.note_last_acquired_time()
+        # The records are read first: one that is deleted during the observation must still count.
+        self._state.maintenance.reload_records()
+        discovery = await self._get_recent_discovery()
+        policy = self._policy.with_resolved_scope(discovery)
+        self._driver.start_run()  # so that a member that has timed out is queried again
+        if observe_twice:
+            await self._driver.observe(discovery.nodes, policy.is_member_in_scope)
+        observation = await self._driver.observe(discovery.nodes, policy.is_member_in_scope)
+        log_observation(observation)
+        table, records = observation.member_table, self._state.maintenance
+        readiness = await self._driver.read_readiness(observation)
+        pending = self._state.table.pending_change(
+            lambda member: self._driver.rules.is_timed_out_change_over(member, observation)
+        )
+        described = records.describe_members(table, discovery.nodes)
+        rules = StopRules(discovery.names, observation, readiness, policy, described, pending)
+        return ClusterPoll(discovery, observation, readiness, rules, records.unexpired_records(table, discovery.nodes))
+
+    async def _get_recent_discovery(self) -> Discovery:
+        """Return a recent discovery result. If the source fails, reuse the last successful result, if any."""
+        cause = "the source lists no nodes"
+        if asyncio.get_running_loop().time() - self._discovered_at >= _DISCOVERY_INTERVAL:
+            found = await self._poll_source()
+            log_discovery(found)
+            self._discovered_at = asyncio.get_running_loop().time()
+            if found.nodes and found.status != FAILED:
+                self._discovery = found
+            elif found.reasons:
+                cause = f"discovery failed: {'; '.join(found.reasons)}"
+        if not self._discovery:
+            raise RoundAborted(f"{cause}. Nothing was changed")
+        return self._discovery

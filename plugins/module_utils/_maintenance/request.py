@@ -1,0 +1,25 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The input of one call of the module ``maintenance``."""
+
+from __future__ import annotations
+
+from types import MappingProxyType
+from typing import Mapping, NamedTuple, Optional, Sequence
+
+
+class MaintenanceRequest(NamedTuple):
+    """The options of the module ``maintenance``, with durations in seconds."""
+
+    node: str
+    is_present: bool
+    wait_timeout: float = 600.0
+    expires_after: float = 3600.0
+    force: bool = False
+    holder: str = ""
+    check_mode: bool = False
+    is_machine: bool = False
+    machines: Mapping[str, Sequence[str]] = MappingProxyType({})
+    batch: Optional[Sequence[str]] = None
+    take_over: bool = False

@@ -1,0 +1,147 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Puts members into maintenance or takes them out, waiting until that is safe. Both operations are idempotent.
+
+The maintenance records are written before the members hand over their work, and deleted only after all have recovered.
+An interrupted call therefore always leaves records, from which the next call continues.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Any, Awaitable, Callable
+
+from .._drivers.base import Driver
+from .._drivers.registry import create_driver
+from .._io.threads import to_thread
+from .._model.machines import identify_members
+from .._model.names import abbreviate_names
+from .._model.nodes import Discovery
+from .._model.options import Topology
+from .._model.readiness import ServerProcess
+from .._model.results import ModuleResult
+from .._reconcile.machines import find_machines
+from .._reconcile.runs import run_in_new_event_loop
+from .._reconcile.signals import cancel_on_signal
+from .._results.events import Emit
+from .._state.clock import iso_time
+from .._state.topology_state import TopologyState
+from .._strategies.registry import discover
+from .begin import Beginning
+from .end import end_maintenance
+from .poll import ClusterPoll, ClusterReader
+from .reconnect import Reconnector
+from .request import MaintenanceRequest
+from .selection import Selection, select_members
+from .session import Outcome, Session
+from .waiting import Waiter
+
+
+def run_maintenance(topology: Topology, request: MaintenanceRequest, state: TopologyState, emit: Emit) -> ModuleResult:
+    """Begin or end a maintenance, and return the result of the module ``maintenance``.
+
+    :raises OptionError: ``node`` does not match exactly one member.
+    :raises RoundError: the discovery failed, the wait timed out, or the run was interrupted.
+    """
+    driver = create_driver(topology)
+    run = MaintenanceRun(
+        topology, request, driver, state, lambda: to_thread(lambda: discover(topology.source, 0)), emit
+    )
+
+    async def run_and_close_driver() -> None:
+        task = asyncio.ensure_future(run.run())
+        try:
+            with cancel_on_signal(task):
+                await task
+        finally:
+            await driver.close()
+
+    return run_in_new_event_loop(run_and_close_driver, run.build_module_result)
+
+
+class MaintenanceRun:
+    """One invocation of the module ``maintenance``, which begins or ends the maintenance of a member or a machine.
+
+    :param poll_source: queries the source.
+    :param emit: receives the progress of a wait.
+    """
+
+    def __init__(
+        self,
+        topology: Topology,
+        request: MaintenanceRequest,
+        driver: Driver,
+        state: TopologyState,
+        poll_source: Callable[[], Awaitable[Discovery]],
+        emit: Emit,
+    ) -> None:
+        self._topology = topology
+        self._request = request
+        self._driver = driver
+        self._state = state
+        self._reader = ClusterReader(topology.policy, driver, state, poll_source)
+        self._emit = emit
+        self._outcome = Outcome(warnings=list(topology.warnings))
+
+    async def run(self) -> None:
+        request, driver, state, outcome = self._request, self._driver, self._state, self._outcome
+        session = Session(request, driver, state, self._reader, Waiter(request, self._emit), outcome)
+        if state.why_temporary:
+            outcome.warnings.append(f"other runs do not see this maintenance: {state.why_temporary}")
+        elif not state.location:
+            outcome.warnings.append(
+                "there is no state directory, so other runs do not see this maintenance. Name the topology, or set "
+                "the option memory to a directory"
+            )
+        try:
+            poll = await self._reader.read(observe_twice=driver.needs_second_read and request.is_present)
+            members = await self._select_members(poll)
+            outcome.poll, outcome.members = poll, members
+            if request.is_present:
+                await Beginning(session).run(poll, members)
+            else:
+                await end_maintenance(session, Reconnector(self._topology.policy, driver, state), poll, members)
+            names = outcome.members.names
+            outcome.processes = dict(zip(names, await asyncio.gather(*map(driver.read_process, names))))
+        finally:
+            state.lock.release()
+            outcome.waited = session.waiter.elapsed
+
+    def build_module_result(self) -> ModuleResult:
+        outcome, poll = self._outcome, self._outcome.poll
+        names, began_as = outcome.members.names, outcome.members.previous_names
+        record = None
+        if poll and names:
+            stored = self._state.maintenance.unexpired_records(poll.observation.member_table, poll.discovery.nodes)
+            record = stored.get(names[0])
+        values: dict[str, Any] = {
+            "changed": bool(outcome.operations),
+            "node": names[0] if names else None,
+            "members": [
+                {
+                    "name": name,
+                    "previous_name": began_as[name],
+                    **outcome.processes.get(name, ServerProcess())._asdict(),
+                }
+                for name in names
+            ],
+            "operations": outcome.operations,
+            "waited": round(outcome.waited, 1),
+            "until": iso_time(record.until) if record else None,
+            "reasons": [{"reason": one.reason.value, "detail": one.detail} for one in outcome.obstacles],
+        }
+        warnings = dict.fromkeys((*outcome.warnings, *self._state.problems))
+        return ModuleResult(values, [f"topology {self._topology.name!r}: {text}" for text in warnings])
+
+    async def _select_members(self, poll: ClusterPoll) -> Selection:
+        identities = identify_members(poll.rules.members, poll.discovery.nodes, poll.observation)
+        placement, table = await find_machines(identities, self._request.machines), poll.observation.member_table
+        members = select_members(self._request, poll, placement)
+        unresolved = placement.unresolved.intersection(table.running_member_names if table else ())
+        if unresolved and self._request.is_present:
+            self._outcome.warnings.append(
+                f"the host names of {abbreviate_names(unresolved)} do not resolve, so members that share a machine "
+                "under different names are not counted. Give each node the attribute host with the name of its machine"
+            )
+        return members
