@@ -18,7 +18,7 @@ from .._rules.base import Rules
 
 def is_connect_harmless(rules: Rules, observation: Observation) -> bool:
     """Return True if a connect only adds a link, and no member drops other links in response."""
-    if rules.keeps_table or rules.comes_back or CONNECT not in rules.by_link:
+    if not rules.is_mesh or CONNECT not in rules.by_link:
         return False
     return all(view.synced is None for view in observation.views.values())
 

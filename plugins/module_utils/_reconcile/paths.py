@@ -23,7 +23,7 @@ async def find_broken_paths(
     # A mesh without links has nothing to lose. Its pairs are tested only after an attempt has left it incomplete.
     last = state.holds.baseline
     has_links = any(view.connected_peers for view in observation.views.values())
-    if not (driver.rules.keeps_table or driver.rules.comes_back) and not has_links and (not last or last.is_complete):
+    if driver.rules.is_mesh and not has_links and (not last or last.is_complete):
         return ()
     with log_duration("test the paths between the nodes"):
         return tuple(await driver.find_broken_paths(find_pairs_to_be_linked(plan.connects, observation)))

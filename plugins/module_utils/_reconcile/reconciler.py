@@ -16,7 +16,7 @@ from typing import Awaitable, Callable, NamedTuple, Optional, Sequence
 
 from .._drivers.base import Driver
 from .._model.errors import RoundAborted
-from .._model.harm import BrokenPath
+from .._model.harm import BrokenPath, Harm
 from .._model.machines import identify_members
 from .._model.nodes import COMPLETE, FAILED, READY, Discovery, Node
 from .._model.observation import Observation
@@ -156,24 +156,8 @@ class Reconciler:
         """
         may_settle = may_undo = True
         while True:
-            discovery = await self._discover()
-            observation = await self._observe(discovery)
-            self._find_named_members(observation)
-            draft = self._build_plan(discovery, (), observation)
-            if not _has_cluster_settled(draft.plan) or (self.driver.needs_second_read and draft.plan.prunes):
-                draft = self._build_plan(discovery, (), await self._wait_for_mesh_to_complete(discovery, ()))
-            self._record_initial_plan(draft)
-            had_work = _plan_has_work(draft.plan)
-
-            # One discovery does not prove that a member is gone.
-            if mode is not RunMode.INSPECT and _has_unconfirmed_prunes(draft.plan):
-                discovery, earlier = await self._repeat_discovery_before_pruning(discovery)
-                draft = self._build_plan(discovery, earlier, await self._wait_for_mesh_to_complete(discovery, earlier))
-
-            harm = await self._harm.find_harm(discovery.nodes, draft.observation)
-            if harm and (harm.doubt or mode is not RunMode.APPLY):
-                self._harm.conclude(harm, self.record)
-                draft, harm = self._build_plan(discovery, draft.earlier, draft.observation), None
+            draft, had_work = await self._make_draft_plan(mode)
+            draft, harm = await self._find_harm_of_earlier_steps(draft, mode)
             to_undo = self._harm.find_connects_to_undo(draft.observation) if may_undo else ()
             draft = await self._test_paths(draft)
 
@@ -218,12 +202,29 @@ class Reconciler:
             return mode is RunMode.APPLY and _plan_has_work(final.plan) and not had_work
 
         outcomes = await self._executor.apply_plan(
-            final.plan, discovery.nodes, self.record, lambda: self._read_views(discovery)
+            final.plan, final.discovery.nodes, self.record, lambda: self._read_views(final.discovery)
         )
         remaining = await self._verify_changes(final, outcomes)
         return _may_another_round_make_progress(remaining.plan, outcomes) or bool(
             self._harm.find_connects_to_undo(remaining.observation)
         )
+
+    async def _make_draft_plan(self, mode: RunMode) -> tuple[PlanWithInputs, bool]:
+        """Discover, observe, plan and confirm. Return the plan, and whether it had work before it was confirmed."""
+        discovery = await self._discover()
+        observation = await self._observe(discovery)
+        self._find_named_members(observation)
+        draft = self._build_plan(discovery, (), observation)
+        if not _has_cluster_settled(draft.plan) or (self.driver.needs_second_read and draft.plan.prunes):
+            draft = self._build_plan(discovery, (), await self._wait_for_mesh_to_complete(discovery, ()))
+        self._record_initial_plan(draft)
+        had_work = _plan_has_work(draft.plan)
+
+        # One discovery does not prove that a member is gone.
+        if mode is not RunMode.INSPECT and _has_unconfirmed_prunes(draft.plan):
+            discovery, earlier = await self._repeat_discovery_before_pruning(discovery)
+            draft = self._build_plan(discovery, earlier, await self._wait_for_mesh_to_complete(discovery, earlier))
+        return draft, had_work
 
     async def _discover(self) -> Discovery:
         self._state.store.start_round()
@@ -322,7 +323,7 @@ class Reconciler:
             maintenance=maintenance,
             table_maintenance=min(maintenance.values(), default=None) if rules.keeps_table else None,
             out_of_reach=state.store.problem if state.store.is_out_of_reach else None,
-            is_mesh=not (rules.keeps_table or rules.comes_back),
+            is_mesh=rules.is_mesh,
             holds=state.holds.statuses(),
             broken_paths=self._broken_paths,
         )
@@ -400,6 +401,16 @@ class Reconciler:
                     return first, ()
         union = merge_partial_discoveries(discoveries)
         return (union, ()) if union else (discoveries[-1], tuple(discoveries[:-1]))
+
+    async def _find_harm_of_earlier_steps(
+        self, draft: PlanWithInputs, mode: RunMode
+    ) -> tuple[PlanWithInputs, Optional[Harm]]:
+        """Return the plan, and any harm that must be held under the lock. Harm that needs no lock is reported here."""
+        harm = await self._harm.find_harm(draft.discovery.nodes, draft.observation)
+        if not harm or (mode is RunMode.APPLY and not harm.doubt):
+            return draft, harm
+        self._harm.conclude(harm, self.record)
+        return self._build_plan(draft.discovery, draft.earlier, draft.observation), None
 
     async def _test_paths(self, draft: PlanWithInputs) -> PlanWithInputs:
         """Return the plan without the connects that would link nodes which cannot reach each other."""

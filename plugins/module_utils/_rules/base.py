@@ -95,6 +95,11 @@ class Rules:
     rejoin_operations: ClassVar[tuple[str, ...]] = ()
     """The operations with which the end of a maintenance may bring back a member that has restarted empty."""
 
+    @property
+    def is_mesh(self) -> bool:
+        """Whether membership is only links, so that a connect stores nothing on any node."""
+        return not (self.keeps_table or self.comes_back)
+
     def is_timed_out_change_over(self, called_member: str, observation: Observation) -> bool:
         """Return True if an unanswered membership change request to ``called_member`` can no longer take effect."""
         return True

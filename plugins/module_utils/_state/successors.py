@@ -23,7 +23,7 @@ class Successors:
     def record_members(
         self, table: Optional[MemberTable], nodes: Sequence[Node], replaced: Optional[Mapping[str, str]] = None
     ) -> None:
-        """Store the listed node of each running member, and keep that of a dead member until the member is removed.
+        """Store the listed node of each running member. A dead member keeps its entry until it is removed.
 
         Only a running member has reported its own ID. A dead member is matched to a listed node by address alone.
 

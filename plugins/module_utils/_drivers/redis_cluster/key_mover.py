@@ -110,7 +110,7 @@ class KeyMover:
                 self.do_replicas_lag = not await poll_until(have_all_caught_up, _REPLICATION, 0.005)
 
     async def _send_in_rounds(self, keys: Sequence[Key], may_replace: Optional[MayReplace]) -> list[Key]:
-        """Send keys that have just been measured. Return those of the calls that met a key on both primaries."""
+        """Send keys that have just been measured. Return the keys of each call that met a key on both primaries."""
         refused: list[Key] = []
         for number, part in enumerate(_split_into_rounds(keys)):
             memory = counted_memory(self.audit.on_sender.after)
@@ -149,9 +149,9 @@ class KeyMover:
         sender, receiver, slot = self._sender.server.name, self._receiver.server.name, max(counts)
         return (
             f"{sum(counts.values()):,} keys are on both {sender} and {receiver}, and each copy may have data that the "
-            f"other lacks. CLUSTER GETKEYSINSLOT {slot} {counts[slot]} on {sender} lists those of slot {slot}. Merge "
-            "the two copies of each key into one, and delete the other. On the node that imports the slot, send "
-            "ASKING before each command"
+            f"other lacks. CLUSTER GETKEYSINSLOT {slot} {counts[slot]} on {sender} lists the keys of slot {slot}. "
+            "Merge the two copies of each key into one, and delete the other. On the node that imports the slot, "
+            "send ASKING before each command"
         )
 
     def _why_keys_do_not_fit(self, size: int, largest: Key) -> str:

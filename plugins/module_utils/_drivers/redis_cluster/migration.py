@@ -132,7 +132,7 @@ class KeyMigration:
         return KeyMover(transfer, audit, self._layout.memory_limit(receiver.server.name))
 
     async def _survey_crowded_slots(self, batch: Mapping[int, int], left: Sequence[int]) -> SlotSurvey:
-        """Return a survey that covers the crowded slots of a batch. A new one covers those of later batches too."""
+        """Return a survey that covers the crowded slots of a batch. A new survey also covers later batches."""
         crowded = _crowded_slots(batch)
         if self.survey and self.survey.covers(self._source.id, crowded):
             return self.survey
