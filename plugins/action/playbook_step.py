@@ -13,12 +13,14 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
+from ..module_utils._model.errors import OptionError
 from ..module_utils._model.reasons import Verdict
 from ..module_utils._private_api import hide_task_source
 from ..module_utils._results.findings import drop_warnings_already_in_result
 from ..modules import membership, membership_info
 from ..plugin_utils._execution.arguments import arguments_from_host_variables
 from ..plugin_utils._execution.fleet import PlayRunner
+from ..plugin_utils._execution.hooks import begin_hooks, end_hooks
 from ..plugin_utils._execution.role_options import RoleOptions
 from ..plugin_utils._execution.task_file_options import next_step_from_options
 from ..plugin_utils._inventory.variables import OWN_VARIABLES_OPTION, warn_of_typos
@@ -37,7 +39,10 @@ _COMMANDS = {"converge": membership.COMMAND, "read": membership_info.COMMAND}
 _SPEC = {
     "step": {
         "required": True,
-        "choices": [*_COMMANDS, "stats", "removals", "table", "check", "check_options", "next", "find_typos"],
+        "choices": [
+            *_COMMANDS,
+            *("stats", "removals", "table", "check", "check_options", "next", "find_typos", "begin_hooks", "end_hooks"),
+        ],
     },
     "together": {"type": "bool", "default": True},
     "node": {"type": "str"},
@@ -84,8 +89,20 @@ class ActionModule(ActionBase):
             return removals_for_approval(host_results(variables["ansible_play_hosts"], variables["hostvars"]))
         if step == "find_typos":
             return {"misspelt": warn_of_typos(variables, lambda: resolve_variable(OWN_VARIABLES_OPTION))}
+        if step in ("begin_hooks", "end_hooks"):
+            return self._track_hooks(options, variables)
         problem = RoleOptions(variables, resolve_variable).describe_invalid_options(needs_fork=True)
         return {"failed": True, "msg": problem} if problem else {}
+
+    def _track_hooks(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
+        if options["step"] == "end_hooks":
+            end_hooks(variables)
+            return {}
+        identities = variables["converge_result"].get("identities")
+        try:
+            return {"events": begin_hooks(options["data"], identities, variables, self._templar)}
+        except OptionError as error:
+            return {"failed": True, "msg": f"topology {str(variables['inventory_hostname'])!r}: {error}"}
 
     def _run_all_topologies(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
         fleet = PlayRunner(self._task, variables, self._templar, _COMMANDS[options["step"]])

@@ -14,7 +14,8 @@ from ansible.errors import AnsibleError
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
-from ..module_utils._config.values import parse_duration, split_list_items
+from ..module_utils._config.values import parse_duration
+from ..module_utils._io.text import make_printable
 from ..module_utils._model.errors import OptionError
 from ..module_utils._model.names import abbreviate_names
 from ..module_utils._model.options import check_known_choice
@@ -22,8 +23,8 @@ from ..module_utils._private_api import hide_task_source
 from ..plugin_utils._execution.exit_report import set_exit_report
 from ..plugin_utils._execution.rolling import RollingPlanner
 from ..plugin_utils._execution.rolling_report import RollingProgress
+from ..plugin_utils._execution.user_hosts import describe_missing_hosts, describe_user_hosts, resolve_list
 from ..plugin_utils._inventory.escaping import escape_templates
-from ..plugin_utils._inventory.machines import describe_machines
 from ..plugin_utils._report.table import TableLine
 from ..plugin_utils._report.terminal import print_lines
 
@@ -84,16 +85,9 @@ class ActionModule(ActionBase):
         _check_roles_are_found(entries, os.path.dirname(path))
         return {"path": path}
 
-    def _resolve_list(self, name: str) -> list[str]:
-        given = self._resolve_variable(name) or []
-        return list(split_list_items(map(str, given if isinstance(given, list) else [given])))
-
     def _plan_steps(self, info: Result, nodes: list[Result]) -> Result:
-        groups, skip = self._variables["groups"], self._resolve_list("rolling_skip")
-        hosts = [host for name in self._resolve_list("rolling_hosts") or ["all"] for host in groups.get(name, [name])]
-        if unknown := set(hosts).difference(groups["all"]):
-            raise OptionError("rolling_hosts", f"the inventory has no group or host {abbreviate_names(unknown)}")
-        machines = describe_machines(hosts, self._variables, self._templar)
+        groups, skip = self._variables["groups"], resolve_list("rolling_skip", self._variables, self._templar)
+        machines = describe_user_hosts(self._variables, self._templar)
         planner = RollingPlanner(self._topology_name, info, nodes, machines, set(groups["all"]))
         plan = {**planner.plan(skip, self._resolve_variable("rolling_unit") == "machine"), "skip": skip}
         for name, why in sorted(plan["left_out"].items()):
@@ -105,15 +99,19 @@ class ActionModule(ActionBase):
                 "on rolling_node.host run without your hosts' settings. Give each member's host the variable ip with "
                 "the member's address"
             )
+        if without_host := [step["name"] for step in plan["steps"] if step["host"] not in machines]:
+            plan["without_host"] = without_host
+            plan["host_advice"] = make_printable(describe_missing_hosts(without_host, self._variables, self._templar))
         return {"plan": plan, **self._record_progress(plan, [])}
 
     def _record_progress(self, plan: Result, visits: list[Result]) -> Result:
         """Return the run's new state, and keep its report ready in case that no further task runs."""
         progress = RollingProgress(plan, visits, self._task.check_mode)
-        stop = progress.describe_stop()
-        set_exit_report(self._topology_name, [*self._format_table(progress), *[f"  {stop}"] * bool(stop)])
         index = len(visits) - (bool(visits) and not visits[-1].get("end"))
         step = plan["steps"][index] if index < len(plan["steps"]) else None
+        lacks_host = index < len(visits) and step and step["name"] in plan.get("without_host", ())
+        notes = filter(None, (progress.describe_stop(), lacks_host and plan["host_advice"]))
+        set_exit_report(self._topology_name, [*self._format_table(progress), *(f"  {note}" for note in notes)])
         rows = [
             {key: escape_templates(value) if isinstance(value, str) else value for key, value in row.items()}
             for row in progress.rows()

@@ -650,6 +650,21 @@ busy:
   type: str
   sample: "busy: process 4711 on control (started at 2026-11-22 14:03 UTC) is changing this cluster, so nothing was
     changed. The next run will try again"
+identities:
+  description:
+    - The addresses of the nodes that the run concerned, from which hooks get C(converge_event.host).
+    - Each part maps a node's name to its C(hosts), the first of which is its address, and to all its C(names).
+  returned: always
+  type: dict
+  contains:
+    added:
+      description: The nodes that have joined, and the members that have not started yet.
+      type: dict
+      sample: {kv4: {hosts: [10.0.0.4], names: [kv4, 10.0.0.4]}}
+    removed:
+      description: The members that were removed.
+      type: dict
+      sample: {}
 unknown_names:
   description: The names in O(remove) that match neither a member nor an earlier removal.
   returned: always

@@ -24,8 +24,10 @@ options:
         the play, and fail each host whose topology failed.
       - V(check_options) validates the hooks and task files of a topology. V(find_typos) warns about misspelt variables.
       - V(next) computes the next step of a topology with task files. O(data) has its options and the steps so far.
+      - V(begin_hooks) adds the address and the inventory host to each event in O(data). Until V(end_hooks), Ansible
+        reports at its exit that a hook did not finish.
     type: str
-    choices: [converge, read, stats, removals, table, check, check_options, next, find_typos]
+    choices: [converge, read, stats, removals, table, check, check_options, next, find_typos, begin_hooks, end_hooks]
     required: true
   together:
     description: For V(converge). With V(false), each topology runs as an ordinary task instead.
@@ -35,7 +37,8 @@ options:
     description: For V(read) and V(table). See O(selfheal.cluster.membership_info#module:node).
     type: str
   data:
-    description: For V(next). The options of the topology and the log of its steps so far.
+    description: For V(next). The options of the topology and the log of its steps so far. For V(begin_hooks),
+      the events.
     type: raw
   allow:
     description: For V(check). The verdicts to accept in addition to V(whole).
@@ -95,6 +98,12 @@ changed_topologies:
   type: list
   elements: str
   sample: [chat]
+events:
+  description: The events, each with C(address) and C(host).
+  returned: for V(begin_hooks)
+  type: list
+  elements: dict
+  sample: [{event: joined, node: kv4, address: 10.0.0.4, host: node4}]
 pending:
   description: The task file of the role P(selfheal.cluster.converge#role) that each host still has to run, keyed by
     host.

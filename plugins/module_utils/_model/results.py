@@ -256,6 +256,20 @@ class InfoResult(CommonModuleResultKeys):
     ok_to_stop: Mapping[str, OkToStop]
 
 
+class NodeIdentity(TypedDict):
+    """The names and hosts of a node, as in ``OkToStop``."""
+
+    names: List[str]
+    hosts: List[str]
+
+
+class Identities(TypedDict):
+    """The result key ``identities``. A node that replaces a member under the same name is in both parts."""
+
+    added: Dict[str, NodeIdentity]
+    removed: Dict[str, NodeIdentity]
+
+
 class MembershipResult(CommonModuleResultKeys):
     """The result of ``membership``."""
 
@@ -264,6 +278,7 @@ class MembershipResult(CommonModuleResultKeys):
     pruned: List[NodePairResult]
     steps: List[Step]
     events: Sequence[RunEvent]
+    identities: Identities
     busy: Optional[str]
     rounds: int
     unknown_names: List[str]

@@ -13,8 +13,9 @@ from .._model.nodes import COMPLETE, FAILED, TERMINATING, Discovery
 from .._model.observation import Observation
 from .._model.plan import CONNECT, PRUNE
 from .._model.reasons import Reason
-from .._model.results import MembershipResult, NodePairResult, RunEvent, Step, TimedEvent
+from .._model.results import Identities, MembershipResult, NodePairResult, RunEvent, Step, TimedEvent
 from .events import Emit, add_timestamp, build_event
+from .identities import merge_identities
 from .record import FLAPPING_REASONS, MAX_ENTRIES, PreviousRunEndState, RunRecord
 
 _REPEAT_INTERVAL = 3600.0
@@ -45,6 +46,7 @@ class LoopHistory:
         self._pruned: deque[NodePairResult] = deque(maxlen=MAX_ENTRIES)
         self._steps: deque[Step] = deque(maxlen=MAX_ENTRIES)
         self._events: deque[TimedEvent] = deque(maxlen=MAX_ENTRIES)
+        self._identities: Identities = {"added": {}, "removed": {}}
         self._outstanding: frozenset[_Key] = frozenset()
         self._presence = NodeReachabilityTracker()
         self._emitted_at: dict[Optional[str], float] = {}
@@ -83,6 +85,7 @@ class LoopHistory:
         for event in self._presence.build_reachability_events(self.record.discovery, self.record.observation):
             self._add_event(event)
         self._emit_new_events(done["events"])
+        self._identities = merge_identities(self._identities, done["identities"], self._events)
         self._emit_state_problems(state_problems)
         self._emit_failure_or_recovery(problem)
 
@@ -120,6 +123,7 @@ class LoopHistory:
             "pruned": pruned,
             "steps": list(self._steps),
             "events": list(self._events),
+            "identities": self._identities,
             "rounds": self._rounds,
             "timings": self._timings,
             "diff": {**last["diff"], "before": self._diff_before or last["diff"]["before"]},

@@ -43,6 +43,7 @@ from .causes import group_by_cause
 from .diagram import draw_mesh_diagram, draw_table_diagram
 from .events import Emit, EventCollector, utc_now
 from .findings import IS_UNDER_WAY, PARTIAL_DISCOVERY, node_warnings, refusal_causes
+from .identities import identify_changed_nodes
 from .islands import Islands, find_islands
 from .operations import verb_for_action
 from .verdict import find_verdicts
@@ -127,6 +128,7 @@ class RunRecord:
         self._ok_to_stop: dict[str, OkToStop] = {}
         self._connected: list[Action] = []
         self._pruned: list[Action] = []
+        self._pruned_in: dict[str, Observation] = {}
         self._progress = ""
         self._has_partial_change = False
         self._steps: deque[Step] = deque(maxlen=MAX_ENTRIES)
@@ -230,6 +232,7 @@ class RunRecord:
             self._connected.append(action)
             return
         self._pruned.append(action)
+        self._pruned_in.setdefault(action.node, self.observation)
         if self._rules and self._rules.comes_back:
             self.warn(f"{action.node} was pruned: {action.detail}")
 
@@ -304,13 +307,16 @@ class RunRecord:
         """Build the result of ``membership``, even if the run ended early. In check mode it is a prediction."""
         plan = self._plan or Plan()
         actions = self._predicted or Plan((*self._connected, *self._pruned))
+        events = [] if self._check_mode else [*self.events.build_events(), *self._verdict_change_events()]
+        nodes = (self.discovery or _NOT_QUERIED).nodes
         return {
             "changed": bool(actions.connects or actions.prunes or self._has_partial_change),
             **self._build_common_result(plan),
             "connected": [_link_to_dict(action) for action in actions.connects],
             "pruned": [_link_to_dict(action) for action in actions.prunes],
             "steps": _planned_steps(self._predicted) if self._predicted else list(self._steps),
-            "events": [] if self._check_mode else [*self.events.build_events(), *self._verdict_change_events()],
+            "events": events,
+            "identities": identify_changed_nodes(events, nodes, self.observation, self._pruned_in),
             "busy": self._lock_held_message,
             "rounds": self.rounds,
             "unknown_names": self.unknown_names,

@@ -15,7 +15,7 @@ from ...module_utils._model.machines import Identity, machine_in_source, members
 from ...module_utils._model.member_table import RUNS
 from ...module_utils._model.names import abbreviate_names, natural_sorted
 from ...module_utils._reconcile.machines import find_machines
-from .._inventory.cluster_file import host_name
+from .user_hosts import choose_fallback_host
 
 Result = Mapping[str, Any]
 
@@ -123,7 +123,7 @@ class RollingPlanner:
 
     def _find_host(self, name: str) -> str:
         """Return the user's host for a member, or else the host that the inventory plugin created, or its address."""
-        hosts, discovered = self._matches[name], host_name(self._topology, name)
+        hosts = self._matches[name]
         if len(hosts) > 1:
             raise OptionError(
                 "rolling_hosts",
@@ -131,4 +131,5 @@ class RollingPlanner:
                 "machine, set rolling_hosts to a group or a list of hosts that has only one of them. If each stands "
                 "for one server, give each the variable port. Nothing was changed",
             )
-        return hosts[0] if hosts else discovered if discovered in self._hosts else self._identities[name].address
+        address = self._identities[name].address
+        return hosts[0] if hosts else choose_fallback_host(self._topology, name, address, self._hosts)

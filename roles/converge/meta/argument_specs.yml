@@ -115,9 +115,10 @@ argument_specs:
       topology_on_awaiting_start:
         description:
           - For clusters with a member table, such as etcd. A task file that starts a member that has just been added.
-          - It is included once for each such member. C(converge_event) has the member's name in C(node) and its
-            environment variables in C(start). The cluster is then converged again. It is not included in check mode,
-            and cannot be combined with O(topology_duration).
+          - It is included once for each such member. C(converge_event) has the member's name in C(node), its
+            C(address), its inventory C(host), and its environment variables in C(start).
+          - The cluster is then converged again, and the role fails if the member has not started.
+          - It is not included in check mode, and cannot be combined with O(topology_duration).
         type: str
       topology_list_nodes_tasks:
         description:

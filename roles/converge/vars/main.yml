@@ -33,3 +33,6 @@ __converge_awaiting: >-
   {{ converge_result.table.members | default([]) | selectattr('state', 'eq', 'unstarted')
      | selectattr('name', 'in', converge_result.refused | default([]) | selectattr('reason', 'eq', 'awaiting_start') | map(attribute='node'))
      if 'on_awaiting_start' in __converge_given and not ansible_check_mode else [] }}
+__converge_unstarted: "{{ converge_result.table.members | default([]) | selectattr('state', 'eq', 'unstarted') | map(attribute='name') }}"
+# How often the cluster is read, three seconds apart, before a member counts as not started
+__converge_start_polls: 10

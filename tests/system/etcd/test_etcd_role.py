@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import re
+import sys
 import threading
 from pathlib import Path
 
@@ -70,7 +71,7 @@ def test_one_playbook_run_adds_and_promotes_two_members(ansible: Ansible, tmp_pa
         finished.set()
     assert "kv: 1 of 3 nodes in one cluster, 2 unreachable; would add learner kv2, refused 1" in predicted.text
     assert "kv whole 3/3" in " ".join(run.output.split()), run.output
-    assert "  kv: promoted kv3" in run.stdout.splitlines()
+    assert "  kv: added learner kv2, kv3\n  kv: promoted kv2, kv3\n" in run.stdout
     listed = re.findall(r"^  (kv\d) +(\w+) +(leader|voter) +running +3\.", status.stdout, re.MULTILINE)
     assert [name for name, _id, _role in listed] == ["kv1", "kv2", "kv3"], status.stdout
     assert {number for _name, number, _role in listed} == set(ids)
@@ -93,3 +94,37 @@ def test_role_summary_shows_etcd_operations_such_as_add_learner(ansible: Ansible
         run = ansible.playbook([play], "-i", str(file)).ok()
     assert "kv: add learner kv2 (pending), refused 1; now 1 of 2 nodes in one cluster" in run.text
     assert "kv: no changes, refused 1; now" in run.text
+
+
+@pytest.mark.long
+def test_start_hook_gets_the_users_host_and_is_called_once_if_it_does_not_help(ansible: Ansible) -> None:
+    home = ansible.home
+    log = "echo {{ converge_event.host }} {{ converge_event.address }} >>" + str(home / "calls")
+    (home / "start.yml").write_text(json.dumps([{"shell": log, "delegate_to": "{{ converge_event.host }}"}]))
+    (home / "ssh").write_text("#!/bin/sh\nexit 255\n")
+    (home / "ssh").chmod(0o700)
+    with etcds(1) as members:
+        newcomer = members.newcomer()
+        hosts = [f"db{number} ip={one.address} ansible_connection=local" for number, one in enumerate(members.made, 1)]
+        (home / "hosts").write_text("\n".join(hosts))
+        topology = {
+            "strategy": "inventory",
+            "config": {"sources": ["hosts"], "address_variable": "ip"},
+            "driver": "etcd",
+            "on_awaiting_start": "start.yml",
+        }
+        file = home / "kv.cluster.yml"
+        file.write_text(yaml.safe_dump({"plugin": "selfheal.cluster.nodes", "topologies": {"kv": topology}}))
+        command = ("selfheal.cluster.converge", "-i", str(file), "-e", "__converge_start_polls=2")
+        without_hosts = ansible.playbook(*command, ANSIBLE_SSH_EXECUTABLE=str(home / "ssh"))
+        run = ansible.playbook(*command, "-i", "hosts", ANSIBLE_PYTHON_INTERPRETER=sys.executable)
+        rolling = ("selfheal.cluster.rolling", "-i", str(file), "-e", "rolling_tasks=ping.yml rolling_force=true")
+        (home / "ping.yml").write_text(json.dumps([{"ping": {}, "delegate_to": "{{ rolling_node.host }}"}]))
+        rolled = ansible.playbook(*rolling, ANSIBLE_SSH_EXECUTABLE=str(home / "ssh"))
+    for unreachable in (without_hosts, rolled):
+        assert unreachable.code == 4, unreachable.output
+        assert "Add your inventory to the command: -i hosts" in unreachable.text
+    assert "kv: the hook on_awaiting_start did not finish" in without_hosts.text
+    assert (run.code, (home / "calls").read_text()) == (2, f"db2 {newcomer.address}\n"), run.output
+    assert f"{newcomer.address} did not start, although the hook on_awaiting_start has run" in run.text
+    assert "did not finish" not in run.text

@@ -55,9 +55,12 @@ def _logged_events(directory: Path) -> list[str]:
 
 
 def test_each_event_runs_its_hook_once_and_check_mode_runs_none(ansible: Ansible, tmp_path: Path) -> None:
-    files = {"on_join": _logging_hook(tmp_path, "joined.yml"), "on_leave": _logging_hook(tmp_path, "left.yml")}
+    where = {"ansible.builtin.debug": {"msg": "{{ converge_event.address }} {{ converge_event.host }}"}}
+    files = {key: _logging_hook(tmp_path, f"{key}.yml", where) for key in ("on_join", "on_leave")}
     with beams(4) as nodes:
         hub, *newcomers, stray = nodes
+        first, second, third = (node.name.partition("@")[2] for node in (*newcomers, stray))
+        (tmp_path / "hosts").write_text(f"web1 ip={first}\nweb3 ansible_host={third}\n")
         join([hub, stray])
         file = _inventory(tmp_path, **_topology([hub, *newcomers], **files, policy={"max_prune": "1"}))
 
@@ -66,7 +69,9 @@ def test_each_event_runs_its_hook_once_and_check_mode_runs_none(ansible: Ansible
         assert checked.of("chat", "selfheal.cluster.membership")["events"] == []
         assert _logged_events(tmp_path) == []
 
-        ansible.playbook(CONVERGE, "-i", str(file)).ok()
+        run = ansible.playbook(CONVERGE, "-i", str(file), "-i", str(tmp_path / "hosts")).ok()
+        places = {line["result"]["msg"] for line in run.results if line["action"] == "ansible.builtin.debug"}
+        assert places == {f"{first} web1", f"{second} {second}", f"{third} web3"}
         assert is_whole([hub, *newcomers])
         assert _logged_events(tmp_path) == [
             *(f"joined {node.name} {hub.name}" for node in newcomers),

@@ -4,29 +4,77 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Members are added one at a time, so each run may leave another one to start.
 - name: Run the event hooks before the next run replaces the events
-  ansible.builtin.include_tasks: hooks/events.yml
   when: __converge_events | length > 0
+  block:
+    - name: Run the event hooks
+      ansible.builtin.include_tasks: hooks/events.yml
 
-- name: Mark the events as handled
-  ansible.builtin.set_fact:
-    converge_result: "{{ converge_result | combine({'events': []}) }}"
-  when: __converge_events | length > 0
+  always:
+    - name: Mark the events as handled
+      ansible.builtin.set_fact:
+        converge_result: "{{ converge_result | combine({'events': []}) }}"
 
-- name: Start each member that was added
-  ansible.builtin.include_tasks: "{{ __converge_files.on_awaiting_start }}"
-  loop: "{{ __converge_awaiting }}"
-  loop_control:
-    loop_var: __converge_member
-    label: "{{ __converge_member.name }}"
+- name: Find the hosts of the members that were added
+  selfheal.cluster.playbook_step:
+    step: begin_hooks
+    data: "{{ __converge_awaiting }}"
+  register: __converge_starting
+
+- name: Call the hook once for each member
+  block:
+    - name: Start each member that was added
+      ansible.builtin.include_tasks: "{{ __converge_files.on_awaiting_start }}"
+      loop: "{{ __converge_starting.events }}"
+      loop_control:
+        loop_var: converge_event
+        label: "{{ converge_event.node }}"
+
+  always:
+    - name: Record that the hook has run
+      selfheal.cluster.playbook_step:
+        step: end_hooks
+
+- name: Wait until the members have started
+  selfheal.cluster.membership_info:
+  register: __converge_poll
   vars:
-    converge_event: "{{ {'event': 'awaiting_start', 'node': __converge_member.name, 'start': __converge_member.start} }}"
+    __converge_own_task: true
+  until: >-
+    __converge_poll.attempts | default(1) >= __converge_start_polls | int
+    or __converge_poll.table.members | default([]) | selectattr('state', 'eq', 'unstarted')
+       | selectattr('name', 'in', __converge_starting.events | map(attribute='node')) | length == 0
+  retries: "{{ __converge_start_polls }}"
+  delay: 3
+  # The next run reports what is wrong.
+  failed_when: false
+  ignore_unreachable: true
 
-- name: Count this round of starts
+- name: Keep the changes so far
   ansible.builtin.set_fact:
-    __converge_starts: "{{ __converge_starts | default(0) | int + 1 }}"
+    __converge_earlier: "{{ converge_result }}"
 
 - name: Converge the topology again
   ansible.builtin.include_tasks: driver/converge.yml
+
+- name: Add the earlier changes to the result
+  ansible.builtin.set_fact:
+    converge_result: >-
+      {{ converge_result | combine({
+           'changed': __converge_earlier.changed or converge_result.changed | default(false),
+           'steps': __converge_earlier.steps + converge_result.steps | default([]),
+           'connected': (__converge_earlier.connected + converge_result.connected | default([])) | unique,
+           'pruned': __converge_earlier.pruned + converge_result.pruned | default([]),
+         }) }}
+    __converge_starts: "{{ __converge_starts | default(0) | int + 1 }}"
+
+- name: Fail if a member did not start
+  ansible.builtin.fail:
+    msg: >-
+      topology '{{ __converge_name }}': {{ __converge_member.node }} did not start, although the hook on_awaiting_start has run.
+      Check the server's log on {{ __converge_member.host }}. The next run calls the hook again
+  vars:
+    __converge_member: "{{ __converge_starting.events | selectattr('node', 'in', __converge_unstarted) | first }}"
+  when: __converge_starting.events | selectattr('node', 'in', __converge_unstarted) | length > 0
 
 - name: Start the next member
   ansible.builtin.include_tasks: hooks/start_members.yml

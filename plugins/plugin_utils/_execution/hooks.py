@@ -1,0 +1,87 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Gives the events of hooks their node's address and inventory host."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ansible.template import Templar
+
+from ...module_utils._io.text import make_printable
+from ...module_utils._model.machines import Identity
+from ...module_utils._model.names import abbreviate_names
+from ...module_utils._model.results import Identities
+from ...module_utils._reconcile.machines import find_machines
+from .exit_report import set_exit_report
+from .role_options import HOOKS
+from .user_hosts import choose_fallback_host, describe_missing_hosts, describe_user_hosts
+
+Event = Mapping[str, Any]
+
+
+def begin_hooks(
+    events: Sequence[Event], identities: Identities | None, variables: Mapping[str, Any], templar: Templar
+) -> Sequence[Event]:
+    """Return the events with ``address`` and ``host``, and prepare a report for the case that a host is unreachable.
+
+    :param events: events of the result, or the members of its table that await their start.
+    :raises OptionError: ``rolling_hosts`` names an unknown group or host.
+    """
+    events = [
+        one if "event" in one else {"event": "awaiting_start", "node": one["name"], "start": one["start"]}
+        for one in events
+    ]
+    topology = str(variables["inventory_hostname"])
+    nodes = [_identify_node(event, identities) for event in events]
+    machines = describe_user_hosts(variables, templar) if any(nodes) else {}
+    located, unmatched, problems = [], set(), []
+    for event, identity, hosts in zip(events, nodes, _match_hosts(events, nodes, machines)):
+        if not identity:
+            located.append({**event, "address": None, "host": None})
+            continue
+        # A discovered host with the name of a member that has left would be its replacement.
+        discovered = () if event["event"] == "left" else variables["groups"]["all"]
+        fallback = choose_fallback_host(topology, event["node"], identity.address, discovered)
+        located.append({**event, "address": identity.address, "host": hosts[0] if len(hosts) == 1 else fallback})
+        if not hosts:
+            unmatched.add(event["node"])
+        elif len(hosts) > 1:
+            problems.append(
+                f"{event['node']} matches the hosts {abbreviate_names(hosts)}, so none of them was used. Set "
+                "rolling_hosts to a group that has only one of them"
+            )
+    if unmatched:
+        problems.append(describe_missing_hosts(unmatched, variables, templar))
+    hooks = " or ".join(dict.fromkeys(HOOKS[event["event"]] for event in events))
+    lines = [f"{topology}: the hook {hooks} did not finish", *(f"  {problem}" for problem in problems)]
+    set_exit_report(topology, [make_printable(line) for line in lines])
+    return located
+
+
+def end_hooks(variables: Mapping[str, Any]) -> None:
+    set_exit_report(str(variables["inventory_hostname"]), [])
+
+
+def _identify_node(event: Event, identities: Identities | None) -> Identity | None:
+    """Return the identity of an event's node, or None if the event concerns the whole topology."""
+    if not event.get("node"):
+        return None
+    known = (identities["removed"] if event["event"] == "left" else identities["added"]) if identities else {}
+    host = event["node"].rpartition("@")[2]
+    one = known.get(event["node"]) or {"hosts": [host], "names": [event["node"]]}
+    return Identity(one["hosts"][0], tuple(one["names"]), tuple(one["hosts"][1:]))
+
+
+def _match_hosts(
+    events: Sequence[Event], nodes: Sequence[Identity | None], machines: Mapping[str, Sequence[str]]
+) -> list[tuple[str, ...]]:
+    """Return the inventory hosts that match each event's node."""
+    # A member that has left and its replacement may have the same name.
+    keys = [f"{event.get('node')}@{number}" for number, event in enumerate(events)]
+    members = {key: identity for key, identity in zip(keys, nodes) if identity}
+    found = asyncio.run(find_machines(members, machines)).hosts if machines else {}
+    return [found.get(key, ()) for key in keys]

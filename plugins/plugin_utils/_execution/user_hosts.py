@@ -1,0 +1,66 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Finds the user's own inventory hosts, to which hooks and ``rolling`` delegate the user's tasks."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Collection, Mapping
+from contextlib import suppress
+from typing import Any
+
+from ansible.errors import AnsibleError
+from ansible.template import Templar
+
+from ...module_utils._config.values import split_list_items
+from ...module_utils._model.errors import OptionError
+from ...module_utils._model.names import abbreviate_names
+from .._inventory.cluster_file import host_name
+from .._inventory.machines import describe_machines
+
+
+def resolve_list(name: str, variables: Mapping[str, Any], templar: Templar) -> list[str]:
+    """Return the items of a variable that is a list or a comma-separated text."""
+    given = templar.template(variables.get(name)) or []
+    return list(split_list_items(map(str, given if isinstance(given, list) else [given])))
+
+
+def describe_user_hosts(variables: Mapping[str, Any], templar: Templar) -> dict[str, list[str]]:
+    """Return the names and addresses of the hosts in ``rolling_hosts``, as ``describe_machines`` does.
+
+    :raises OptionError: the variable names an unknown group or host.
+    """
+    groups, chosen = variables["groups"], resolve_list("rolling_hosts", variables, templar)
+    hosts = [host for name in chosen or ["all"] for host in groups.get(name, [name])]
+    if unknown := set(hosts).difference(groups["all"]):
+        raise OptionError("rolling_hosts", f"the inventory has no group or host {abbreviate_names(unknown)}")
+    return describe_machines(hosts, variables, templar)
+
+
+def choose_fallback_host(topology: str, node: str, address: str, hosts: Collection[str]) -> str:
+    """Return the host that the inventory plugin created for a node, or else the node's address."""
+    discovered = host_name(topology, node)
+    return discovered if discovered in hosts else address
+
+
+def describe_missing_hosts(nodes: Collection[str], variables: Mapping[str, Any], templar: Templar) -> str:
+    """Explain that tasks cannot reach nodes which match none of the user's hosts, and name the remedy."""
+    problem = f"No inventory host of this run matches {abbreviate_names(nodes)}, so Ansible lacks your SSH settings"
+    sources = _find_unloaded_sources(variables, templar)
+    if not sources and describe_machines(variables["groups"]["all"], variables, templar):
+        return f"{problem}. Add the host to your inventory, with the node's address in the variable ip"
+    if "SELFHEAL_CLUSTER_SCHEDULE" in os.environ:
+        return f"{problem}. Add your inventory to schedule_inventories"
+    return f"{problem}. Add your inventory to the command: {' '.join(f'-i {one}' for one in sources or ['inventory'])}"
+
+
+def _find_unloaded_sources(variables: Mapping[str, Any], templar: Templar) -> list[str]:
+    """Return the sources of the strategy ``inventory`` that are not among the inventories of this run."""
+    with suppress(AnsibleError, AttributeError, LookupError):
+        directory = templar.template(variables.get("topology_directory")) or variables["playbook_dir"]
+        sources = resolve_list("sources", variables["topology_config"], templar)
+        loaded = {os.path.realpath(one) for one in variables.get("ansible_inventory_sources", ())}
+        paths = (os.path.realpath(os.path.join(directory, os.path.expanduser(one))) for one in sources)
+        return [os.path.relpath(path) for path in paths if path not in loaded]
+    return []
