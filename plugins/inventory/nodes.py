@@ -63,9 +63,12 @@ options:
       - The role P(selfheal.cluster.converge#role) adds C(on_join), C(on_leave), C(on_verdict), C(on_awaiting_start),
         C(list_nodes_tasks), C(connect_tasks), C(disconnect_tasks), C(facts) and C(own_variables), and documents them
         with the prefix C(topology_).
+      - C(vars_from) names an inventory group whose variables the topology's templates can use, including those of its
+        parents and of C(all). Variables of single hosts are never used. The group is read from C(config.sources) with
+        the strategy C(inventory), and otherwise from the inventories of the run. No value is stored in the inventory.
       - The path of a task file is relative to the directory of the inventory file.
       - The templates in C(strategy) and C(config) are resolved when the nodes are discovered. They can use extra
-        variables and lookups.
+        variables, lookups and the variables of C(vars_from).
     type: dict
     required: true
   discover:
@@ -145,6 +148,7 @@ from ..module_utils._model.options import Source
 from ..module_utils._strategies.common.programs import NESTED_PROBLEM, NESTED_VARIABLE
 from ..plugin_utils._inventory.cluster_file import (
     RESERVED_NAMES,
+    VARS_FROM,
     check_defined_in_one_file,
     check_filters,
     check_keys,
@@ -156,6 +160,7 @@ from ..plugin_utils._inventory.cluster_file import (
     load_host_vars,
 )
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
+from ..plugin_utils._inventory.group_variables import IS_READING_GROUPS
 from ..plugin_utils._inventory.layout import find_slips
 from ..plugin_utils._inventory.problems import InventoryProblems
 from ..plugin_utils._inventory.raw_text import is_cluster_file, parse_inventory_text
@@ -169,6 +174,7 @@ from ..plugin_utils._inventory.source_options import (
     validate_source,
     without_secrets,
 )
+from ..plugin_utils._inventory.vars_from import TopologyTemplates, deferred_host_vars, keep_topologies
 
 _MAX_CONCURRENT_DISCOVERIES = 8
 _KEYED_GROUP_VARIABLE = trust_as_template("__keyed_group")
@@ -189,6 +195,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
 
     def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:
         super().parse(inventory, loader, path)
+        if IS_READING_GROUPS.get():
+            return
         if os.environ.get(NESTED_VARIABLE):
             raise AnsibleParserError(f"{path}: {NESTED_PROBLEM}")
         self._problems = InventoryProblems(path)
@@ -205,6 +213,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         self._slips = find_slips(path, text, self.option_definitions)
         self._read_config_data(path)
         check_filters(self.get_option("filters"))
+        keep_topologies(path, self.get_option("topologies"))
         topologies = self._add_topologies(path)
         if self.get_option("discover"):
             nodes_by_topology = self._fetch_nodes(topologies, path, cache)
@@ -262,7 +271,10 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             self._problems.add_error(problem, reported_on_use=True)
             _set_vars(host, invalid_topology_vars(problem))
             return False
-        _set_vars(host, host_vars(path, topology, options, self.templar.is_template))
+        variables = host_vars(path, topology, options, self.templar.is_template)
+        if options.get(VARS_FROM):
+            variables = deferred_host_vars(variables, options, self.templar.is_template)
+        _set_vars(host, variables)
         return True
 
     def _register_topology_file(self, topology: str, path: str) -> list[str]:
@@ -339,23 +351,26 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             variables.update(entity.get_vars())
             with suppress(AnsibleError):  # Ansible reports a broken file when it loads the variables itself
                 variables.update(get_vars_from_inventory_sources(self.loader, places, [entity], "all"))
-        self.templar.available_variables = variables = {**variables, **(self._vars or {})}
+        self.templar.available_variables = variables = {**variables, **self._run_variables()}
         return resolve_secrets({**variables, **options}, self.templar.template)
 
     def _cache_key(self, path: str, topology: str, options: Mapping[str, Any]) -> str:
         """Return the topology's cache key. Secrets are not part of the key and are not resolved."""
-        params = without_secrets(self._templated_source_params(without_secrets(options)))
+        public = {**without_secrets(options), VARS_FROM: options.get(VARS_FROM)}
+        params = without_secrets(self._templated_source_params(topology, public))
         return f"{self.get_cache_key(path)}_{source_cache_digest(topology, params)}"
 
     def _build_source(self, topology: str, options: Mapping[str, Any]) -> Source:
-        return validate_source(
-            topology, with_controller_paths(self._templated_source_params(options), os.path.dirname(self._path))
-        )
+        params = self._templated_source_params(topology, options)
+        return validate_source(topology, with_controller_paths(params, os.path.dirname(self._path)))
 
-    def _templated_source_params(self, options: Mapping[str, Any]) -> dict[str, Any]:
-        self.templar.available_variables = self._vars
-        values = {key: options[key] for key in ("strategy", "config") if options.get(key) is not None}
-        return discovery_options_with_defaults({**options, **self.templar.template(values)})
+    def _run_variables(self) -> dict[str, Any]:
+        return {"ansible_inventory_sources": context.CLIARGS.get("inventory"), **(self._vars or {})}
+
+    def _templated_source_params(self, topology: str, options: Mapping[str, Any]) -> dict[str, Any]:
+        self.templar.available_variables = self._run_variables()
+        values = TopologyTemplates(options, self._path, self.loader, self.templar).resolve_source_options(topology)
+        return discovery_options_with_defaults({**options, **values})
 
     def _add_nodes(self, topology: str, nodes: list[dict[str, Any]]) -> None:
         if (name := _topology_group_name(topology)) in self.inventory.hosts:

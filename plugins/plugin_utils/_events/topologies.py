@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from pathlib import Path
@@ -13,7 +14,7 @@ from typing import Any
 from ansible import constants
 from ansible.errors import AnsibleError
 from ansible.parsing.dataloader import DataLoader
-from ansible.parsing.vault import get_file_vault_secret
+from ansible.parsing.vault import VaultSecretsContext, get_file_vault_secret
 from ansible.template import Templar
 
 from ...module_utils._config.topology import discovery_options_with_defaults
@@ -22,12 +23,13 @@ from .._inventory.cluster_file import check_defined_in_one_file, check_keys, che
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.raw_text import PLUGIN, is_cluster_file
 from .._inventory.source_options import PluginError, resolve_secrets, validate_source
+from .._inventory.vars_from import TopologyTemplates
 
 
 def read_inventory_sources(paths: Iterable[str]) -> list[Source]:
     """Return the sources of all topologies in these inventory files and directories.
 
-    Templates can use lookups, as in the inventory. There are no extra variables here.
+    Templates can use lookups and ``vars_from``, as in the inventory. There are no extra variables here.
 
     :raises PluginError: a file is unreadable or has no topologies, or an option is invalid. The error lists all
     problems.
@@ -35,6 +37,8 @@ def read_inventory_sources(paths: Iterable[str]) -> list[Source]:
     sources: dict[str, Source] = {}
     files: dict[str, list[str]] = {}
     problems: list[str] = []
+    paths = list(paths)
+    inventories = [os.path.abspath(one) for one in (*constants.DEFAULT_HOST_LIST, *paths) if os.path.exists(one)]
     for path in _inventory_files(paths):
         try:
             loader = _vault_loader()
@@ -46,7 +50,9 @@ def read_inventory_sources(paths: Iterable[str]) -> list[Source]:
             try:
                 files.setdefault(name, []).append(path)
                 check_defined_in_one_file(name, files[name])
-                sources[name] = parse_topology_source(name, options, Templar(loader), str(Path(path).parent))
+                templar = Templar(loader, {"ansible_inventory_sources": inventories})
+                templates = TopologyTemplates(options, path, loader, templar)
+                sources[name] = parse_topology_source(name, options, templates, str(Path(path).parent))
             except (PluginError, AnsibleError) as error:
                 problems.append(f"{path}: {error}")
     if problems:
@@ -54,22 +60,26 @@ def read_inventory_sources(paths: Iterable[str]) -> list[Source]:
     return list(sources.values())
 
 
-def parse_topology_source(name: Any, options: Any, templar: Templar | None = None, directory: str = ".") -> Source:
+def parse_topology_source(
+    name: Any, options: Any, templates: TopologyTemplates | None = None, directory: str = "."
+) -> Source:
     """Validate one topology and return its source.
 
-    :param templar: resolves the templates in ``strategy`` and ``config``. If it is None, templates are not resolved.
+    :param templates: resolves the templates in ``strategy`` and ``config``. If it is None, templates are not resolved.
     :param directory: where relative paths start.
     :raises PluginError: the name or an option is invalid.
     """
     check_topology_name(name)
     check_keys(name, options)
-    values = {key: options[key] for key in ("strategy", "config") if options.get(key) is not None}
-    params = discovery_options_with_defaults({**options, **(templar.template(values) if templar else values)})
+    params = discovery_options_with_defaults(
+        {**options, **(templates.resolve_source_options(name) if templates else {})}
+    )
     source = validate_source(name, with_controller_paths(params, directory))
     if source.strategy not in ("command", "inventory"):
         return source
     # A program may print a secret of the driver.
-    return replace(source, secrets=resolve_secrets(options, templar.template) if templar else resolve_secrets(options))
+    secrets = resolve_secrets(options, templates.evaluate) if templates else resolve_secrets(options)
+    return replace(source, secrets=secrets)
 
 
 def _inventory_files(paths: Iterable[str]) -> list[str]:
@@ -109,4 +119,6 @@ def _vault_loader() -> DataLoader:
             secret.load()
             secrets.append((vault_id or constants.DEFAULT_VAULT_IDENTITY, secret))
     loader.set_vault_secrets(secrets)
+    if not VaultSecretsContext.current(optional=True):  # decrypts single values
+        VaultSecretsContext.initialize(VaultSecretsContext(secrets))
     return loader

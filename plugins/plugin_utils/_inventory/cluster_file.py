@@ -32,6 +32,8 @@ FACTS_SPEC: dict[str, dict[str, Any]] = {
 }
 """How a cluster that is managed by task files behaves. The keys mean the same as for the driver ``exec``."""
 
+VARS_FROM = "vars_from"
+"""The only key of a topology that does not become a variable of its host."""
 _ROLE_OPTIONS: dict[str, dict[str, Any]] = {
     "connect_tasks": {"type": "str"},
     "disconnect_tasks": {"type": "str"},
@@ -54,6 +56,7 @@ _TASK_FILE_OPTIONS = ("list_nodes_tasks", "connect_tasks", "disconnect_tasks")
 TOPOLOGY_KEYS: dict[str, dict[str, Any]] = {
     **{key: option for key, option in TOPOLOGY_SPEC.items() if key != "topology"},
     **_ROLE_OPTIONS,
+    VARS_FROM: {"type": "str"},
 }
 """The options of a topology in an inventory file: those of the module ``membership`` and those of the role.
 
@@ -107,6 +110,9 @@ def check_keys(topology: str, options: Any) -> None:
             raise PluginError(f"topology {topology!r}: {key}: is of type {kind}, not a dictionary of options", key)
     if "strategy" not in options:
         raise PluginError(f"topology {topology!r}: strategy: is required")
+    group = options.get(VARS_FROM)
+    if group is not None and not (isinstance(group, str) and group and not _TEMPLATE.search(group)):
+        raise PluginError(f"topology {topology!r}: {VARS_FROM}: must be the name of one group", VARS_FROM)
     try:
         _check_strategy_and_driver(options, _blank_unresolved_values(options))
     except OptionError as error:
@@ -226,7 +232,7 @@ def host_vars(
     Templates stay unresolved, so that a secret is resolved only when a task needs it. A plain-text secret is replaced
     by a template that reads it from the file, because inventories get printed and exported.
     """
-    set_options = {key: value for key, value in options.items() if value is not None}
+    set_options = {key: value for key, value in options.items() if value is not None and key != VARS_FROM}
     path = os.path.abspath(path)
     variables = {**_LOCAL_CONNECTION, "topology_directory": os.path.dirname(path), "topology_file": path}
     for (option, key, *entry), value in find_secret_options(TOPOLOGY_SPEC, options):

@@ -10,11 +10,11 @@ from collections.abc import Collection, Mapping
 from contextlib import suppress
 from typing import Any
 
-from ansible import context
 from ansible.module_utils.common.validation import check_type_dict
 
 from ...module_utils._drivers import registry as drivers
 from ...module_utils._strategies import registry as strategies
+from .vault import vault_ids_of_run
 
 
 def with_controller_paths(params: Mapping[str, Any], directory: str) -> dict[str, Any]:
@@ -44,11 +44,5 @@ def _with_paths(config: dict[str, Any], names: Collection[str], directory: str) 
         elif option in names and given and isinstance(given, str):
             config[option] = os.path.join(base, os.path.expanduser(os.path.expandvars(given)))
     if "vault_ids" in names and config.get("vault_ids") is None:
-        config["vault_ids"] = _vault_ids()
+        config["vault_ids"] = vault_ids_of_run()
     return config
-
-
-def _vault_ids() -> list[str]:
-    """Return the Vault password files and scripts on Ansible's command line. Password prompts are left out."""
-    given = [*(context.CLIARGS.get("vault_ids") or ()), *(context.CLIARGS.get("vault_password_files") or ())]
-    return [str(one) for one in given if str(one).rpartition("@")[2] not in ("prompt", "prompt_ask_vault_pass")]

@@ -18,13 +18,13 @@ from ansible.utils.display import Display
 
 from ...module_utils._config.values import split_list_items
 from ...module_utils._model.suggestions import MAX_TYPO_EDITS, closest_name, edit_distance
-from .cluster_file import TOPOLOGY_KEYS
+from .cluster_file import TOPOLOGY_KEYS, VARS_FROM
 
 OWN_VARIABLES_OPTION = "topology_own_variables"
 
 TOPOLOGY = frozenset(
     {
-        *(f"topology_{key}" for key in TOPOLOGY_KEYS),
+        *(f"topology_{key}" for key in TOPOLOGY_KEYS if key != VARS_FROM),
         # Set by the inventory, or by the user for a host without an inventory of topologies.
         *("topology_directory", "topology_file", "topology_file_policy", "topology_name", "topology_problem"),
     }
@@ -169,6 +169,8 @@ def _topology_variable_error(name: str) -> str | None:
         return _nested_key_error(inside["option"], inside["key"])
     options = (*TOPOLOGY_KEYS, "directory", "name")
     if suggestion := _closest_known_word(re.sub("ies$", "y", rest), options, MAX_TYPO_EDITS - distance):
+        if suggestion == VARS_FROM:
+            return f"is not a topology variable. Set the key {VARS_FROM} in the cluster file."
         return f"is not a topology variable; did you mean {_PREFIX}{suggestion}?"
     if distance:
         return None

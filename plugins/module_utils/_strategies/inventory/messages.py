@@ -110,9 +110,9 @@ class Messages:
         path = unparsed[1] if unparsed else None
         if _NO_VAULT_PASSWORD.search(self._text):
             return (
-                f"{PROGRAM} has no Vault password that decrypts {path or 'the inventory'}. It cannot use a password "
-                "that was typed at a prompt, as with --ask-vault-pass. Name a password file or script with "
-                "--vault-password-file, --vault-id, ANSIBLE_VAULT_PASSWORD_FILE or config.vault_ids"
+                f"{PROGRAM} has no Vault password that decrypts {path or 'the inventory'}. Name a password file or "
+                "script with --vault-password-file, --vault-id, ANSIBLE_VAULT_PASSWORD_FILE or config.vault_ids. "
+                "--ask-vault-pass works too, if the topology runs on a Linux controller without become or async"
             )
         # Ansible reports the error of each plugin that tried the file. The later plugins are for other formats.
         messages = [message for message in self._split() if not message.startswith("Completely failed to parse")]

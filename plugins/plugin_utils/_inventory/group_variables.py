@@ -1,0 +1,142 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reads the variables of a group in the user's inventory, without evaluating any of them.
+
+Ansible's variable manager applies the precedence. It is queried for a host that is only in that group, and that has no
+variables, ``host_vars`` or facts.
+"""
+
+from __future__ import annotations
+
+import copy
+import os
+import shlex
+from collections.abc import Iterator, Mapping
+from contextlib import ExitStack, contextmanager
+from contextvars import ContextVar
+from functools import lru_cache
+from typing import Any, NamedTuple
+
+from ansible.errors import AnsibleError
+from ansible.inventory.host import Host
+from ansible.inventory.manager import InventoryManager
+from ansible.parsing.dataloader import DataLoader
+from ansible.utils.display import Display
+from ansible.utils.vars import combine_vars
+from ansible.vars.manager import VariableManager
+from ansible.vars.plugins import get_vars_from_inventory_sources
+
+from ...module_utils._model.suggestions import did_you_mean
+from .source_options import PluginError
+from .vault import CANNOT_DECRYPT, is_vault_error
+
+IS_READING_GROUPS = ContextVar("is_reading_groups", default=False)
+"""Whether the sources are being parsed for their groups. The inventory plugin then skips cluster files."""
+_NO_HOST = "/vars_from"
+"""Ansible loads no ``host_vars`` for a name that starts with a slash."""
+_HOST_ONLY = ("inventory_hostname", "inventory_hostname_short", "ansible_facts", "ansible_local", "vars")
+_MESSAGE_METHODS = ("warning", "error", "error_as_warning", "deprecated")
+
+
+class GroupVariables(NamedTuple):
+    """The unevaluated variables of a group.
+
+    ``values`` includes Ansible's own variables and the extra variables. ``names`` has only those of the inventory.
+    ``loader`` resolves relative paths from the project's directory.
+    """
+
+    values: Mapping[str, Any]
+    names: frozenset[str]
+    loader: DataLoader
+
+
+class _Inventory(NamedTuple):
+    manager: InventoryManager
+    loader: DataLoader
+    directories: Mapping[str, str]
+    """The directory of the first source that has each group."""
+
+
+@lru_cache(maxsize=256)
+def read_group_variables(loader: DataLoader, sources: tuple[str, ...], directory: str, group: str) -> GroupVariables:
+    """Return the variables of a group, its parents and ``all``.
+
+    :param directory: the project's directory, which takes the place of a playbook's directory.
+    :raises PluginError: a file cannot be read, or the group does not exist.
+    """
+    inventory = _parse_sources(loader, sources, directory)
+    groups = inventory.manager.groups
+    if group not in groups:
+        advice = did_you_mean(group, groups) or ". Name an existing group, or add the group's inventory"
+        raise PluginError(f"the inventory ({', '.join(sources)}) has no group {group!r}{advice}")
+    host = Host(_NO_HOST)
+    host.add_group(groups[group])
+    try:
+        with _hide_messages():
+            for one in host.get_groups():  # for the vars plugins that run when an inventory is parsed
+                early = get_vars_from_inventory_sources(inventory.loader, sources, [one], "inventory")
+                one.vars = combine_vars(one.vars, early)
+            manager = VariableManager(inventory.loader, inventory.manager)
+            values, common = manager.get_vars(host=host), manager.get_vars()
+    except AnsibleError as error:
+        problem = CANNOT_DECRYPT if is_vault_error(error) else _how_to_see_error(sources)
+        raise PluginError(f"the variables of the group {group!r} cannot be read. {problem}") from None
+    values = {name: value for name, value in values.items() if name not in _HOST_ONLY}
+    names = frozenset(values.keys() - common.keys() - {"group_names"})
+    paths = {"inventory_dir": inventory.directories.get(group, directory), "ansible_search_path": [directory]}
+    return GroupVariables({**values, **paths}, names, inventory.loader)
+
+
+def forget_inventories() -> None:
+    """Make the next call of :func:`read_group_variables` parse the sources again."""
+    read_group_variables.cache_clear()
+    _parse_sources.cache_clear()
+
+
+@lru_cache(maxsize=64)
+def _parse_sources(loader: DataLoader, sources: tuple[str, ...], directory: str) -> _Inventory:
+    loader = copy.copy(loader)  # keeps the Vault passwords and the files that are already decrypted
+    loader.set_basedir(directory)
+    manager = InventoryManager(loader, list(sources), parse=False)
+    directories: dict[str, str] = {}
+    for source in sources:
+        if "," not in source and not os.path.exists(source):
+            raise PluginError(f"the inventory {source} does not exist")
+        with ExitStack() as stack:
+            stack.callback(IS_READING_GROUPS.reset, IS_READING_GROUPS.set(True))
+            errors = stack.enter_context(_hide_messages())
+            try:
+                manager.parse_source(source, cache=True)
+            except AnsibleError as error:
+                errors.append(error)
+        if errors:  # one file of a directory is enough, since it may set a variable or a parent group
+            problem = CANNOT_DECRYPT if any(map(is_vault_error, errors)) else _how_to_see_error(sources)
+            raise PluginError(f"the inventory {source} cannot be parsed. {problem}")
+        for group in manager.groups:
+            directories.setdefault(group, source if os.path.isdir(source) else os.path.dirname(source))
+    manager.reconcile_inventory()
+    return _Inventory(manager, loader, directories)
+
+
+@contextmanager
+def _hide_messages() -> Iterator[list[BaseException]]:
+    """Hide Ansible's warnings, which quote lines that may hold secrets. Yield the errors that they would report."""
+    display, errors = Display(), []
+
+    def record(*_args: Any, exception: BaseException | None = None, **_kwargs: Any) -> None:
+        if exception:
+            errors.append(exception)
+
+    for method in _MESSAGE_METHODS:
+        setattr(display, method, record)
+    try:
+        yield errors
+    finally:
+        for method in _MESSAGE_METHODS:
+            delattr(display, method)
+
+
+def _how_to_see_error(sources: tuple[str, ...]) -> str:
+    command = shlex.join(["ansible-inventory", "--list", *(word for path in sources for word in ("-i", path))])
+    return f"To see the error, run: {command}"

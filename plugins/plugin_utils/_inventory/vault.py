@@ -1,0 +1,50 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Makes the Vault passwords of this Ansible run available to the ``ansible-inventory`` that a discovery starts."""
+
+from __future__ import annotations
+
+import os
+import tempfile
+from contextlib import suppress
+from functools import cache
+
+from ansible import context
+from ansible.parsing.vault import PromptVaultSecret, VaultSecretsContext
+
+CANNOT_DECRYPT = (
+    "This run has no Vault password that decrypts a file or value. Pass it with --vault-password-file, --vault-id or "
+    "--ask-vault-pass, or set ANSIBLE_VAULT_PASSWORD_FILE"
+)
+_VAULT_ERRORS = ("no vault secrets", "undecryptable", "vault password must be specified")
+_MEMORY = "/dev/shm"  # noqa: S108 - tempfile creates a private file there
+_PROMPTS = ("prompt", "prompt_ask_vault_pass")
+
+
+def is_vault_error(error: BaseException) -> bool:
+    """Whether an error of Ansible means that a Vault password is missing or wrong."""
+    return any(text in str(error).lower() for text in _VAULT_ERRORS)
+
+
+def vault_ids_of_run() -> list[str]:
+    """Return the values for ``--vault-id`` that give another process the passwords of this run's command line."""
+    given = [*(context.CLIARGS.get("vault_ids") or ()), *(context.CLIARGS.get("vault_password_files") or ())]
+    return [*(str(one) for one in given if str(one).rpartition("@")[2] not in _PROMPTS), *_share_typed(os.getpid())]
+
+
+@cache
+def _share_typed(process: int) -> list[str]:
+    """Return a Vault ID for each password that was typed at a prompt, or none on a system other than Linux.
+
+    Each password is in an anonymous file in memory, which only this user can open and which ends with this process.
+    """
+    current = VaultSecretsContext.current(optional=True)
+    shared = []
+    for label, secret in current.secrets if current else ():
+        if isinstance(secret, PromptVaultSecret):
+            # Without /dev/shm, the discovery reports the missing password. Some Pythons lack os.memfd_create.
+            with suppress(OSError), tempfile.TemporaryFile(dir=_MEMORY) as file:
+                file.write(secret.bytes)
+                shared.append(f"{label}@/proc/{process}/fd/{os.dup(file.fileno())}")
+    return shared

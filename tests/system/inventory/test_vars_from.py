@@ -1,0 +1,215 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""``vars_from``: a topology's templates use the variables of a group in the user's own inventory."""
+
+from __future__ import annotations
+
+import json
+import sys
+import textwrap
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+
+import pexpect
+import pytest
+from ansible.parsing.vault import VaultLib, VaultSecret
+
+from tests.harness.ansible.command import Ansible, result_of
+from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join
+from tests.harness.messages import mentions
+
+pytestmark = pytest.mark.long
+
+PASSWORD = "correct-horse"
+STATUS = ("selfheal.cluster.status", "-i", "prod.cluster.yml")
+CLUSTER_FILE = """\
+plugin: selfheal.cluster.nodes
+topologies:
+  talk:
+    strategy: inventory
+    config: {sources: [inventory], hosts: chat, name_variable: node}
+    vars_from: chat
+    driver_config:
+      port: "{{ chat_port }}"
+      cookie: "{{ chat_cookie }}"
+"""
+
+
+def encrypt(text: str, password: str = PASSWORD, vault_id: str | None = None) -> str:
+    return str(VaultLib().encrypt(text, VaultSecret(password.encode()), vault_id).decode())
+
+
+def inline(name: str, text: str, password: str = PASSWORD, vault_id: str | None = None) -> str:
+    return f"{name}: !vault |\n{textwrap.indent(encrypt(text, password, vault_id), '  ')}"
+
+
+def write(directory: Path, files: Mapping[str, str]) -> None:
+    for name, text in files.items():
+        (directory / name).parent.mkdir(parents=True, exist_ok=True)
+        (directory / name).write_text(text)
+
+
+@pytest.fixture(scope="module")
+def nodes() -> Iterator[list[Beam]]:
+    with beams(2) as running:
+        join(running)
+        yield running
+
+
+@pytest.fixture
+def project(tmp_path: Path, nodes: list[Beam]) -> Path:
+    """Write a project whose cookie is in an encrypted file, among templates that work only in a play."""
+    hosts = [f"n{n} ansible_host={one.name.partition('@')[2]} node={one.name}" for n, one in enumerate(nodes)]
+    files = {
+        "prod.cluster.yml": CLUSTER_FILE,
+        "password": PASSWORD,
+        "inventory/hosts.ini": "\n".join(["[chat]", *hosts, "[chat:vars]", f"chat_port={nodes[0].port}"]),
+        "inventory/group_vars/all.yml": "chat_cookie: of-all\nbind: '{{ ansible_default_ipv4.address }}'",
+        "inventory/group_vars/chat/main.yml": "chat_cookie: '{{ vault_cookie }}'\n"
+        "unused: \"{{ lookup('pipe', 'touch evaluated') }}\"",
+        "inventory/group_vars/chat/vault.yml": encrypt(f"vault_cookie: {COOKIE}"),
+        "inventory/host_vars/n0.yml": "chat_cookie: of-a-host\nonly_of_host: x",
+    }
+    write(tmp_path, files)
+    return tmp_path
+
+
+@pytest.mark.parametrize("inventories", [(), ("-i", "inventory")])
+def test_converge_uses_the_vault_value_and_shows_it_nowhere(
+    ansible: Ansible, project: Path, nodes: list[Beam], inventories: tuple[str, ...]
+) -> None:
+    arguments = (*inventories, "-i", "prod.cluster.yml", "--vault-password-file", "password", "-vvvvv")
+    together = f"converge_together={not inventories}"
+    run = ansible.playbook("selfheal.cluster.converge", *arguments, "-e", together, ANSIBLE_LOG_PATH="log").ok()
+    assert run.of("talk", "selfheal.cluster.membership")["converged"]
+    assert is_whole(nodes)
+    assert COOKIE not in run.output
+    files = [file for file in project.rglob("*") if file.is_file()]
+    assert [file for file in files if COOKIE.encode() in file.read_bytes() or file.name == "evaluated"] == []
+
+
+def test_inventory_holds_no_value_and_needs_no_password(ansible: Ansible, project: Path) -> None:
+    listed = ansible.inventory(project / "prod.cluster.yml", SELFHEAL_CLUSTER_DISCOVER="false")
+    assert list(listed["_meta"]["hostvars"]) == ["talk"]
+    assert "chat_" not in json.dumps(listed)
+
+
+@pytest.mark.parametrize("option", ["--ask-vault-pass", "--vault-id=prod@prompt"])
+def test_typed_password_reaches_the_discovery(ansible: Ansible, project: Path, option: str) -> None:
+    program = str(Path(sys.executable).with_name("ansible-playbook"))
+    environment = {**ansible.environment, "RESULTS_FILE": str(project / "results")}
+    child = pexpect.spawn(
+        program, [*STATUS, option, "-vvv"], cwd=project, env=environment, timeout=300, encoding="utf-8"
+    )
+    child.expect("Vault password.*:")
+    child.sendline(PASSWORD)
+    output = child.read()
+    assert child.wait() == 0, output
+    assert "whole" in output
+    assert not any(text in output for text in (PASSWORD, COOKIE, "[ERROR]"))
+
+
+def test_precedence_is_that_of_ansible(ansible: Ansible, tmp_path: Path) -> None:
+    names = ("of_all", "of_parent", "of_group", "by_priority", "file_over_ini", "of_project", "extra")
+    expressions = (
+        *names,
+        "inline | upper",
+        "path",
+        "read",
+        "of_child | default('unset')",
+        "per_host | default('unset')",
+        "inventory_hostname",
+    )
+    protect = json.dumps([f"{{{{ {one} }}}}" for one in expressions])
+    hosts = """
+        [chat]
+        one of_group=host
+        [sub]
+        one
+        [chat:children]
+        sub
+        [a:children]
+        chat
+        [b:children]
+        chat
+        [a:vars]
+        ansible_group_priority=5
+        by_priority=a
+        [b:vars]
+        by_priority=b
+        [chat:vars]
+        file_over_ini=ini
+    """
+    files = {
+        "prod.cluster.yml": f"""
+            plugin: selfheal.cluster.nodes
+            topologies:
+              talk:
+                strategy: static
+                config: {{nodes: ["{{{{ of_group }}}}@127.0.0.1"], node_basename: "{{{{ nothing | default(omit) }}}}"}}
+                vars_from: chat
+                policy: {{protect: {protect}}}
+        """,
+        "password": PASSWORD,
+        "ca.pem": "content",
+        "inventory/hosts": hosts,
+        "inventory/group_vars/all.yml": "{of_all: all, of_parent: all, of_group: all, extra: all}",
+        "inventory/group_vars/b.yml": "{of_parent: b, of_group: b}",
+        "inventory/group_vars/sub.yml": "of_child: sub",
+        "inventory/group_vars/chat.yml": "of_group: chat\nfile_over_ini: file\nof_project: inventory\n"
+        "path: '{{ inventory_dir | basename }}'\nper_host: '{{ inventory_hostname }}'\n"
+        "read: \"{{ lookup('file', 'ca.pem') }}\"\n" + inline("inline", "decrypted", vault_id="prod"),
+        "group_vars/chat.yml": "of_project: project",
+    }
+    write(tmp_path, {name: textwrap.dedent(text) for name, text in files.items()})
+    shown = {"protect": "{{ hostvars.talk.topology_policy.protect }}", "config": "{{ hostvars.talk.topology_config }}"}
+    task = {"ansible.builtin.set_fact": {**shown, "nodes": "{{ groups.cluster_talk }}"}}
+    arguments = ("-i", "inventory", "-i", "prod.cluster.yml", "--vault-id", "prod@password", "-e", "extra=extra")
+    run = ansible.playbook([{"hosts": "localhost", "gather_facts": False, "tasks": [task]}], *arguments).ok()
+    assert result_of(run)["ansible_facts"] == {
+        "protect": [
+            *("all", "b", "chat", "a", "file", "project", "extra", "DECRYPTED", "inventory", "content"),
+            *("unset", "unset", "talk"),
+        ],
+        "config": {"nodes": ["chat@127.0.0.1"]},
+        "nodes": ["talk.chat@127.0.0.1"],
+    }
+
+
+def test_each_mistake_is_reported_with_its_line_and_without_values(ansible: Ansible, tmp_path: Path) -> None:
+    mistakes = {
+        "typo": ("inventory", "chat", "cooky", ("'cooky' is undefined", "did you mean", "cookie")),
+        "of_host": ("inventory", "chat", "only_of_host", ("'only_of_host' is undefined", "single hosts")),
+        "fact": ("inventory", "chat", "bind", ("depends on 'ansible_default_ipv4'",)),
+        "other_host": ("inventory", "chat", "borrowed", ("depends on 'hostvars'",)),
+        "filter": ("inventory", "chat", "cookie | human_to_bytes", ("human_to_bytes", "failed")),
+        "group": ("inventory", "caht", "cookie", ("no group 'caht'", "did you mean")),
+        "inline": ("inventory", "chat", "locked", ("Vault password", "--ask-vault-pass")),
+        "whole": ("inventory", "vaulted", "cookie", ("Vault password", "--ask-vault-pass")),
+        "yaml": ("inventory", "broken", "cookie", ("cannot be read", "ansible-inventory --list")),
+        "source": ("invalid", "chat", "cookie", ("cannot be parsed", "ansible-inventory --list")),
+        "missing": ("absent", "chat", "cookie", ("does not exist",)),
+    }
+    lines = [
+        f"  t_{name}: {{strategy: inventory, config: {{sources: [{source}]}}, vars_from: {group}, "
+        f"driver_config: {{cookie: '{{{{ {expression} }}}}'}}}}"
+        for name, (source, group, expression, _words) in mistakes.items()
+    ]
+    files = {
+        "prod.cluster.yml": "\n".join(["plugin: selfheal.cluster.nodes", "discover: false", "topologies:", *lines]),
+        "inventory/hosts": "[chat]\nlocalhost only_of_host=x\n[vaulted]\n[broken]",
+        "inventory/group_vars/chat.yml": f"cookie: {COOKIE}\nbind: '{{{{ ansible_default_ipv4.address }}}}'\n"
+        "borrowed: '{{ hostvars[groups.chat[0]].only_of_host }}'\n" + inline("locked", "x"),
+        "inventory/group_vars/vaulted.yml": encrypt("cookie: x"),
+        "inventory/group_vars/broken.yml": f"cookie: {COOKIE}: [",
+        "invalid/good": "[chat]\nlocalhost",
+        "invalid/hosts": f"[chat:vars]\ncookie {COOKIE}",
+    }
+    write(tmp_path, files)
+    run = ansible.playbook(*STATUS, "-vvv")
+    assert run.code == 2, run.output
+    assert COOKIE not in run.output
+    for line, (name, (*_given, words)) in enumerate(mistakes.items(), 4):
+        message = run.of(f"t_{name}", "")["msg"]
+        assert mentions(message, *words, f"prod.cluster.yml:{line})"), message
