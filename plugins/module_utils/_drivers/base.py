@@ -35,8 +35,9 @@ the members confirm it, ``Failed`` if no part of it can still take effect, ``Pen
 from __future__ import annotations
 
 from types import MappingProxyType
-from typing import AbstractSet, Callable, Iterable, Mapping, NamedTuple, Optional, Sequence
+from typing import AbstractSet, Callable, Iterable, Mapping, NamedTuple, Sequence, Union
 
+from .._model.findings import Code
 from .._model.harm import BrokenPath, DataLoss
 from .._model.nodes import Node
 from .._model.observation import Observation, Unreachable
@@ -47,11 +48,14 @@ from .._rules.base import Rules
 
 OutcomeCallback = Callable[[Action, Outcome], None]
 """The callback that takes the outcome of an action."""
-Problems = Mapping[Action, Optional[str]]
-"""A map from each action to its error message, or to None if the action succeeded."""
+Problem = Union[Failed, str, None]
+"""Why an action failed, or None if it succeeded. A text is the cause of a finding with the code ``step_failed``."""
+Problems = Mapping[Action, Problem]
 _ALWAYS_QUERIED = 64
 NOT_QUERIED = Unreachable(
-    "the node was not queried, because the members list too many nodes that are not in the source", phase="none"
+    "the node was not queried, because the members list too many nodes that are not in the source",
+    Code.NOT_QUERIED,
+    phase="none",
 )
 
 
@@ -186,9 +190,9 @@ class Driver:
 
 
 def report_action_outcomes(problems: Problems, report: OutcomeCallback) -> None:
-    """Report each action as ``Failed`` if it has an error message, and otherwise as ``Done``."""
+    """Report each action as ``Failed`` if it has a problem, and otherwise as ``Done``."""
     for action, problem in problems.items():
-        report(action, Done() if problem is None else Failed(problem))
+        report(action, Failed(problem) if isinstance(problem, str) else problem or Done())
 
 
 def max_undesired_members_to_query(desired: int) -> int:

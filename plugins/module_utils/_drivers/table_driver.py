@@ -25,6 +25,7 @@ from typing import AbstractSet, Callable, Generic, Hashable, Iterable, Mapping, 
 from .._io.net import resolve_hosts
 from .._model.endpoints import try_parse_endpoint
 from .._model.errors import ClusterError, UnreachableError
+from .._model.findings import Code
 from .._model.member_table import DEAD, SILENT, MemberTable
 from .._model.nodes import TERMINATING, Node
 from .._model.observation import Observation, Unreachable
@@ -214,8 +215,7 @@ class BaseTableDriver(Driver, Generic[R]):
         try:
             return await self.read_member(node)
         except UnreachableError as error:
-            why = Unreachable(error.reason, error.silent, error.answers_as, error.is_down, error.phase)
-            why = replace(why, refused=error.refused, lacks_quorum=error.lacks_quorum)
+            why = Unreachable.from_error(error)
         # Skipping the member is safe: only the other members' current reports can make it count as dead.
         if now() - start >= 0.9 * self.timeout:
             self._timed_out[place] = why
@@ -391,10 +391,12 @@ class TableDriver(BaseTableDriver[R]):
         for entry in table.entries:
             why = unreachable.get(entry.name)
             if why and entry.start_instructions and (entry.state == DEAD or (entry.state == SILENT and why.refused)):
-                unreachable[entry.name] = replace(why, reason=f"{why.reason}. {entry.start_instructions}")
-        unreachable.update((name, Unreachable(why)) for name, why in table.foreign_nodes.items())
+                unreachable[entry.name] = replace(
+                    why, remedy=". ".join(filter(None, (why.remedy, entry.start_instructions)))
+                )
+        unreachable.update((name, Unreachable(why, Code.FOREIGN_NODE)) for name, why in table.foreign_nodes.items())
         for name, other in snapshot.member_names_by_alias.items():
-            unreachable[name] = Unreachable(_LISTED_TWICE.format(other), answers_as=other)
+            unreachable[name] = Unreachable(_LISTED_TWICE.format(other), Code.WRONG_IDENTITY, answers_as=other)
         return ClusterReading(Observation({}, unreachable, table), main.members, {**blank, **members})
 
     def _find_unread_members(self, desired: Sequence[Node], reports: Mapping[str, R]) -> list[tuple[str, Node]]:
@@ -430,16 +432,19 @@ def _explain_unusable_report(own: R, reports: Mapping[str, R]) -> Unreachable:
     others = [report for report in reports.values() if not report.blank]
     if own.blank:
         lack = "no usable member list was returned" if others else "no node that belongs to a cluster responds"
-        return Unreachable(f"the node is empty, and {lack}")
+        return Unreachable(f"the node is empty, and {lack}", Code.NO_MEMBER_LIST)
     if not (own.id or own.cluster):
-        return Unreachable("the node is not a member of a cluster, and no member responds")
+        return Unreachable("the node is not a member of a cluster, and no member responds", Code.NO_MEMBER_LIST)
     if own.members and own.id not in own.member_ids:
-        return Unreachable("the node's own id is not in its list of members")
+        return Unreachable("the node's own id is not in its list of members", Code.NO_MEMBER_LIST)
     if len({one.cluster for one in others if one.id}) > 1 or any(one.members for one in others):
         return Unreachable(
-            "the discovered nodes are in different clusters of the same size: list the members of one cluster only"
+            "the discovered nodes are in different clusters of the same size",
+            Code.FOREIGN_NODE,
+            "list the members of one cluster only",
         )
     return Unreachable(
-        "the node has a cluster's data but no member list: it has no quorum, is a learner, or was removed. Keep its "
-        "data, and bring back the voting members"
+        "the node has a cluster's data but no member list: it has no quorum, is a learner, or was removed",
+        Code.NO_MEMBER_LIST,
+        "Keep its data, and bring back the voting members",
     )

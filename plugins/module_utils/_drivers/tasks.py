@@ -16,7 +16,7 @@ from .._model.observation import Observation, Unreachable, View
 from .._model.options import DriverOptions
 from .._model.plan import PRUNE, Action, Stage
 from .._rules.base import Rules
-from .base import Driver, OutcomeCallback, Problems, report_action_outcomes
+from .base import Driver, OutcomeCallback, Problem, Problems, report_action_outcomes
 
 CONNECT, DISCONNECT = "connect", "disconnect"
 MAX_POLLS = 5
@@ -96,7 +96,7 @@ def _members_still_listing_nodes(seen: Observation, nodes: frozenset[str], gone:
     return sorted(name for name, view in seen.views.items() if name not in gone and view.peers & nodes)
 
 
-def _why_prune_failed(action: Action, problem: Optional[str], seen: Observation, gone: frozenset[str]) -> Optional[str]:
+def _why_prune_failed(action: Action, problem: Problem, seen: Observation, gone: frozenset[str]) -> Problem:
     listing = _members_still_listing_nodes(seen, frozenset({action.node}), gone)
     if listing:
         return problem or f"{listing[0]} still lists the node"

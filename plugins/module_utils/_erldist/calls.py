@@ -140,7 +140,7 @@ def _parse_call_result(term: Any, call: RemoteCall, where: str) -> CallResult:
         return term
     kind, missing = _classify_error(term[1])
     text = f"{missing} is not exported" if missing else kind
-    return BadRpc(f"{call.text} failed on {where}: {text}", missing)
+    return BadRpc(f"{call.text} failed on {where}", text, missing)
 
 
 def _classify_error(reason: Any) -> tuple[str, Optional[str]]:

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import asyncio
-import errno
 from typing import Any, Optional, Sequence, cast
 
 from .._io.net import (
@@ -14,6 +13,7 @@ from .._io.net import (
     DeadlinePassed,
     Dial,
     await_with_deadline,
+    classify_connect_error,
     open_tcp_socket,
     parse_ip_literal,
     resolve_host,
@@ -22,6 +22,7 @@ from .._io.net import (
 from .._io.request_guard import check_request_allowed
 from .._io.tls import TlsSettings
 from .._model.errors import UnreachableError
+from .._model.findings import Code
 from . import epmd
 from .calls import CallBatch, CallResult, PendingCalls, RemoteCall
 from .decoder import MAX_BYTES
@@ -99,13 +100,20 @@ class NodeConnection(asyncio.Protocol):
         deadline = asyncio.get_running_loop().time() + timeout
         short_name, at, host = name.partition("@")
         if not (short_name and at and host):
-            raise NodeUnreachable(f"{name!r} is not a node name such as 'app@10.0.0.1'")
+            raise NodeUnreachable(
+                evidence=f"{name!r} is not a node name such as 'app@10.0.0.1'", code=Code.WRONG_IDENTITY
+            )
         kind = EpmdUnreachable if port is None else NodeUnreachable
-        addresses = await resolve_host(address or host, deadline, lambda problem: kind(f"{name}: {problem}"))
+        try:
+            addresses = await resolve_host(address or host, deadline, kind)
+        except kind as error:
+            raise error.naming(name) from None
         addresses = (
             list(dict.fromkeys([*addresses, *filter(None, map(parse_ip_literal, others))])) if others else addresses
         )
-        failure: UnreachableError = kind(f"{name}: host {address or host!r} does not resolve to an IP address")
+        failure: UnreachableError = kind(
+            evidence=f"{name}: host {address or host!r} does not resolve to an IP address", code=Code.NAME_NOT_RESOLVED
+        )
         for target, address_deadline in split_deadline_among_addresses(addresses, deadline):
             try:
                 member_port = port or await epmd.look_up_port(name, target, epmd_port, address_deadline, dial)
@@ -127,11 +135,12 @@ class NodeConnection(asyncio.Protocol):
         try:
             sock = await dial(target, port, deadline)
         except OSError as error:
-            refused = error.errno == errno.ECONNREFUSED
+            code = classify_connect_error(error)
             text = f"{self._where} did not accept the connection: {error.strerror or error}"
-            raise NodeUnreachable(text, is_down=refused) from None
+            raise NodeUnreachable(evidence=text, code=code, is_down=code == Code.PORT_CLOSED) from None
         except DeadlinePassed:
-            raise NodeUnreachable(f"{self._where} did not accept the connection within {timeout:g} s") from None
+            text = f"{self._where} did not accept the connection within {timeout:g} s"
+            raise NodeUnreachable(evidence=text, code=Code.CONNECT_TIMEOUT) from None
         try:
             await self._loop.create_connection(lambda: self, sock=sock)
             await await_with_deadline(deadline, self._ready)
@@ -149,7 +158,7 @@ class NodeConnection(asyncio.Protocol):
 
     def close(self) -> None:
         """Close the connection and fail all pending calls. Safe to call twice."""
-        self._abort_with_error(ConnectionLost(f"the connection to {self._where} was closed by the driver"))
+        self._abort_with_error(ConnectionLost(evidence=f"the connection to {self._where} was closed by the driver"))
 
     async def call_all(self, calls: Sequence[RemoteCall], timeout: float) -> list[CallResult]:
         """Send several calls in one write and wait for all results. The member runs them concurrently.
@@ -161,9 +170,9 @@ class NodeConnection(asyncio.Protocol):
         :raises UnreachableError: the connection was lost, or the batch timed out.
         """
         if self._close_reason or not self._calls or not self._transport:
-            raise (self._close_reason or ConnectionLost(f"the connection to {self._where} is not open")).with_traceback(
-                None
-            )
+            raise (
+                self._close_reason or ConnectionLost(evidence=f"the connection to {self._where} is not open")
+            ).with_traceback(None)
         if not calls:
             return []
         check_request_allowed()
@@ -174,7 +183,7 @@ class NodeConnection(asyncio.Protocol):
     async def results_of_calls_sent_with_handshake(self, timeout: float) -> list[CallResult]:
         """Return the results of the calls that were sent with the handshake; see :meth:`call_all`."""
         if not self._calls:
-            raise ConnectionLost(f"the connection to {self._where} is not open")
+            raise ConnectionLost(evidence=f"the connection to {self._where} is not open")
         return await self._wait_for_results(self._first_batch, self._calls, timeout) if self._first_batch.calls else []
 
     async def _wait_for_results(self, batch: CallBatch, calls: PendingCalls, timeout: float) -> list[CallResult]:
@@ -197,10 +206,16 @@ class NodeConnection(asyncio.Protocol):
 
     def connection_lost(self, exc: Optional[Exception]) -> None:
         if self._calls:
-            self._abort_with_error(ConnectionLost(f"{self._where} closed the connection, or the network dropped it"))
+            self._abort_with_error(
+                ConnectionLost(evidence=f"{self._where} closed the connection, or the network dropped it")
+            )
         elif self._tls and not self._tls.open:
             self._abort_with_error(
-                ConnectionLost(f"{self._where} closed the connection during the TLS handshake: check that it uses TLS")
+                ConnectionLost(
+                    evidence=f"{self._where} closed the connection during the TLS handshake",
+                    remedy="check that it uses TLS",
+                    code=Code.TLS_FAILED,
+                )
             )
         else:
             self._abort_with_error(self._handshake.error_for_early_close())
@@ -225,7 +240,9 @@ class NodeConnection(asyncio.Protocol):
         except UnreachableError as error:
             self._abort_with_error(error)
         except TermError as error:
-            self._abort_with_error(ProtocolError(f"{self._where} sent an invalid message: {error}"))
+            self._abort_with_error(
+                ProtocolError(evidence=f"{self._where} sent an invalid message: {error}", code=Code.BAD_REPLY)
+            )
 
     def _decrypt(self, tls: TlsStream, data: bytes) -> bytes:
         """Decrypt received bytes and advance the TLS handshake. On a TLS error, fail the connection and return b''."""
@@ -251,10 +268,12 @@ class NodeConnection(asyncio.Protocol):
         size = int.from_bytes(self._buffer[:header], "big")
         if size > limit and len(self._buffer) >= header:
             if not self._tls and not self._calls and self._buffer.startswith(_TLS_ALERT):
-                raise TlsFailed(f"{self._where} requires TLS: set driver_config.tls")
+                raise TlsFailed(evidence=f"{self._where} requires TLS", remedy="set driver_config.tls")
             if self._buffer.startswith(_AMQP):
-                raise ProtocolError(f"{self._where} is an AMQP port: use the node's Erlang distribution port instead")
-            raise ProtocolError(f"{self._where} sent a message of {size} bytes, but the limit is {limit}")
+                raise ProtocolError(
+                    evidence=f"{self._where} is an AMQP port", remedy="use the node's Erlang distribution port instead"
+                )
+            raise ProtocolError(evidence=f"{self._where} sent a message of {size} bytes, but the limit is {limit}")
         if len(self._buffer) < header + size:
             return None
         frame = bytes(self._buffer[header : header + size])
@@ -289,13 +308,13 @@ class NodeConnection(asyncio.Protocol):
 
     def _handshake_timeout_error(self, timeout: float) -> CallTimeout:
         if self._tls and not self._tls.open:
-            return self._timeout_error("finish the TLS handshake", timeout, 0, ": check that it uses TLS")
+            return self._timeout_error("finish the TLS handshake", timeout, 0, "check that it uses TLS")
         return self._timeout_error("finish the handshake", timeout, 0)
 
-    def _timeout_error(self, what: str, timeout: float, received_before: int, hint: str = "") -> CallTimeout:
+    def _timeout_error(self, what: str, timeout: float, received_before: int, remedy: str = "") -> CallTimeout:
         silent = self._bytes_received == received_before
         verb = "sent no data and did not" if silent else "did not"
-        return CallTimeout(f"{self._where} {verb} {what} within {timeout:g} s{hint}", silent)
+        return CallTimeout(evidence=f"{self._where} {verb} {what} within {timeout:g} s", remedy=remedy, silent=silent)
 
     def _abort_with_error(self, error: UnreachableError) -> None:
         """Abort the connection and fail all pending calls. Every error and every close goes through this method."""

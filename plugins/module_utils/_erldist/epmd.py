@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import asyncio
-import errno
 import re
 from typing import Callable, Optional, Sequence
 
@@ -15,12 +14,14 @@ from .._io.net import (
     DeadlinePassed,
     Dial,
     await_with_deadline,
+    classify_connect_error,
     open_tcp_socket,
     resolve_host,
     split_deadline_among_addresses,
 )
 from .._io.text import make_printable
 from .._model.errors import UnreachableError
+from .._model.findings import Code
 from .errors import EpmdUnreachable, NotRegistered, ProtocolError
 
 _NAMES_REQUEST = b"\x00\x01\x6e"
@@ -53,13 +54,14 @@ async def look_up_port(
     if response[:2] == bytes((_PORT2_RESP, 1)):
         known = await _describe_registered_nodes(where, address, epmd_port, deadline, dial)
         raise NotRegistered(
-            f"{node} is not registered with epmd on {address.format_with_port(epmd_port)}{known}: "
-            "check that it is running"
+            evidence=f"{node} is not registered with epmd on {address.format_with_port(epmd_port)}{known}",
+            remedy="check that it is running",
         )
     port = _parse_port(response, name)
     if not port:
         raise ProtocolError(
-            f"{where} sent an invalid response, so the service is not epmd: check driver_config.epmd_port"
+            evidence=f"{where} sent an invalid response, so the service is not epmd",
+            remedy="check driver_config.epmd_port",
         )
     return port
 
@@ -72,7 +74,7 @@ async def list_registered_nodes(host: str, epmd_port: int, timeout: float) -> li
     :raises ProtocolError: the service on that port is not epmd, or the response is truncated.
     """
     deadline = asyncio.get_running_loop().time() + timeout
-    failure = EpmdUnreachable(f"host {host!r} does not resolve to an IP address")
+    failure = EpmdUnreachable(evidence=f"host {host!r} does not resolve to an IP address", code=Code.NAME_NOT_RESOLVED)
     for address, address_deadline in split_deadline_among_addresses(
         await resolve_host(host, deadline, EpmdUnreachable), deadline
     ):
@@ -87,7 +89,7 @@ async def list_registered_nodes(host: str, epmd_port: int, timeout: float) -> li
         entries = _parse_names(response)
         if entries is None:
             raise ProtocolError(
-                f"{where} sent an invalid response: the service is not epmd, or the response is truncated"
+                "the service is not epmd, or the response is truncated", evidence=f"{where} sent an invalid response"
             )
         return entries
     raise failure
@@ -162,11 +164,12 @@ async def _query_epmd(
     """Send a request to epmd, and read until ``is_complete`` returns True or epmd closes the connection."""
     try:
         sock = await dial(address, epmd_port, deadline)
-    except OSError as error:
-        refused = error.errno == errno.ECONNREFUSED
-        raise EpmdUnreachable(f"cannot connect to {where}: {error.strerror or error}", is_down=refused) from None
-    except DeadlinePassed:
-        raise EpmdUnreachable(f"cannot connect to {where}: the connection timed out") from None
+    except (OSError, DeadlinePassed) as error:
+        problem = getattr(error, "strerror", None) or str(error) or "the connection timed out"
+        code = classify_connect_error(error)
+        raise EpmdUnreachable(
+            evidence=f"cannot connect to {where}: {problem}", code=code, is_down=code == Code.PORT_CLOSED
+        ) from None
     loop, response = asyncio.get_running_loop(), b""
     try:
         await await_with_deadline(deadline, loop.sock_sendall(sock, request))
@@ -176,10 +179,14 @@ async def _query_epmd(
                 break
         return response
     except OSError as error:
-        raise EpmdUnreachable(f"{where} dropped the connection: {error.strerror or error}") from None
+        raise EpmdUnreachable(
+            evidence=f"{where} dropped the connection: {error.strerror or error}", code=Code.CONNECTION_LOST
+        ) from None
     except DeadlinePassed:
         raise EpmdUnreachable(
-            f"{where} accepted the connection but did not respond in time", silent=not response
+            evidence=f"{where} accepted the connection but did not respond in time",
+            code=Code.UNRESPONSIVE,
+            silent=not response,
         ) from None
     finally:
         sock.close()

@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import Optional
 
 from .._model.errors import ClusterError, UnreachableError
+from .._model.findings import Code
 
 EPMD, PORT, HANDSHAKE, COOKIE = "epmd", "port", "handshake", "cookie"
 """The phases of connecting to a node, in order."""
@@ -16,12 +17,14 @@ EPMD, PORT, HANDSHAKE, COOKIE = "epmd", "port", "handshake", "cookie"
 class EpmdUnreachable(UnreachableError):
     """The host name does not resolve, or epmd on the host does not respond."""
 
+    default_code = Code.UNREACHABLE
     phase = EPMD
 
 
 class NotRegistered(UnreachableError):
     """epmd responds, but the node is not registered with it."""
 
+    default_code = Code.NOT_RUNNING
     is_down = True
     phase = PORT
 
@@ -29,15 +32,20 @@ class NotRegistered(UnreachableError):
 class NodeUnreachable(UnreachableError):
     """The node's port does not accept connections, or its host name does not resolve."""
 
+    default_code = Code.UNREACHABLE
     phase = PORT
 
 
 class TlsFailed(UnreachableError):
     """One side rejected the other's certificate, or only one side uses TLS."""
 
+    default_code = Code.TLS_FAILED
+
 
 class HandshakeRefused(UnreachableError):
     """The node refused the driver's connection during the Erlang distribution handshake."""
+
+    default_code = Code.REQUEST_REFUSED
 
 
 class NameInUse(HandshakeRefused):
@@ -47,12 +55,14 @@ class NameInUse(HandshakeRefused):
 class WrongNode(UnreachableError):
     """The node at the address has a different name than expected."""
 
+    default_code = Code.WRONG_IDENTITY
     is_down = True
 
 
 class CookieRejected(UnreachableError):
     """The node's cookie differs from the cluster's cookie that the driver uses."""
 
+    default_code = Code.LOGIN_FAILED
     is_down = True
     phase = COOKIE
 
@@ -60,22 +70,30 @@ class CookieRejected(UnreachableError):
 class ProtocolError(UnreachableError):
     """The peer violated the protocol, or its message exceeds our size limits."""
 
+    default_code = Code.WRONG_PROTOCOL
+
 
 class ConnectionLost(UnreachableError):
     """The connection was closed before the reply arrived."""
 
+    default_code = Code.CONNECTION_LOST
+
 
 class CallTimeout(UnreachableError):
     """A handshake or a call timed out. ``silent`` is True if no data at all arrived in that time."""
+
+    default_code = Code.UNRESPONSIVE
 
 
 class BadRpc(ClusterError):
     """A remote call reached the node and failed there.
 
     ``missing`` is the undefined function, as ``module:function/arity``, if that caused the failure.
+    ``summary`` names the call and the node. ``reason`` adds the Erlang error.
     """
 
-    def __init__(self, reason: str, missing: Optional[str] = None) -> None:
-        super().__init__(reason)
-        self.reason = reason
+    def __init__(self, summary: str, detail: str = "", missing: Optional[str] = None) -> None:
+        self.summary = summary
+        self.reason = f"{summary}: {detail}" if detail else summary
         self.missing = missing
+        super().__init__(self.reason)

@@ -64,7 +64,9 @@ class Handshake:
 
     def __init__(self, peer: str, where: str, cookie: str, own_name: Optional[str], length_bytes: int = 2) -> None:
         if any(character > "\xff" for character in cookie):
-            raise CookieRejected(f"the cookie for {where} has characters outside Latin-1: check driver_config.cookie")
+            raise CookieRejected(
+                evidence=f"the cookie for {where} has characters outside Latin-1", remedy="check driver_config.cookie"
+            )
         self._peer = peer
         self._where = where
         self._cookie = cookie.encode("latin-1")
@@ -97,7 +99,7 @@ class Handshake:
         """Return the error to report if the peer closes the connection at the current step."""
         if self._step == self._on_acknowledgement:
             return self._cookie_rejected_error()
-        return ConnectionLost(f"{self._where} closed the connection during the handshake")
+        return ConnectionLost(evidence=f"{self._where} closed the connection during the handshake")
 
     def _on_status(self, frame: bytes) -> bytes:
         status = frame[1:]
@@ -109,13 +111,14 @@ class Handshake:
             (self.creation,) = struct.unpack(">I", rest)
         elif status == b"alive":
             raise NameInUse(
-                f"{self._where} is already connected to a node with the driver's name {self.own_name!r}: "
-                "choose another driver_config.node_name"
+                evidence=f"{self._where} is already connected to a node with the driver's name {self.own_name!r}",
+                remedy="choose another driver_config.node_name",
             )
         elif status in (b"nok", b"not_allowed"):
             raise HandshakeRefused(
-                f"{self._where} refuses the connection ({status.decode()}): either it allows only certain node names, "
-                "or its version of Erlang/OTP is not supported (the driver supports 25 to 28)"
+                "either it allows only certain node names, or its version of Erlang/OTP is not supported (the driver "
+                "supports 25 to 28)",
+                evidence=f"{self._where} refuses the connection ({status.decode()})",
             )
         elif status not in (b"ok", b"ok_simultaneous") or not self.own_name:
             raise self._protocol_error("an unknown status")
@@ -129,7 +132,7 @@ class Handshake:
         name, _extra = _read_name(frame, 17)
         if name != self._peer:
             text = f"{self._where} answers as {name!r}, which is not the expected node"
-            raise WrongNode(text, answers_as=name)
+            raise WrongNode(evidence=text, answers_as=name)
         self._step = self._on_acknowledgement
         return self._add_length_prefix(struct.pack(">cI", b"r", self._challenge) + self._challenge_digest(challenge))
 
@@ -149,14 +152,14 @@ class Handshake:
 
     def _cookie_rejected_error(self) -> CookieRejected:
         return CookieRejected(
-            f"cookie rejected by {self._where}: check that driver_config.cookie or cookie_file matches the "
-            "node's cookie"
+            evidence=f"cookie rejected by {self._where}",
+            remedy="check that driver_config.cookie or cookie_file matches the node's cookie",
         )
 
     def _protocol_error(self, got: str) -> ProtocolError:
         return ProtocolError(
-            f"{self._where} does not use the Erlang distribution protocol of OTP 25 to 28 (it sent {got}):"
-            " check address and port"
+            evidence=f"{self._where} does not use the Erlang distribution protocol of OTP 25 to 28 (it sent {got})",
+            remedy="check address and port",
         )
 
 

@@ -35,6 +35,7 @@ _CLIENT_CERTIFICATE_ALERTS = (
 # The first two bytes of an alert or handshake record, in any TLS version (RFC 8446, section 5.1).
 _RECORD_PREFIXES = (b"\x15\x03", b"\x16\x03")
 _CLIENT_CERTIFICATE_OPTIONS = "driver_config.tls.client_cert and client_key"
+_CHECK_VERSIONS = "check that both sides share a TLS version and a cipher"
 
 
 class TlsStream:
@@ -55,7 +56,7 @@ class TlsStream:
         try:
             self._ssl = tls.context.wrap_bio(self._incoming, self._outgoing, server_hostname=host)
         except ValueError:
-            raise TlsFailed(f"{where}: {host!r} is not a valid TLS server name") from None
+            raise TlsFailed(evidence=f"{where}: {host!r} is not a valid TLS server name") from None
         self.open = False
         self.ended = False
         self._first_bytes = b""
@@ -81,7 +82,7 @@ class TlsStream:
         except ssl.SSLWantReadError:
             return b""
         except ssl.SSLError as error:
-            raise TlsFailed(self._describe_error(error)) from None
+            raise self._convert_error(error) from None
 
     def encrypt(self, data: bytes) -> bytes:
         """Encrypt data for the member, once the session is open.
@@ -91,7 +92,7 @@ class TlsStream:
         try:
             self._ssl.write(data)
         except ssl.SSLError as error:
-            raise TlsFailed(self._describe_error(error)) from None
+            raise self._convert_error(error) from None
         return self.pending_output()
 
     def pending_output(self) -> bytes:
@@ -114,60 +115,61 @@ class TlsStream:
         try:
             names = certificate_hosts(self._ssl.getpeercert() or {})
         except ValueError:
-            raise TlsFailed(f"{self._where}: the names in its certificate cannot be read") from None
+            raise TlsFailed("the names in its certificate cannot be read", evidence=self._where) from None
         if not matches_host(names, self._host):
             self._outgoing.read()  # discard pending output: in TLS 1.3 it includes our client certificate
             shown = ", ".join(repr(name) for name in names[:_NAMES_SHOWN]) or "no host at all"
             more = f" and {len(names) - _NAMES_SHOWN} more" if len(names) > _NAMES_SHOWN else ""
             raise TlsFailed(
-                f"{self._where}: its certificate is for {shown}{more}, not for {self._host!r}: issue a "
-                "certificate for the"
-                " host in the node name, or set driver_config.tls.check_hostname to false"
+                evidence=f"{self._where}: its certificate is for {shown}{more}, not for {self._host!r}",
+                remedy=(
+                    "issue a certificate for the host in the node name, or set driver_config.tls.check_hostname to "
+                    "false"
+                ),
             )
 
-    def _describe_error(self, error: ssl.SSLError) -> str:
+    def _convert_error(self, error: ssl.SSLError) -> TlsFailed:
         if isinstance(error, ssl.SSLCertVerificationError):
-            return f"{self._where}: {_describe_verify_error(error.verify_code, error.verify_message)}"
+            cause, remedy = _explain_verify_error(error.verify_code, error.verify_message)
+            return TlsFailed(cause, evidence=self._where, remedy=remedy)
         reason = (error.reason or str(error)).upper().replace(" ", "_")
         _before, is_alert, alert = reason.partition("ALERT_")
         if is_alert:
-            return f"{self._where} {self._describe_alert(alert)}"
+            fact, remedy = self._explain_alert(alert)
+            return TlsFailed(evidence=f"{self._where} {fact} ({_lowercase_words(alert)})", remedy=remedy)
         if self._first_bytes not in _RECORD_PREFIXES:
-            return (
-                f"{self._where} does not use TLS: check address and port, run the member with"
-                " -proto_dist inet_tls, or remove driver_config.tls"
+            return TlsFailed(
+                evidence=f"{self._where} does not use TLS",
+                remedy="check address and port, run the member with -proto_dist inet_tls, or remove driver_config.tls",
             )
-        return (
-            f"{self._where}: TLS failed ({_lowercase_words(reason)}): check that both sides share a TLS version "
-            "and a cipher"
-        )
+        return TlsFailed(evidence=f"{self._where}: TLS failed ({_lowercase_words(reason)})", remedy=_CHECK_VERSIONS)
 
-    def _describe_alert(self, alert: str) -> str:
+    def _explain_alert(self, alert: str) -> tuple[str, str]:
+        """Return what the member refuses, and the remedy."""
         has_certificate = self._tls.has_certificate
         if alert in _CLIENT_CERTIFICATE_ALERTS and has_certificate:
-            return f"refuses the driver's certificate ({_lowercase_words(alert)}): check {_CLIENT_CERTIFICATE_OPTIONS}"
+            return "refuses the driver's certificate", f"check {_CLIENT_CERTIFICATE_OPTIONS}"
         if alert in _CLIENT_CERTIFICATE_ALERTS:
-            return (
-                f"refuses the connection because the driver has no client certificate ({_lowercase_words(alert)}): "
-                f"set {_CLIENT_CERTIFICATE_OPTIONS}"
-            )
-        hint = "check that both sides share a TLS version and a cipher"
+            fact = "refuses the connection because the driver has no client certificate"
+            return fact, f"set {_CLIENT_CERTIFICATE_OPTIONS}"
+        remedy = _CHECK_VERSIONS
         if alert == "HANDSHAKE_FAILURE" and not has_certificate:  # TLS 1.2's alert for "certificate required"
-            hint = f"if the node requires a client certificate, set {_CLIENT_CERTIFICATE_OPTIONS}"
-        return f"refuses the driver's TLS handshake ({_lowercase_words(alert)}): {hint}"
+            remedy = f"if the node requires a client certificate, set {_CLIENT_CERTIFICATE_OPTIONS}"
+        return "refuses the driver's TLS handshake", remedy
 
 
-def _describe_verify_error(code: int, message: str) -> str:
+def _explain_verify_error(code: int, message: str) -> tuple[str, str]:
+    """Return the cause and the remedy."""
     if code == _EXPIRED:
-        return "the node's certificate or the CA certificate has expired: renew the expired certificate"
+        return "the node's certificate or the CA certificate has expired", "renew the expired certificate"
     if code == _NOT_YET_VALID:
-        return "the node's certificate is not valid yet: check the clocks of this host and of the issuer"
+        return "the node's certificate is not valid yet", "check the clocks of this host and of the issuer"
     if code in _UNKNOWN_ISSUER:
         return (
-            f"the node's certificate is not signed by a trusted CA ({message}): set driver_config.tls.ca_cert "
-            "to the certificate of the CA that signed it"
+            f"the node's certificate is not signed by a trusted CA ({message})",
+            "set driver_config.tls.ca_cert to the certificate of the CA that signed it",
         )
-    return f"its certificate cannot be trusted: {message}"
+    return f"its certificate cannot be trusted: {message}", ""
 
 
 def _lowercase_words(reason: str) -> str:

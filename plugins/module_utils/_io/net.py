@@ -9,12 +9,14 @@ Deadlines are times on the clock of the running event loop.
 from __future__ import annotations
 
 import asyncio
+import errno
 import os
 import socket
 from dataclasses import dataclass
 from typing import Any, Awaitable, Callable, Iterable, Iterator, Optional, Sequence
 
 from .._model.errors import UnreachableError
+from .._model.findings import Code
 from .threads import to_thread
 
 
@@ -51,10 +53,10 @@ async def await_with_deadline(deadline: float, work: Awaitable[Any]) -> Any:
             await asyncio.wait([future])  # the loop has to release a socket before the caller closes it
 
 
-async def resolve_host(host: str, deadline: float, error: Callable[[str], UnreachableError]) -> list[Address]:
+async def resolve_host(host: str, deadline: float, error: type[UnreachableError]) -> list[Address]:
     """Resolve a host name to its addresses, in the resolver's order. An IP address resolves to itself.
 
-    :param error: builds the exception from a description of the problem.
+    :param error: the class of the exception.
     :raises UnreachableError: the name has no address, or the resolver timed out.
     """
     address = parse_ip_literal(host)
@@ -63,9 +65,22 @@ async def resolve_host(host: str, deadline: float, error: Callable[[str], Unreac
     try:
         return list(await await_with_deadline(deadline, to_thread(lambda: _resolve_blocking(host))))
     except DeadlinePassed:
-        raise error(f"host {host!r}: DNS resolution timed out") from None
+        raise error(evidence=f"host {host!r}: DNS resolution timed out", code=Code.NAME_NOT_RESOLVED) from None
     except OSError as failure:
-        raise error(f"host {host!r} does not resolve to an IP address: {failure.strerror or failure}") from None
+        evidence = f"host {host!r} does not resolve to an IP address: {failure.strerror or failure}"
+        raise error(evidence=evidence, code=Code.NAME_NOT_RESOLVED) from None
+
+
+def classify_connect_error(error: Exception) -> Code:
+    """Return the code of the finding for an error that occurred while a TCP connection was opened."""
+    if isinstance(error, (socket.gaierror, UnicodeError)):
+        return Code.NAME_NOT_RESOLVED
+    if isinstance(error, (DeadlinePassed, TimeoutError)):
+        return Code.CONNECT_TIMEOUT
+    if isinstance(error, ConnectionRefusedError):
+        return Code.PORT_CLOSED
+    has_no_route = isinstance(error, OSError) and error.errno in (errno.EHOSTUNREACH, errno.ENETUNREACH)
+    return Code.NO_ROUTE if has_no_route else Code.UNREACHABLE
 
 
 async def resolve_hosts(hosts: Iterable[str], seconds: float) -> dict[str, frozenset[str]]:

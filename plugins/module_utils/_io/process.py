@@ -13,6 +13,7 @@ import subprocess
 from typing import Mapping, NamedTuple, Optional, Sequence, cast
 
 from .._model.errors import UnreachableError
+from .._model.findings import Code
 from .request_guard import check_request_allowed
 from .text import summarize_output
 
@@ -25,7 +26,13 @@ _GUARD = ("/bin/sh", "-c", 'read -r group && { read -r finished || kill -s KILL 
 """Reads a process group ID, and kills that group if its input ends before a second line."""
 
 
-class CommandTimeoutError(UnreachableError):
+class CommandError(UnreachableError):
+    """A command could not be started, or failed."""
+
+    default_code = Code.COMMAND_FAILED
+
+
+class CommandTimeoutError(CommandError):
     """A command did not finish in time."""
 
 
@@ -50,7 +57,7 @@ async def run(label: str, argv: Sequence[str], timeout: float) -> bytes:
     done = await run_to_exit(label, argv, timeout)
     if done.failure:
         reason = summarize_output(done.stderr) or summarize_output(done.stdout)
-        raise UnreachableError(f"{label} {done.failure}" + (f": {reason}" if reason else ""))
+        raise CommandError(f"{label} {done.failure}" + (f": {reason}" if reason else ""))
     return done.stdout
 
 
@@ -78,7 +85,7 @@ async def run_to_exit(
             command = await _start_command(_RunningCommand(guard, max_output, stdin), argv, directory, environment)
         except (OSError, ValueError) as error:
             reason = error.strerror if isinstance(error, OSError) and error.strerror else str(error)
-            raise UnreachableError(f"{label} could not be started: {reason}") from None
+            raise CommandError(f"{label} could not be started: {reason}") from None
         try:
             await asyncio.wait_for(command.ended, timeout)
         except asyncio.TimeoutError:
@@ -86,7 +93,7 @@ async def run_to_exit(
         finally:
             await command.close()
     if command.exceeds_output_limit():
-        raise UnreachableError(f"{label} printed more than {max_output >> 20} MB")
+        raise CommandError(f"{label} printed more than {max_output >> 20} MB")
     return command.build_finished_command()
 
 

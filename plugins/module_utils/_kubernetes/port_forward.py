@@ -87,7 +87,10 @@ class ApiServer:
             raise PortForwardError(str(error)) from None
         proxy = _proxy_url(connection)
         host = urlsplit(connection.host).hostname or ""
-        return cls(connection, proxy, [] if proxy else await resolve_host(host, deadline, _dns_resolution_error))
+        try:
+            return cls(connection, proxy, [] if proxy else await resolve_host(host, deadline, PortForwardError))
+        except PortForwardError as error:
+            raise PortForwardError(f"cannot resolve the API server's address: {error}; check config.host") from None
 
     async def open_websocket(self, pod: Pod, port: int, deadline: float) -> ClientConnection:
         """Open the WebSocket that forwards one port of a pod. Nothing is read from it yet.
@@ -121,7 +124,7 @@ class ApiServer:
             problem = "a SOCKS proxy requires the Python library python-socks[asyncio], which is missing"
         except InvalidProxy:
             problem = "the proxy set in the kubeconfig or the environment cannot be used for WebSockets"
-        raise PortForwardError(f"port-forward to {pod}: {problem}", is_down=is_gone)
+        raise PortForwardError(evidence=f"port-forward to {pod}: {problem}", is_down=is_gone)
 
     async def _connect_websocket(self, pod: Pod, port: int, deadline: float) -> ClientConnection:
         from websockets.typing import Subprotocol
@@ -196,10 +199,6 @@ def _proxy_url(connection: ApiConnection) -> Optional[str]:
     return connection.configuration.proxy if used else None
 
 
-def _dns_resolution_error(problem: str) -> PortForwardError:
-    return PortForwardError(f"cannot resolve the API server's address: {problem}; check config.host")
-
-
 def _time_left(deadline: float) -> float:
     return max(0.0, deadline - asyncio.get_running_loop().time())
 
@@ -241,10 +240,10 @@ class PortForward:
             websocket.transport.abort()
             what, host = f"port-forward to {pod}", server.connection.host
             if isinstance(error, asyncio.TimeoutError):
-                raise PortForwardError(f"{what}: {host} opened the WebSocket but sent no data in time") from None
+                raise PortForwardError(f"{host} opened the WebSocket but sent no data in time", evidence=what) from None
             if isinstance(error, _NotAPortForwardError):
                 raise PortForwardError(
-                    f"{what}: {host} opened a WebSocket that is not a port-forward; check for a proxy in between"
+                    f"{host} opened a WebSocket that is not a port-forward; check for a proxy in between", evidence=what
                 ) from None
             raise
 

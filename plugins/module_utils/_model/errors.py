@@ -7,7 +7,10 @@ from __future__ import annotations
 
 import shlex
 import sys
+from dataclasses import replace
 from typing import Any, Mapping, Optional, Sequence
+
+from .findings import Code, Finding
 
 
 class ClusterError(Exception):
@@ -40,7 +43,7 @@ class DiscoveryError(ClusterError):
 
 
 class UnreachableError(ClusterError):
-    """A member could not be queried.
+    """A member could not be queried. ``finding`` says why; its default code is that of the class.
 
     ``silent``: the member accepted the connection but did not respond.
     ``answers_as``: the name of a different node that answered at the member's address.
@@ -50,25 +53,47 @@ class UnreachableError(ClusterError):
     ``lacks_quorum``: the member is running, and cannot be queried because it has no quorum.
     """
 
+    default_code = Code.BAD_REPLY
     is_down = False
     phase = ""
     refused = False
     lacks_quorum = False
 
     def __init__(
-        self, reason: str, silent: bool = False, answers_as: Optional[str] = None, is_down: Optional[bool] = None
+        self,
+        cause: str = "",
+        *,
+        code: Optional[Code] = None,
+        evidence: str = "",
+        remedy: str = "",
+        silent: bool = False,
+        answers_as: Optional[str] = None,
+        is_down: Optional[bool] = None,
     ) -> None:
-        super().__init__(reason)
-        self.reason = reason
+        super().__init__()
+        self.finding = Finding(cause, code or self.default_code, remedy, (evidence,) if evidence else ())
         self.silent = silent
         self.answers_as = answers_as
         if is_down is not None:
             self.is_down = is_down
 
+    def __str__(self) -> str:
+        return self.finding.reason
+
+    @property
+    def reason(self) -> str:
+        return self.finding.reason
+
+    def naming(self, node: str) -> UnreachableError:
+        """Start the evidence with the name of the node, and return this error."""
+        self.finding = replace(self.finding, evidence=(": ".join((node, *self.finding.evidence)),))
+        return self
+
 
 class PortForwardError(UnreachableError):
     """A port-forward failed before it reached the pod, because of the credentials, the API server or a proxy."""
 
+    default_code = Code.PORT_FORWARD_FAILED
     phase = "port-forward"
 
 

@@ -10,6 +10,8 @@ from functools import cached_property
 from itertools import combinations
 from typing import AbstractSet, Mapping, Optional
 
+from .errors import UnreachableError
+from .findings import Code, Finding
 from .member_table import DEAD, UNSTARTED, EmbeddedDatabaseReport, MemberTable
 
 DISAGREEMENT_TEXT = "disagree about which members exist and are running"
@@ -48,8 +50,8 @@ class View:
 
 
 @dataclass(frozen=True)
-class Unreachable:
-    """The reason why a node could not be queried.
+class Unreachable(Finding):
+    """The finding that a node could not be queried, with the facts that the planner needs.
 
     ``silent``: the node accepted the connection but never responded, so it would not respond to a member either.
     ``answers_as``: the name of a different node that answered at this address.
@@ -59,13 +61,18 @@ class Unreachable:
     ``lacks_quorum``: the node is running, and cannot be queried because it has no quorum.
     """
 
-    reason: str
+    code: Code = Code.UNREACHABLE
     silent: bool = False
     answers_as: Optional[str] = None
     is_down: bool = False
     phase: str = ""
     refused: bool = False
     lacks_quorum: bool = False
+
+    @classmethod
+    def from_error(cls, error: UnreachableError) -> Unreachable:
+        flags = ("silent", "answers_as", "is_down", "phase", "refused", "lacks_quorum")
+        return cls.from_finding(error.finding, **{flag: getattr(error, flag) for flag in flags})
 
 
 @dataclass(frozen=True)

@@ -8,6 +8,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Union
 
+from .findings import Code, Finding
+
 
 @dataclass(frozen=True)
 class Done:
@@ -15,10 +17,10 @@ class Done:
 
 
 @dataclass(frozen=True)
-class Failed:
-    """The action failed, and no part of it can still take effect."""
+class Failed(Finding):
+    """The finding that the action failed, and that no part of it can still take effect."""
 
-    reason: str
+    code: Code = Code.STEP_FAILED
 
 
 @dataclass(frozen=True)

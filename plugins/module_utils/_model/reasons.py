@@ -11,7 +11,7 @@ from __future__ import annotations
 from enum import Enum
 
 
-class _StringEnum(str, Enum):
+class StringEnum(str, Enum):
     """A string enum that prints as its value on every Python version, like ``enum.StrEnum`` in Python 3.11."""
 
     def __str__(self) -> str:
@@ -21,7 +21,7 @@ class _StringEnum(str, Enum):
         return format(self.value, spec)
 
 
-class Reason(_StringEnum):
+class Reason(StringEnum):
     """The reason for an action in a plan."""
 
     # Why a node is connected or pruned.
@@ -84,7 +84,7 @@ class Reason(_StringEnum):
     UNSUPPORTED = "unsupported"
 
 
-class BaseOperation(_StringEnum):
+class BaseOperation(StringEnum):
     """The base of the enums of membership operations, which are named as in the clustered system's own manual.
 
     ``infinitive``, ``past``: the operation's verb in messages, which append a node's name.
@@ -110,7 +110,7 @@ class Operation(BaseOperation):
     FORGET = "forget", "forget", "forgot"
 
 
-class Role(_StringEnum):
+class Role(StringEnum):
     """The roles that reports interpret. A driver may use others. MEMBER is for systems whose members are all equal."""
 
     LEADER = "leader"
@@ -121,7 +121,7 @@ class Role(_StringEnum):
     REPLICA = "replica"
 
 
-class Verdict(_StringEnum):
+class Verdict(StringEnum):
     """A topology's health in one word. If several verdicts apply, the one defined first is reported."""
 
     DISCOVERY_FAILED = "discovery_failed"

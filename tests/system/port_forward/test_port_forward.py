@@ -154,7 +154,7 @@ def test_closed_port_is_reported_as_connection_refused(api: KubeDouble, echo: tu
 def test_error_names_the_pod_if_the_forwarded_port_is_not_an_erlang_node(
     api: KubeDouble, echo: tuple[str, int]
 ) -> None:
-    assert unreachable_reason(api, port=echo[1]).endswith("(port-forward to pod 'prod/chat-0')")
+    assert "(port-forward to pod 'prod/chat-0')" in unreachable_reason(api, port=echo[1])
 
 
 def test_kubelet_error_is_reported(api: KubeDouble) -> None:

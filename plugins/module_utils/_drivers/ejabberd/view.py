@@ -11,6 +11,7 @@ from ..._erldist.calls import CallResult
 from ..._erldist.connection import NodeConnection
 from ..._erldist.terms import parse_node_names
 from ..._model.errors import UnreachableError
+from ..._model.findings import Code
 from ..._model.observation import View
 from ..common.beam.forms import (
     Form,
@@ -105,7 +106,9 @@ def parse_view(observer: str, answer: Any) -> View:
     :raises UnreachableError: ejabberd is not running on the member, or the reply is malformed.
     """
     if answer == _NOT_RUNNING:
-        raise UnreachableError(f"ejabberd is not running on {observer}, or is still starting")
+        raise UnreachableError(
+            evidence=f"ejabberd is not running on {observer}, or is still starting", code=Code.NOT_RUNNING
+        )
     if not isinstance(answer, tuple) or len(answer) != 5:
         raise UnreachableError("the member returned a malformed reply to the membership query")
     known, running, tables, status, rare = answer

@@ -13,10 +13,12 @@ from ..._erldist.calls import RemoteCall
 from ..._erldist.errors import BadRpc
 from ..._erldist.terms import Atom, ExportFun
 from ..._model.errors import UnreachableError
+from ..._model.findings import Code
 from ..._model.graph import missing_links_within_connected_groups
 from ..._model.nodes import Node
+from ..._model.outcomes import Failed
 from ..._model.plan import Action
-from ..base import OutcomeCallback, Problems, report_action_outcomes
+from ..base import OutcomeCallback, Problem, Problems, report_action_outcomes
 from ..common.atomic import run_uninterrupted, run_with_protected_final_step
 from ..common.beam.forms import (
     erlang_atom,
@@ -81,7 +83,7 @@ class ErlangConnector:
         """
         names = {name for action in actions for name in (action.node, str(action.observer))}
         unfenced = await run_uninterrupted(partial(self._unfence_nodes, names))
-        problems: dict[Action, Optional[str]] = {}
+        problems: dict[Action, Problem] = {}
 
         async def disconnect_rejoining_node(action: Action) -> None:
             problems[action] = await self._disconnect_before_rejoin(action.node, desired)
@@ -209,7 +211,7 @@ class ErlangConnector:
         results = await asyncio.gather(*(self._connect_node(observer, action.node) for action in actions))
         return dict(zip(actions, results))
 
-    async def _connect_node(self, observer: str, name: str) -> Optional[str]:
+    async def _connect_node(self, observer: str, name: str) -> Problem:
         call = (
             self._connect.build_remote_call(name)
             if self._connect
@@ -224,8 +226,8 @@ class ErlangConnector:
         except BadRpc as error:
             return self._connect.describe_failure(observer, call, error) if self._connect else error.reason
 
-    def _why_connect_failed(self, answer: Any, observer: str, name: str) -> Optional[str]:
-        """Convert the result of an Erlang connect call to an error message, or to None if the call succeeded.
+    def _why_connect_failed(self, answer: Any, observer: str, name: str) -> Problem:
+        """Convert the result of an Erlang connect call to a finding, or to None if the call succeeded.
 
         As in libcluster, the value is ``true``, ``false`` or ``ignored``. A user's function may also return ``ok``, or
         a tuple that starts with ``ok``.
@@ -237,9 +239,12 @@ class ErlangConnector:
         if answer != "false":
             return "the connect function returned neither true nor ok"
         # connect_node returns only false. Our own error for the node usually has the same cause.
-        own_error = self._members.unreachable_reason(name)
+        own_error = self._members.why_unreachable(name)
         if own_error:
-            return (
-                f"{observer} could not reach the node, and the driver could not connect to the node either: {own_error}"
-            )
-        return f"{observer} could not reach the node, or the connection was rejected (for example, the cookies differ)"
+            evidence = f"{observer} could not reach the node, and the driver could not connect to the node either"
+            seen = ": ".join((evidence, *own_error.evidence))
+            return Failed(own_error.cause, Code.PEER_UNREACHABLE, own_error.remedy, (seen,))
+        return Failed(
+            f"{observer} could not reach the node, or the connection was rejected (for example, the cookies differ)",
+            Code.PEER_UNREACHABLE,
+        )

@@ -14,6 +14,7 @@ from ..._erldist.connection import NodeConnection
 from ..._erldist.errors import BadRpc
 from ..._erldist.terms import parse_node_names
 from ..._model.errors import UnreachableError
+from ..._model.findings import Code
 from ..._model.member_table import EmbeddedDatabaseReport
 from ..._model.observation import View
 from ..._model.options import Topology
@@ -104,7 +105,8 @@ class _PeersAndSettingsQuery(PeerListQuery):
         state = self._record_kernel_settings(answer)
         if isinstance(listing, BadRpc):
             raise UnreachableError(
-                list_nodes.describe_failure(connection.name, list_nodes.build_remote_call(), listing)
+                evidence=list_nodes.describe_failure(connection.name, list_nodes.build_remote_call(), listing),
+                code=Code.REQUEST_REFUSED,
             )
         peers = parse_node_names(listing, "list_nodes") - {connection.own_name, connection.name}
         return View(

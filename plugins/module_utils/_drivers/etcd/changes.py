@@ -138,7 +138,7 @@ async def transfer_leadership(members: EtcdMembers, step: MembershipChange, succ
 def classify_error(error: Exception) -> Union[Failed, RetryableRefusal, Unknown]:
     """Decide from an error whether a change has failed, can be retried, or has an unknown outcome."""
     if isinstance(error, (NotConnectedError, NoQuorumError)):
-        return Failed(error.reason)
+        return Failed.from_finding(error.finding)
     if not isinstance(error, EtcdRefusedError):
         return Unknown(str(error))
     if error.code not in _NOTHING_DONE_CODES and not any(text in str(error) for text in _NOTHING_DONE_TEXTS):

@@ -14,10 +14,12 @@ import ssl
 from typing import Callable, Mapping, Optional, Sequence, TypeVar
 
 from ..._io.http import TIMEOUT_ERRORS, HttpChannel, read_body
+from ..._io.net import classify_connect_error
 from ..._io.request_guard import check_request_allowed
 from ..._io.tls import TlsSettings, describe_host_mismatch
 from ..._model.endpoints import Endpoint
 from ..._model.errors import UnreachableError
+from ..._model.findings import Code
 
 T = TypeVar("T")
 
@@ -31,6 +33,7 @@ _IDLE_TIMEOUT = 30.0
 class NotConnectedError(UnreachableError):
     """No connection was made, so the request was not sent."""
 
+    default_code = Code.UNREACHABLE
     phase = CONNECTION
 
 
@@ -48,6 +51,8 @@ class NoReplyError(UnreachableError):
 
 class ClosedWithoutReplyError(NoReplyError):
     """The port accepted the connection and closed it without an HTTP reply, as a TLS port or a gRPC-only port does."""
+
+    default_code = Code.WRONG_PROTOCOL
 
 
 class Connection:
@@ -117,7 +122,10 @@ class Connection:
             self.close()  # a late reply must not be taken for the reply to the next request
             if isinstance(error, TIMEOUT_ERRORS):
                 kind = NoReplyError if is_connected else NotConnectedError
-                raise kind(f"no reply from {self} within {seconds:g} s", silent=is_connected) from None
+                code = Code.UNRESPONSIVE if is_connected else Code.CONNECT_TIMEOUT
+                raise kind(
+                    evidence=f"no reply from {self} within {seconds:g} s", code=code, silent=is_connected
+                ) from None
             raise
 
     def _create_client(self, timeout: float) -> tuple[HttpChannel, http.client.HTTPConnection]:
@@ -136,11 +144,12 @@ class Connection:
             raise
         except (OSError, UnicodeError) as error:
             kind = PortRefusedError if isinstance(error, ConnectionRefusedError) else NotConnectedError
-            raise kind(f"{self}: {_describe_error(error)}") from None
+            code = Code.TLS_FAILED if isinstance(error, ssl.SSLError) else classify_connect_error(error)
+            raise kind(evidence=f"{self}: {_describe_error(error)}", code=code) from None
         if self._tls and self._tls.check_hostname and isinstance(client.sock, ssl.SSLSocket):
             mismatch = describe_host_mismatch(client.sock.getpeercert(), (self.host, *self.names))
             if mismatch:
-                raise NotConnectedError(f"{self}: {mismatch}")
+                raise NotConnectedError(evidence=f"{self}: {mismatch}", code=Code.TLS_FAILED)
 
     def _run_and_convert_errors(
         self, work: Callable[[http.client.HTTPConnection], T], client: http.client.HTTPConnection, timeout: float
@@ -156,11 +165,15 @@ class Connection:
         except (OSError, http.client.HTTPException) as error:
             alert = _read_tls_alert(sock)
             if alert or not _is_closed_without_reply(error):
-                raise NoReplyError(f"the request to {self} failed: {_describe_error(alert or error)}") from None
+                evidence = f"the request to {self} failed: {_describe_error(alert or error)}"
+                raise NoReplyError(evidence=evidence, code=_classify_request_error(alert or error)) from None
             tls = "" if self._tls else "If the member serves https, set driver_config.tls. "
             raise ClosedWithoutReplyError(
-                f"{self} closed the connection without an HTTP reply. {tls}If etcd runs with "
-                "--listen-client-http-urls, set driver_config.client_port to the port of that URL"
+                evidence=f"{self} closed the connection without an HTTP reply",
+                remedy=(
+                    f"{tls}If etcd runs with --listen-client-http-urls, set driver_config.client_port to the port of "
+                    "that URL"
+                ),
             ) from None
 
     def _read_reply(
@@ -170,7 +183,7 @@ class Connection:
         with client.getresponse() as response:
             content = read_body(response, _MAX_BYTES)
             if len(content) > _MAX_BYTES:
-                raise NoReplyError(f"the reply of {self} is larger than {_MAX_BYTES >> 20} MiB")
+                raise NoReplyError(evidence=f"the reply of {self} is larger than {_MAX_BYTES >> 20} MiB")
             return response.status, content
 
     def __str__(self) -> str:
@@ -204,6 +217,12 @@ def _is_closed_without_reply(error: Exception) -> bool:
     """Return True if the server closed the connection, after sending nothing or only an HTTP/2 frame."""
     is_frame = isinstance(error, http.client.BadStatusLine) and error.args[0].startswith("\0")
     return is_frame or isinstance(error, (ConnectionResetError, BrokenPipeError, ssl.SSLEOFError))
+
+
+def _classify_request_error(error: Exception) -> Code:
+    if isinstance(error, ssl.SSLError):
+        return Code.TLS_FAILED
+    return Code.CONNECTION_LOST if isinstance(error, (OSError, http.client.IncompleteRead)) else Code.WRONG_PROTOCOL
 
 
 def _describe_error(error: Exception) -> str:

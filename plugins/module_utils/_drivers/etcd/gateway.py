@@ -13,6 +13,7 @@ from typing import Any, Callable, Mapping, Optional, Sequence
 from ..._io.text import truncate_to_one_line
 from ..._io.tls import TlsSettings
 from ..._model.errors import ClusterError, UnreachableError
+from ..._model.findings import Code
 from ..common.polling import poll_until
 from .connection import Connection, NoReplyError
 from .replies import Status, parse_status
@@ -23,6 +24,7 @@ FOR_LEARNER = "not supported for learner"
 _NO_USER = "user name is empty"
 _NEEDS_TOKEN = (_NO_USER, "invalid auth token", "revision of auth store is old")
 """etcd's errors for a missing token, an expired token, and a token from before a change of users or roles."""
+_WRONG_PASSWORD = "authentication failed"  # noqa: S105 - part of an error message
 _AUTH_IS_OFF = "authentication is not enabled"
 _NEW_LEADER = "leader changed"
 """etcd's error for a request that was under way during an election."""
@@ -32,17 +34,19 @@ _REPLICATION = 2.0
 """Seconds for a login to be replicated to a learner."""
 _ADVICE = {
     "CommonName of client": (
+        Code.LOGIN_FAILED,
         "With authentication on, the gateway refuses client certificates that have a common name. Set "
-        "driver_config.tls.client_cert to a certificate without one, and set driver_config.username and password"
+        "driver_config.tls.client_cert to a certificate without one, and set driver_config.username and password",
     ),
-    "DNS rebinding": "Add this host to etcd's --host-whitelist, or use TLS",
+    "DNS rebinding": (Code.REQUEST_REFUSED, "Add this host to etcd's --host-whitelist, or use TLS"),
     "404 page not found": (
+        Code.WRONG_PROTOCOL,
         "If this is etcd's client port, the gateway is off: set enable-grpc-gateway to true. etcd 3.4 turns it "
-        "off by default if it is started with --config-file"
+        "off by default if it is started with --config-file",
     ),
-    "HTTP request to an HTTPS server": "Set driver_config.tls",
+    "HTTP request to an HTTPS server": (Code.TLS_FAILED, "Set driver_config.tls"),
 }
-"""A map from part of a plain-text error of etcd's HTTP server to the advice for that error."""
+"""A map from part of a plain-text error of etcd's HTTP server to the code and the remedy of the finding."""
 
 
 class EtcdRefusedError(ClusterError):
@@ -53,9 +57,14 @@ class EtcdRefusedError(ClusterError):
         self.code = code
 
 
+class LoginRefusedError(EtcdRefusedError):
+    """etcd rejected the user name or the password, or demands them."""
+
+
 class NoQuorumError(NoReplyError):
     """A login failed because the etcd member is running but cannot reach a quorum."""
 
+    default_code = Code.NO_MEMBER_LIST
     lacks_quorum = True
 
 
@@ -105,7 +114,7 @@ class Gateway:
         except EtcdRefusedError as refused:
             if not self._access.username and _NO_USER in str(refused):
                 advice = "etcd has authentication enabled, so set driver_config.username and password"
-                raise EtcdRefusedError(refused.code, f"{refused}: {advice}") from None
+                raise LoginRefusedError(refused.code, f"{refused}: {advice}") from None
             if not self._access.username or not any(text in str(refused) for text in _NEEDS_TOKEN):
                 raise
         self._token = None
@@ -164,13 +173,16 @@ class Gateway:
                 return ""
             if may_retry and _NEW_LEADER in str(refused):
                 return await self._authenticate(seconds, may_retry=False)
+            if _WRONG_PASSWORD in str(refused):
+                raise LoginRefusedError(refused.code, str(refused)) from None
             if refused.code != UNAVAILABLE or FOR_LEARNER in str(refused):
                 raise
         except NoReplyError as error:
             if not error.silent:
                 raise
         raise NoQuorumError(
-            "the login failed, because the member is running but cannot reach a quorum: bring back enough voters"
+            "the login failed, because the member is running but cannot reach a quorum",
+            remedy="bring back enough voters",
         )
 
     async def _log_in_at_voter(self, seconds: float) -> None:
@@ -201,7 +213,8 @@ class Gateway:
         self._token = None
         raise NoReplyError(
             "the login failed: the member is a learner, which refuses logins, and no discovered voter issued a token "
-            "that it accepts"
+            "that it accepts",
+            code=Code.LOGIN_FAILED,
         )
 
     @property
@@ -219,27 +232,29 @@ class Gateway:
         except (ValueError, RecursionError):
             reply = None
         if not isinstance(reply, dict):
-            raise NoReplyError(self._describe_non_json_reply(status, body))
+            raise self._build_non_json_error(status, body)
         if status != 200:
             code = reply.get("code")
             text = truncate_to_one_line(str(reply.get("message") or reply.get("error") or f"HTTP {status}"))
             raise EtcdRefusedError(code if isinstance(code, int) else 0, text)
         return reply
 
-    def _describe_non_json_reply(self, status: int, body: bytes) -> str:
-        """Build the error message for a reply that is not JSON.
+    def _build_non_json_error(self, status: int, body: bytes) -> NoReplyError:
+        """Build the error for a reply that is not JSON.
 
         The reply is quoted only if it is a known etcd error. A server other than etcd might echo the request, including
         the password.
         """
         text = " ".join(body[:4096].decode("utf-8", "replace").split())
-        advice = next((advice for part, advice in _ADVICE.items() if part in text), None)
-        if not advice:
-            advice = "check the node's port and driver_config.client_port"
-            return f"{self} is not etcd's JSON gateway (HTTP {status}): {advice}"
-        return (
-            f"the JSON gateway at {self} cannot be used (HTTP {status}: {truncate_to_one_line(text)[:_MAX_QUOTED]}). "
-            f"{advice}"
+        for part, (code, remedy) in _ADVICE.items():
+            if part in text:
+                quoted = truncate_to_one_line(text)[:_MAX_QUOTED]
+                evidence = f"the JSON gateway at {self} cannot be used (HTTP {status}: {quoted})"
+                return NoReplyError(evidence=evidence, code=code, remedy=remedy)
+        return NoReplyError(
+            evidence=f"{self} is not etcd's JSON gateway (HTTP {status})",
+            code=Code.WRONG_PROTOCOL,
+            remedy="check the node's port and driver_config.client_port",
         )
 
     def __str__(self) -> str:

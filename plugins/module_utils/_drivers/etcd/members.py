@@ -14,12 +14,13 @@ from typing import NamedTuple, Optional, Sequence
 from ..._model.addresses import canonical_ip, usable_addresses
 from ..._model.endpoints import HTTPS
 from ..._model.errors import UnreachableError
+from ..._model.findings import Code
 from ..._model.nodes import Node
 from ..._model.options import Topology
 from ..common.member_lists import Member, hosts_in_urls, node_host, ports_in_urls
 from ..common.tls_config import load_tls
 from .connection import ClosedWithoutReplyError, NoReplyError, PortRefusedError
-from .gateway import UNAVAILABLE, AccessSettings, EtcdRefusedError, Gateway
+from .gateway import UNAVAILABLE, AccessSettings, EtcdRefusedError, Gateway, LoginRefusedError
 from .layout import GrpcAndHttpPorts, node_host_name
 from .ports import CLIENT_PORT, node_client_port
 from .replies import Alarm, MemberStatus, Status, parse_alarms, parse_connected_peers, parse_member_list
@@ -165,7 +166,10 @@ class EtcdMembers:
                 return await self._read_status(gateway)
             except EtcdRefusedError as refused:
                 if refused.code != UNAVAILABLE or asyncio.get_running_loop().time() > deadline:
-                    raise NoReplyError(f"etcd at {gateway} refused the request: {refused}") from None
+                    code = Code.LOGIN_FAILED if isinstance(refused, LoginRefusedError) else Code.REQUEST_REFUSED
+                    raise NoReplyError(
+                        evidence=f"etcd at {gateway} refused the request: {refused}", code=code
+                    ) from None
             await asyncio.sleep(_POLL_SECONDS)
 
     async def _read_status(self, gateway: Gateway) -> MemberStatus:
@@ -178,7 +182,7 @@ class EtcdMembers:
                 alarms = await self._read_alarms(gateway) if status.leader else None
                 members = parse_member_list(await gateway.call("cluster/member/list", self.seconds))
         except (ValueError, KeyError) as error:
-            raise NoReplyError(f"the reply from {gateway} is not a valid etcd reply: {error}") from None
+            raise NoReplyError(evidence=f"the reply from {gateway} is not a valid etcd reply: {error}") from None
         if alarms is not None:
             # Older releases need a token only for changes. Check mode has to report a wrong password too.
             await gateway.log_in(self.seconds)

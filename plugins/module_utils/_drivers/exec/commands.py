@@ -12,7 +12,8 @@ import string
 from dataclasses import dataclass
 from typing import Any, Mapping, Optional, Sequence, Tuple
 
-from ..._model.errors import OptionError, UnreachableError
+from ..._io.process import CommandError
+from ..._model.errors import OptionError
 
 OBSERVER = ("observer", "observer_address", "observer_port")
 OBSERVER_AND_NODE = (*OBSERVER, "node", "node_address", "node_port")
@@ -55,11 +56,11 @@ class CommandTemplate:
         value = values[placeholder]
         if value is None:
             role, _underscore, field = placeholder.partition("_")
-            raise UnreachableError(
+            raise CommandError(
                 f"{self.option} needs {{{placeholder}}}, but discovery has no {field} for {values[role]}"
             )
         if not _SAFE_VALUE.fullmatch(value):
-            raise UnreachableError(f"{self.option}: {value[:60]!r} is not allowed as the value of {{{placeholder}}}")
+            raise CommandError(f"{self.option}: {value[:60]!r} is not allowed as the value of {{{placeholder}}}")
         return literal + value
 
 

@@ -16,6 +16,7 @@ from typing import Awaitable, Callable, Iterable, Mapping, Optional, Sequence, T
 
 from ..._io import process
 from ..._model.errors import UnreachableError
+from ..._model.findings import Code
 from ..._model.nodes import Node
 from ..._model.observation import Observation, Unreachable, View
 from ..._model.options import Topology
@@ -174,7 +175,7 @@ class ExecClusterClient:
             phase = OUTPUT
             listing = self._read(printed)
         except UnreachableError as error:
-            self._unreachable[name] = Unreachable(error.reason, phase=phase)
+            self._unreachable[name] = Unreachable.from_finding(error.finding, phase=phase)
             return None
         self._unreachable.pop(name, None)
         self._answered.add(name)
@@ -216,8 +217,10 @@ def describe_name_mismatch(listing: ListedNames) -> Unreachable:
     """Build the error for a member whose peer list is ignored because no peer list has any name from discovery."""
     first = ", ".join(sorted(listing.names)[:3])
     return Unreachable(
-        f"the node lists {first}, and no member lists any name that discovery returned: check whether the "
-        "cluster and discovery use different node names"
+        "",
+        Code.WRONG_IDENTITY,
+        "check whether the cluster and discovery use different node names",
+        (f"the node lists {first}, and no member lists any name that discovery returned",),
     )
 
 
@@ -242,7 +245,8 @@ def describe_renamed_member(candidates: frozenset[str]) -> Unreachable:
     own = next(iter(candidates)) if len(candidates) == 1 else None
     first = f" ({' or '.join(sorted(candidates)[:3])})" if candidates else ""
     return Unreachable(
-        "the node does not list itself, although other members list themselves: check whether the cluster "
-        f"uses another name for it{first}",
+        "the node does not list itself, although other members list themselves",
+        Code.WRONG_IDENTITY,
+        f"check whether the cluster uses another name for it{first}",
         answers_as=own,
     )

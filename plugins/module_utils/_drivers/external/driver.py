@@ -12,6 +12,7 @@ from typing import AbstractSet, Any, Callable, Hashable, Optional, Union
 from ..._io.programs import ARGV
 from ..._model.display import Column
 from ..._model.errors import ClusterError, OptionError, UnreachableError
+from ..._model.findings import Code
 from ..._model.member_table import RUNS, UNSTARTED, MemberEntry, MemberTable
 from ..._model.nodes import Node
 from ..._model.observation import Observation
@@ -108,7 +109,8 @@ class ExternalDriver(TableDriver[Report]):
     async def read_member(self, node: Node) -> Report:
         reply = await self._program.call(READ, node)
         if "error" in reply:
-            error = UnreachableError(reply["error"] or "the program reports an error without a message")
+            code = Code.PORT_CLOSED if reply.get("refused") else Code.UNREACHABLE
+            error = UnreachableError(reply["error"] or "the program reports an error without a message", code=code)
             error.refused = reply.get("refused", False)
             raise error
         return parse_report(reply)

@@ -15,6 +15,7 @@ from ..._io.process import CommandTimeoutError, run_to_exit
 from ..._io.programs import find_program, sanitize_program_message
 from ..._io.secrets import mask
 from ..._model.errors import OptionError, UnreachableError
+from ..._model.findings import Code
 from ..._model.nodes import Node
 from ..common.member_lists import node_host
 from .protocol import READ, VERSION, BadReplyError, Json, check_reply
@@ -26,6 +27,7 @@ _FREE_TEXT = ("error", "message", "needed", "problems", "system", "version")
 class ProgramError(UnreachableError):
     """The program timed out, crashed or printed a bad reply."""
 
+    default_code = Code.COMMAND_FAILED
     phase = PROGRAM_PHASE
 
 

@@ -8,7 +8,6 @@ Each step is one Erlang script in ``scripts/``. The broker finishes a script eve
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import Any, Callable, Optional, Sequence, cast
 
 from ..._erldist.terms import Atom
@@ -124,11 +123,8 @@ class MembershipChanger:
         for other in sorted(layout.wiped_members - {node}) if member.store != KHEPRI else ():
             problem = await self._forget_wiped_member(other, member, layout)
             if problem:
-                return replace(
-                    problem,
-                    reason=f"{other} lost its disk and must be removed from the cluster first, which did not succeed: "
-                    f"{problem.reason}",
-                )
+                first = f"{other} lost its disk and must be removed from the cluster first, which did not succeed"
+                return type(problem)(f"{first}: {problem.reason}")
         return None
 
     async def _forget_wiped_member(

@@ -11,6 +11,7 @@ from ..._erldist.calls import RemoteCall
 from ..._erldist.errors import BadRpc
 from ..._erldist.terms import Atom, charlist
 from ..._model.errors import UnreachableError
+from ..._model.findings import Code
 from ..common.beam.members import BeamMembers
 from .generated_scripts import AT_RISK, CLUSTER_DEFINITIONS, PROBE_NODE, PROVE_QUORUM, REPLICA_STATUS
 from .replies import (
@@ -91,7 +92,7 @@ class ClusterQueries:
         try:
             return await self._members.call_member(member.observer, call, extra)
         except BadRpc as error:
-            raise UnreachableError(describe_script_failure(error)) from None
+            raise UnreachableError(evidence=describe_script_failure(error), code=Code.REQUEST_REFUSED) from None
 
 
 def build_host_probe_call(node: str, port: Optional[int], epmd_port: int, seconds: float) -> RemoteCall:

@@ -15,6 +15,7 @@ from typing import Mapping, Optional, Sequence
 from ..._erldist.errors import HANDSHAKE, PORT
 from ..._io.net import DeadlinePassed, open_tcp_socket, resolve_host
 from ..._model.errors import PortForwardError, UnreachableError
+from ..._model.findings import Code
 from ..._model.observation import Observation, Unreachable
 from ..._model.options import Topology
 from ..base import ConnectionPhase
@@ -59,7 +60,10 @@ class ClusterObserver:
         running = {name: view for name, view in views.items() if name not in inactive}
         unreachable = {
             **failures,
-            **{name: Unreachable(messages.why_rabbitmq_is_not_running(view)) for name, view in inactive.items()},
+            **{
+                name: Unreachable(messages.why_rabbitmq_is_not_running(view), Code.NOT_RUNNING)
+                for name, view in inactive.items()
+            },
         }
         if not running:
             self.layout = None
@@ -69,7 +73,7 @@ class ClusterObserver:
         forgotten = layout.forgotten_nodes.union(
             name for name, view in inactive.items() if _has_stale_member_list(view, layout.reference_node_status)
         )
-        unreachable.update(dict.fromkeys(forgotten, Unreachable(messages.FORGOTTEN)))
+        unreachable.update(dict.fromkeys(forgotten, Unreachable(messages.FORGOTTEN, Code.FOREIGN_NODE)))
 
         # A member that was not read, such as one outside policy.scope, may still run replicas.
         unread = layout.reference_node_status.members - views.keys() - failures.keys()

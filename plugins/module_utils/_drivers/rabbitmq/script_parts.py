@@ -12,6 +12,7 @@ from ..._erldist.calls import RemoteCall
 from ..._erldist.errors import BadRpc
 from ..._erldist.terms import Atom
 from ..._model.errors import UnreachableError
+from ..._model.findings import Code
 from ..common.beam.forms import eval_script_call
 
 LISTING_TIME = 30.0
@@ -38,17 +39,16 @@ def build_script_call(source: str, purpose: str, **inputs: Any) -> RemoteCall:
 def unwrap_query_result(answer: Any) -> Any:
     """Return the value of a query, or raise ``UnreachableError`` if the query failed on the node."""
     if isinstance(answer, BadRpc):
-        raise UnreachableError(describe_script_failure(answer))
+        raise UnreachableError(evidence=describe_script_failure(answer), code=Code.REQUEST_REFUSED)
     return answer
 
 
 def describe_script_failure(error: BadRpc) -> str:
     """Return the error message for a failed script. The raw Erlang error goes only to the debug log."""
     log.debug("%s", error.reason)
-    call = error.reason.rpartition(": ")[0] or "a call failed"
     if error.missing:
-        return f"{call}, because this release of RabbitMQ has no function {error.missing}"
-    return f"{call}. Calls can fail while RabbitMQ starts or stops. If the call fails again, see the debug log"
+        return f"{error.summary}, because this release of RabbitMQ has no function {error.missing}"
+    return f"{error.summary}. Calls can fail while RabbitMQ starts or stops. If the call fails again, see the debug log"
 
 
 def seconds_to_milliseconds(seconds: float) -> int:

@@ -15,6 +15,7 @@ from typing import Any, Callable, NamedTuple, Optional, Sequence, Union
 from ..._io.net import (
     DeadlinePassed,
     await_with_deadline,
+    classify_connect_error,
     open_tcp_socket,
     resolve_host,
     split_deadline_among_addresses,
@@ -24,6 +25,7 @@ from ..._io.text import make_printable
 from ..._io.tls import TlsSettings, describe_host_mismatch
 from ..._model.endpoints import Endpoint
 from ..._model.errors import ClusterError, UnreachableError
+from ..._model.findings import Code
 
 CONNECTION, ANSWER = "connection", "answer"
 """The phases in which a query of a node can fail: while connecting, or while waiting for the reply."""
@@ -40,6 +42,7 @@ Command = Sequence[Union[str, bytes, int]]
 class NotConnectedError(UnreachableError):
     """The connection to the node could not be made, so the command was not sent."""
 
+    default_code = Code.UNREACHABLE
     phase = CONNECTION
 
 
@@ -131,14 +134,19 @@ class NodeConnection:
         """
         self.close()
         deadline = asyncio.get_running_loop().time() + self._access.timeout
-        failure = NotConnectedError(f"the host name of {self} does not resolve to an IP address")
+        failure = NotConnectedError(
+            evidence=f"the host name of {self} does not resolve to an IP address", code=Code.NAME_NOT_RESOLVED
+        )
         for address, until in split_deadline_among_addresses(
             await resolve_host(self.host, deadline, NotConnectedError), deadline
         ):
             try:
                 sock = await open_tcp_socket(address, self.port, until)
             except (OSError, DeadlinePassed) as error:
-                failure = NotConnectedError(f"{self}: {getattr(error, 'strerror', None) or 'the connection timed out'}")
+                failure = NotConnectedError(
+                    evidence=f"{self}: {getattr(error, 'strerror', None) or 'the connection timed out'}",
+                    code=classify_connect_error(error),
+                )
                 failure.refused = isinstance(error, ConnectionRefusedError)
                 continue
             self._streams = await self._open_streams(sock, deadline)
@@ -161,7 +169,9 @@ class NodeConnection:
         for reply in replies:
             if not (isinstance(reply, bytes) and reply.startswith((b"OK", b"NOKEY", b"BUMPED", b"STILL"))):
                 self.close()
-                raise NoReplyError(f"{self} sent a reply that is not a valid Redis reply")
+                raise NoReplyError(
+                    evidence=f"{self} sent a reply that is not a valid Redis reply", code=Code.WRONG_PROTOCOL
+                )
 
     async def run_pipeline(self, commands: Sequence[Command], timeout: Optional[float] = None) -> list[Any]:
         """Send several commands in one pipeline, and return their replies.
@@ -176,7 +186,7 @@ class NodeConnection:
         seconds = timeout or self._access.timeout
         async with self._in_use:
             if not self._streams:
-                raise NotConnectedError(f"the connection to {self} was lost")
+                raise NotConnectedError(evidence=f"the connection to {self} was lost", code=Code.CONNECTION_LOST)
             check_request_allowed()
             watchdog = _Watchdog(seconds, self.close)
             try:
@@ -206,22 +216,26 @@ class NodeConnection:
         try:
             reader, writer = await await_with_deadline(deadline, asyncio.open_connection(sock=sock, **options))
         except ssl.SSLCertVerificationError as error:
-            problem = (
-                f"the server's certificate is not accepted: {error.verify_message}. Check driver_config.tls.ca_cert"
-            )
-            raise NotConnectedError(f"{self}: {problem}") from None
+            cause = f"the server's certificate is not accepted: {error.verify_message}"
+            raise NotConnectedError(
+                cause, evidence=str(self), remedy="Check driver_config.tls.ca_cert", code=Code.TLS_FAILED
+            ) from None
         except (OSError, ValueError, DeadlinePassed) as error:
             sock.close()
             what = "timed out" if isinstance(error, DeadlinePassed) else "failed"
             advice = (
                 "Check that the port is the node's tls-port. If the node does not use TLS, remove driver_config.tls"
             )
-            raise NotConnectedError(f"the TLS handshake with {self} {what}. {advice}{self._wrong_port_hint}") from None
+            raise NotConnectedError(
+                evidence=f"the TLS handshake with {self} {what}",
+                remedy=advice + self._wrong_port_hint,
+                code=Code.TLS_FAILED,
+            ) from None
         if tls and tls.check_hostname:
             mismatch = describe_host_mismatch(writer.get_extra_info("peercert"), (self.host, *self._names))
             if mismatch:
                 writer.transport.abort()
-                raise NotConnectedError(f"{self}: {mismatch}")
+                raise NotConnectedError(evidence=f"{self}: {mismatch}", code=Code.TLS_FAILED)
         return _Streams(reader, writer)
 
     @property
@@ -232,16 +246,24 @@ class NodeConnection:
 
     def _build_no_reply_error(self, error: Exception, seconds: float) -> NoReplyError:
         if isinstance(error, DeadlinePassed):
-            return NoReplyError(f"{self} did not respond within {seconds:g} s", silent=True)
+            return NoReplyError(
+                evidence=f"{self} did not respond within {seconds:g} s", code=Code.UNRESPONSIVE, silent=True
+            )
         if not isinstance(error, (OSError, asyncio.IncompleteReadError)):
-            return NoReplyError(f"{self} sent a reply that is not a valid Redis reply")
+            return NoReplyError(
+                evidence=f"{self} sent a reply that is not a valid Redis reply", code=Code.WRONG_PROTOCOL
+            )
         if self._has_answered:
-            return NoReplyError(f"{self} closed the connection")
+            return NoReplyError(evidence=f"{self} closed the connection", code=Code.CONNECTION_LOST)
         if self._access.tls:
             advice = "If the server requires a client certificate, set driver_config.tls.client_cert"
         else:
             advice = "If the server uses TLS, set driver_config.tls"
-        return NoReplyError(f"{self} closed the connection without a reply{self._wrong_port_hint}. {advice}")
+        return NoReplyError(
+            evidence=f"{self} closed the connection without a reply{self._wrong_port_hint}",
+            remedy=advice,
+            code=Code.CONNECTION_LOST,
+        )
 
     def _build_command_error(self, command: Command, error: str) -> CommandRefusedError:
         code = error.partition(" ")[0]

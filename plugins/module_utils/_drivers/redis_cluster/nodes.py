@@ -15,6 +15,7 @@ from typing import Any, Iterable, Mapping, NamedTuple, Optional, Sequence
 from ..._model.addresses import canonical_ip, normalize_host
 from ..._model.endpoints import try_parse_endpoint
 from ..._model.errors import OptionError, UnreachableError
+from ..._model.findings import Code
 from ..._model.nodes import Node
 from ..common.member_lists import node_host
 from ..common.tls_config import load_tls
@@ -141,10 +142,13 @@ class RedisNodes:
             return await _read_node_report(connection)
         except CommandRefusedError as error:
             connection.close()
-            raise NoReplyError(f"{connection} is loading its data" if error.code == "LOADING" else str(error)) from None
+            if error.code == "LOADING":
+                raise NoReplyError(evidence=f"{connection} is loading its data", code=Code.NOT_RUNNING) from None
+            code = Code.LOGIN_FAILED if error.code in ("NOAUTH", "WRONGPASS") else Code.REQUEST_REFUSED
+            raise NoReplyError(evidence=str(error), code=code) from None
         except ValueError as error:
             connection.close()
-            raise NoReplyError(f"the reply from {connection} is not a valid Redis reply: {error}") from None
+            raise NoReplyError(evidence=f"the reply from {connection} is not a valid Redis reply: {error}") from None
 
     async def lock_cluster(self, nodes: Iterable[Node]) -> Optional[str]:
         """Lock the cluster against concurrent runs, including runs that use another state directory.

@@ -139,7 +139,7 @@ class BeamMembers:
         """
         connection = self._connections.get(name)
         if not connection:
-            raise ConnectionLost(f"the driver has no connection to {name}")
+            raise ConnectionLost(evidence=f"the driver has no connection to {name}")
         (answer,) = await connection.call_all([call], self.timeout + extra)
         if isinstance(answer, BadRpc):
             raise answer
@@ -159,10 +159,9 @@ class BeamMembers:
         connection = self._connections.get(name)
         return connection is not None and not connection.closed
 
-    def unreachable_reason(self, name: str) -> Optional[str]:
+    def why_unreachable(self, name: str) -> Optional[Unreachable]:
         """Return why the last query of a node failed, or None if it succeeded or was never made."""
-        why = self._unreachable.get(name)
-        return why.reason if why else None
+        return self._unreachable.get(name)
 
     async def close(self) -> None:
         for connection in self._connections.values():
@@ -174,9 +173,7 @@ class BeamMembers:
         try:
             return await self.read_peer_list_closing_on_error(node)
         except UnreachableError as error:
-            self._unreachable[node.name] = Unreachable(
-                error.reason, error.silent, error.answers_as, error.is_down, error.phase
-            )
+            self._unreachable[node.name] = Unreachable.from_error(error)
             return None
 
     async def _read_view(self, node: Node, slots: asyncio.Semaphore) -> View:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import socket
+from dataclasses import replace
 from typing import Any, Optional, Sequence
 
 from ...._erldist import epmd
@@ -17,6 +18,7 @@ from ...._io.threads import to_thread
 from ...._kubernetes.pods import Pod, find_pod_by_ip, is_pod_name, pod_hints_from_node_name
 from ...._kubernetes.port_forward import CREDENTIALS_TIMED_OUT, ApiServer, PortForward, require_websockets
 from ...._model.errors import DiscoveryError, OptionError, PortForwardError, UnreachableError
+from ...._model.findings import Code
 from ...._model.nodes import ADDRESSES, Node
 from ...._model.options import Source
 
@@ -119,7 +121,7 @@ class PortForwardTransport(Transport):
             server = await self._api_server(deadline)
             pod = await self._pod_of_node(node, server, deadline)
         except PortForwardError as error:
-            raise PortForwardError(f"{node.name}: {error.reason}", is_down=error.is_down) from None
+            raise error.naming(node.name) from None
 
         async def open_forwarded_socket(_address: Address, port: int, address_deadline: float) -> socket.socket:
             forward = await self._open_port_forward(server, pod, port, address_deadline)
@@ -131,7 +133,7 @@ class PortForwardTransport(Transport):
             connect_options = {"dial": open_forwarded_socket, "timeout": remaining, **options}
             return await NodeConnection.open(node.name, _LOCALHOST, cookie=cookie, port=port, **connect_options)
         except PortForwardError as error:
-            raise PortForwardError(f"{node.name}: {error.reason}", is_down=error.is_down) from None
+            raise error.naming(node.name) from None
         except UnreachableError as error:
             raise _add_port_forward_error(error, node.name, pod, opened, port is None) from None
 
@@ -226,8 +228,14 @@ def _add_port_forward_error(
     """Extend a connection error with the error that Kubernetes reported for the port-forward, if any."""
     problem = next((forward.problem for forward in forwards if forward.problem), None)
     if not problem:
-        return type(error)(f"{error.reason} (port-forward to {pod})", error.silent, error.answers_as, error.is_down)
+        evidence = f"{' '.join(error.finding.evidence) or name} (port-forward to {pod})"
+        error.finding = replace(error.finding, evidence=(evidence,))
+        return error
     where = f"{_LOCALHOST}:{forwards[-1].port} of {pod}"
     if has_epmd and len(forwards) == 1:
-        return EpmdUnreachable(f"cannot connect to epmd for {name} on {where}: {problem}")
-    return NodeUnreachable(f"{name} ({where}) did not accept the connection: {problem}")
+        return EpmdUnreachable(
+            evidence=f"cannot connect to epmd for {name} on {where}: {problem}", code=Code.PORT_FORWARD_FAILED
+        )
+    return NodeUnreachable(
+        evidence=f"{name} ({where}) did not accept the connection: {problem}", code=Code.PORT_FORWARD_FAILED
+    )

@@ -405,6 +405,6 @@ def test_messages_contain_no_raw_erlang_terms() -> None:
     for result in (*atoms, ("not_stopped", ("badrpc", "a_b")), ("failed", ("badmatch", ("error", "a_b")))):
         assert not re.search("[a-z]_[a-z]|bad", parse_change_failure(result, A).reason), result
     with pytest.raises(UnreachableError) as failure:
-        unwrap_query_result(BadRpc(f"the status query failed on {A}: case_clause"))
+        unwrap_query_result(BadRpc(f"the status query failed on {A}", "case_clause"))
     assert A in failure.value.reason
     assert "case_clause" not in failure.value.reason

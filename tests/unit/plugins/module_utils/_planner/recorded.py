@@ -203,7 +203,9 @@ def _observation(situation: Situation) -> Observation:
             given["rejoined"],
             frozenset(given["holds"]),
         )
-    unreachable = {_name(number): Unreachable("why", silent) for number, silent in situation["unreachable"].items()}
+    unreachable = {
+        _name(number): Unreachable("why", silent=silent) for number, silent in situation["unreachable"].items()
+    }
     return Observation(views, unreachable)
 
 

@@ -196,7 +196,9 @@ def _clusters(draw: Any, rules: Rules, steady: bool) -> Observation:
             stopping=not steady and draw(st.integers(0, 5)) == 0,
             holds=frozenset(draw(st.sets(st.just("passwd")))) if is_table else frozenset(),
         )
-    return Observation(views, {name: Unreachable("why", draw(st.booleans())) for name in sides.keys() - views.keys()})
+    return Observation(
+        views, {name: Unreachable("why", silent=draw(st.booleans())) for name in sides.keys() - views.keys()}
+    )
 
 
 def _cluster_members(sides: dict[str, str], side: str, with_silent: bool) -> frozenset[str]:
@@ -216,7 +218,7 @@ def _any_views(draw: Any) -> Observation:
         stopping, holds = draw(st.integers(0, 5)) == 0, draw(st.sampled_from([frozenset(), frozenset(["passwd"])]))
         views[observer] = View(observer, peers, synced, down, stopping, holds=holds)
     silent = draw(some_names) - frozenset(views)
-    return Observation(views, {name: Unreachable("why", draw(st.booleans())) for name in silent})
+    return Observation(views, {name: Unreachable("why", silent=draw(st.booleans())) for name in silent})
 
 
 _any_policies = st.builds(

@@ -1,0 +1,154 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A finding, which is a problem that a run reports, and the catalogue of its codes.
+
+Code reads a finding's fields, never its message. The codes are public, and troubleshooting.rst has an entry for each.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, fields
+from typing import Any, Optional, TypeVar, Union
+
+from .reasons import Reason, StringEnum
+
+F = TypeVar("F", bound="Finding")
+
+
+class Code(StringEnum):
+    """The kind of a finding. ``summary`` is the cause of a finding that gives only evidence."""
+
+    summary: str
+
+    def __new__(cls, value: str, summary: str = "") -> Code:
+        member = str.__new__(cls, value)
+        member._value_, member.summary = value, summary
+        return member
+
+    # A node gave no answer.
+    UNREACHABLE = "unreachable", "the node cannot be reached"
+    NAME_NOT_RESOLVED = "name_not_resolved", "the host name does not resolve"
+    NO_ROUTE = "no_route", "there is no route to the host"
+    CONNECT_TIMEOUT = "connect_timeout", "the connection timed out"
+    PORT_CLOSED = "port_closed", "nothing listens on the port"
+    PORT_FORWARD_FAILED = "port_forward_failed", "the port-forward failed"
+    NOT_RUNNING = "not_running", "the server is not running"
+    UNRESPONSIVE = "unresponsive", "the node did not respond in time"
+    CONNECTION_LOST = "connection_lost", "the node closed the connection"
+    COMMAND_FAILED = "command_failed", "the command failed"
+
+    # A node answered, or may answer, and still cannot be used.
+    TLS_FAILED = "tls_failed", "TLS failed"
+    LOGIN_FAILED = "login_failed", "the node rejected the login"
+    WRONG_PROTOCOL = "wrong_protocol", "the port serves another protocol"
+    WRONG_IDENTITY = "wrong_identity", "the node has another name than in the source"
+    FOREIGN_NODE = "foreign_node", "the node belongs to another cluster"
+    NO_MEMBER_LIST = "no_member_list", "the node has no usable member list"
+    REQUEST_REFUSED = "request_refused", "the node refused a request"
+    BAD_REPLY = "bad_reply", "the node's reply is not valid"
+    NOT_QUERIED = "not_queried", "the node was not queried"
+
+    # A step did not end as planned.
+    STEP_FAILED = "step_failed", "the step failed"
+    PEER_UNREACHABLE = "peer_unreachable", "the member cannot reach the node"
+    STEP_PENDING = "step_pending"
+    STEP_UNKNOWN = "step_unknown"
+    STEP_CANCELLED = "step_cancelled"
+    STEP_DID_HARM = "step_did_harm"
+    NODE_RETURNS = "node_returns"
+    PREPARATION = "preparation"
+
+    # The cluster as a whole.
+    CLUSTER_FAULT = "cluster_fault"
+    CLUSTER_RISK = "cluster_risk"
+
+    # The source.
+    DISCOVERY_FAILED = "discovery_failed"
+    DISCOVERY_PARTIAL = "discovery_partial"
+    DISCOVERY_LIMITED = "discovery_limited"
+    PRUNE_UNCONFIRMED = "prune_unconfirmed"
+
+    # The options and the stored state.
+    OPTION_IGNORED = "option_ignored"
+    BUSY = "busy"
+    STATE_UNUSABLE = "state_unusable"
+
+
+NO_ANSWER_CODES = frozenset(
+    {
+        Code.UNREACHABLE,
+        Code.NAME_NOT_RESOLVED,
+        Code.NO_ROUTE,
+        Code.CONNECT_TIMEOUT,
+        Code.PORT_CLOSED,
+        Code.PORT_FORWARD_FAILED,
+        Code.NOT_RUNNING,
+        Code.UNRESPONSIVE,
+        Code.CONNECTION_LOST,
+        Code.COMMAND_FAILED,
+    }
+)
+"""The codes of nodes that gave no answer."""
+NODE_CODES = NO_ANSWER_CODES | {
+    Code.TLS_FAILED,
+    Code.LOGIN_FAILED,
+    Code.WRONG_PROTOCOL,
+    Code.WRONG_IDENTITY,
+    Code.FOREIGN_NODE,
+    Code.NO_MEMBER_LIST,
+    Code.REQUEST_REFUSED,
+    Code.BAD_REPLY,
+    Code.NOT_QUERIED,
+}
+"""The codes of all nodes that could not be queried. A failed step may also have one of these codes."""
+
+
+@dataclass(frozen=True)
+class Finding:
+    """One problem, with its cause and its remedy.
+
+    Findings that differ only in ``nodes`` and ``evidence`` are reported together. So a node's own name or address
+    belongs in ``evidence``, not in ``cause`` or ``remedy``.
+
+    ``cause``: what is wrong. It may be empty if the code and the evidence say it all.
+    ``code``: the kind of problem. The code of a refused step is its reason.
+    ``remedy``: what the operator can do.
+    ``evidence``: what was observed, such as an address and the error of a connection to it.
+    ``nodes``: the nodes that have the problem. The run fills this in for an unreachable node and for a step.
+    ``observer``: the member that saw the problem, or that made the step. None means the host that runs the module.
+    ``action``, ``operation``: the step that was refused or did not finish, if any.
+    """
+
+    cause: str
+    code: Union[Code, Reason]
+    remedy: str = ""
+    evidence: tuple[str, ...] = ()
+    nodes: tuple[str, ...] = ()
+    observer: Optional[str] = None
+    action: Optional[str] = None
+    operation: Optional[str] = None
+
+    @classmethod
+    def from_finding(cls: type[F], finding: Finding, **changes: Any) -> F:
+        """Copy a finding into this class, such as ``Failed.from_finding(error.finding)``."""
+        return cls(**{**{one.name: getattr(finding, one.name) for one in fields(Finding)}, **changes})
+
+    @property
+    def cause_or_summary(self) -> str:
+        return self.cause or (self.code.summary if isinstance(self.code, Code) else "")
+
+    @property
+    def reason(self) -> str:
+        """The evidence, the cause and the remedy as one text, to which a renderer adds the subject."""
+        if len(self.evidence) > 1:
+            return _join_clauses(f"{self.cause_or_summary} (for example, {self.evidence[0]})", self.remedy)
+        return _join_clauses(*self.evidence, self.cause, self.remedy)
+
+
+def _join_clauses(*clauses: str) -> str:
+    """Join clauses with colons. A clause that starts with a capital letter is a sentence of its own."""
+    text = ""
+    for clause in filter(None, clauses):
+        text += f"{'. ' if clause[0].isupper() else ': '}{clause}" if text else clause
+    return text
