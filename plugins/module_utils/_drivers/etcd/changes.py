@@ -16,7 +16,7 @@ from ..common.polling import poll_until
 from ..table_driver import MembershipChange, RetryableRefusal
 from .connection import NotConnectedError
 from .gateway import FOR_LEARNER, NOT_FOUND, UNAVAILABLE, EtcdRefusedError, Gateway, NoQuorumError
-from .layout import MemberUrlGuesser, format_start_advice
+from .layout import MemberUrlGuesser
 from .members import EtcdMembers
 from .replies import Status, id_to_decimal, parse_member_list
 
@@ -44,7 +44,7 @@ async def add_learner(members: EtcdMembers, step: MembershipChange, layout: Memb
     added = next((member for member in listed if set(member.peers) == set(urls)), None)
     if not added:
         return Unknown("etcd accepted the request, but its reply does not list the new member")
-    advice = format_start_advice(added, layout.startup_environment(added, listed, step.action.node, step.node))
+    advice = layout.format_start_advice(added, layout.startup_environment(added, listed, step.action.node, step.node))
     return Pending(advice, "the node is registered as a learner and has not started", is_change=True)
 
 

@@ -36,7 +36,6 @@ from .ports import check_nodes, check_peer_addresses
 from .replies import MemberStatus, Snapshot
 from .risks import SettingsRisks
 from .rules import EtcdOperation, EtcdRules, new_peer_urls
-from .settings import choose_inherited_variables
 from .table_builder import annotate_table
 
 _MEMBER_ID = re.compile(r"[0-9A-Fa-f]{1,16}")
@@ -163,10 +162,8 @@ class EtcdDriver(TableDriver[MemberStatus]):
         staying = [
             one for one in members.values() if one.id not in snapshot.lost or one.id in snapshot.responding_reports
         ]
-        inherited = choose_inherited_variables(
-            [report.settings for report in snapshot.responding_reports.values() if members[report.id].voter]
-        )
-        self._layout = MemberUrlGuesser(self._layout.config, staying, examples, snapshot.addresses, inherited=inherited)
+        voters = [report.settings for report in snapshot.responding_reports.values() if members[report.id].voter]
+        self._layout = MemberUrlGuesser(self._layout.config, staying, examples, snapshot.addresses, voters=voters)
         if examples and not (
             self.desired.keys() == snapshot.reports.keys() and members.keys() == snapshot.responding_reports.keys()
         ):

@@ -20,6 +20,7 @@ from ..common.member_lists import (
     ports_in_urls,
 )
 from .ports import CLIENT_PORT, PEER_PORT, node_peer_addresses
+from .settings import MemberSettings, choose_inherited_variables, format_start_options
 
 _SET_PEER_PORT = "set the node's peer_port, or give its peer address with a port in driver_config.peer_addresses"
 
@@ -48,7 +49,7 @@ class MemberUrlGuesser:
     ``members``: the member list, without members whose data is gone.
     ``examples``: a ``(node, member)`` pair for each discovered node that responded as a healthy member.
     ``addresses``: the IP addresses of each host, empty if the host name does not resolve.
-    ``inherited``: the ``ETCD_*`` variables that give a new member the settings of the voters.
+    ``voters``: the settings of the voters that responded, which a new member inherits.
     """
 
     config: Mapping[str, Any]
@@ -56,7 +57,7 @@ class MemberUrlGuesser:
     examples: Sequence[tuple[Node, Member]] = ()
     addresses: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
     http_port: Optional[GrpcAndHttpPorts] = None
-    inherited: Mapping[str, str] = field(default_factory=dict)
+    voters: Sequence[MemberSettings] = ()
 
     def expected_ports_and_hosts(self, node: Node, queried: int) -> PortsAndHostsForMatching:
         """Return the ports and hosts expected in a node's URLs, which are used to match the node to a member.
@@ -152,8 +153,13 @@ class MemberUrlGuesser:
             "ETCD_INITIAL_ADVERTISE_PEER_URLS": ",".join(member.peers),
             "ETCD_INITIAL_CLUSTER": ",".join([*cluster, *(f"{name}={url}" for url in member.peers)]),
             "ETCD_INITIAL_CLUSTER_STATE": "existing",
-            **self.inherited,
+            **choose_inherited_variables(self.voters),
         }
+
+    def format_start_advice(self, member: Member, options: Mapping[str, str]) -> str:
+        """Return instructions for starting a new member with the result of :meth:`startup_environment`."""
+        settings = format_start_options(options, self.voters)
+        return f"start etcd for member {member.id} with an empty data directory and {settings}"
 
     def _new_member_client_port(self, node: Node) -> Optional[int]:
         """Return the port for a new member's client URL, derived from the port that discovery gives for the node.
@@ -254,15 +260,6 @@ class MemberUrlGuesser:
 def node_host_name(node: Node) -> Optional[str]:
     """Return the host name in a node's name, or None if the name holds an IP address or no host."""
     return next(iter(_host_names_in_urls([node.name.rpartition("@")[2]])), None)
-
-
-def format_start_advice(member: Member, options: Mapping[str, str]) -> str:
-    """Return instructions for starting a new member, with its ``ETCD_*`` variables written as command line flags."""
-    flags = (
-        f"--{key[len('ETCD_') :].lower().replace('_', '-')}{'=' if value == 'true' else ' '}{value}"
-        for key, value in options.items()
-    )
-    return f"start etcd for member {member.id} with an empty data directory and {' '.join(flags)}"
 
 
 def _member_peer_urls(member: Member) -> Sequence[str]:

@@ -46,6 +46,7 @@ class CommandLine(NamedTuple):
 
     flags: Mapping[str, str]
     has_urls: bool = False
+    has_config_file: bool = False
 
 
 class MemberSettings(NamedTuple):
@@ -79,7 +80,7 @@ def parse_command_line(variables: bytes, member_id: str) -> Optional[CommandLine
             name, has_value, value = argument.lstrip("-").partition("=")
             given[name] = value if has_value else "true" if name in _SWITCHES else following
     if given.get("config-file"):
-        return CommandLine({})  # etcd ignores all other flags
+        return CommandLine({}, has_config_file=True)  # etcd ignores all other flags
     flags = {name: given[name] for name in (QUOTA, *SHARED_FLAGS) if name not in _SWITCHES and name in given}
     flags.update((name, "true") for name in _SWITCHES if given.get(name, "").lower() in _TRUE)
     return CommandLine({name: one for name, one in flags.items() if _VALUE.fullmatch(one)}, "listen-peer-urls" in given)
@@ -114,6 +115,20 @@ def choose_inherited_variables(voters: Collection[MemberSettings]) -> dict[str, 
         flags[QUOTA] = format_quota(quota)
     service = find_service_flags(voters)
     return {f"ETCD_{name.upper().replace('-', '_')}": value for name, value in flags.items() if name not in service}
+
+
+def format_start_options(options: Mapping[str, str], voters: Collection[MemberSettings]) -> str:
+    """Write ``ETCD_*`` variables in the form in which the voters get their URLs, or as flags if that is unknown.
+
+    etcd exits if a setting is both a flag and a variable, and ignores both if it has a configuration file.
+    """
+    lines = [one.command_line for one in voters if one.command_line]
+    flags = {key[len("ETCD_") :].lower().replace("_", "-"): value for key, value in options.items()}
+    if not lines or any(line.has_urls for line in lines):
+        return " ".join(f"--{name}{'=' if value == 'true' else ' '}{value}" for name, value in flags.items())
+    if all(line.has_config_file for line in lines):
+        return f"these keys in its configuration file: {'; '.join(f'{name}: {one}' for name, one in flags.items())}"
+    return f"these environment variables: {' '.join(f'{name}={value}' for name, value in options.items())}"
 
 
 def find_service_flags(voters: Collection[MemberSettings]) -> dict[str, str]:

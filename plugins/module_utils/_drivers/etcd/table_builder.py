@@ -14,7 +14,7 @@ from ..._model.nodes import Node
 from ..._model.reasons import Reason
 from ..common.forks import find_fork
 from ..common.member_lists import Member, describe_responding_voters
-from .layout import GuessedPeerUrls, MemberUrlGuesser, format_start_advice
+from .layout import GuessedPeerUrls, MemberUrlGuesser
 from .ports import node_peer_addresses
 from .replies import MemberStatus, Snapshot
 from .risks import FREE_SPACE, SettingsRisks
@@ -93,7 +93,7 @@ def _add_member_advice(
         return entry._replace(start_instructions=todo, why=f"{entry.why}. {by_hand}")
     if entry.state == UNSTARTED and member.peers:
         options = layout.startup_environment(member, snapshot.main.members, entry.name, node)
-        todo = format_start_advice(member, options)
+        todo = layout.format_start_advice(member, options)
         given = {one.host for one in node_peer_addresses(node, layout.config)} if node else set()
         if given - set(member.hosts):
             todo += f". To add the member again with its configured peer address, add {member.id} to driver_config.lost"

@@ -19,6 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.set
     CommandLine,
     MemberSettings,
     choose_inherited_variables,
+    format_start_options,
     parse_command_line,
     parse_quota,
 )
@@ -41,7 +42,21 @@ def command_line(text: str) -> CommandLine | None:
     ],
 )
 def test_only_the_checked_flags_with_plain_values_are_kept(text: str, flags: dict[str, str]) -> None:
-    assert command_line(text) == CommandLine(flags)
+    assert command_line(text) == CommandLine(flags, has_config_file="--config-file" in text)
+
+
+@pytest.mark.parametrize(
+    ("voters", "expected"),
+    [
+        ([], "--name kv4 --enable-v2=true"),
+        (["--listen-peer-urls=http://kv:2380", ""], "--name kv4 --enable-v2=true"),
+        (["", "--max-txn-ops 5"], "these environment variables: ETCD_NAME=kv4 ETCD_ENABLE_V2=true"),
+        (["--config-file etcd.yml"], "these keys in its configuration file: name: kv4; enable-v2: true"),
+    ],
+)
+def test_start_options_have_the_form_that_the_voters_use(voters: list[str], expected: str) -> None:
+    settings = [MemberSettings(command_line=command_line(text)) for text in voters]
+    assert format_start_options({"ETCD_NAME": "kv4", "ETCD_ENABLE_V2": "true"}, settings) == expected
 
 
 @pytest.mark.parametrize(
