@@ -13,7 +13,7 @@ from typing import Any, Mapping, Tuple, Union
 
 from ...._erldist.calls import RemoteCall
 from ...._erldist.encoder import EncodedTerm
-from ...._erldist.terms import Atom, charlist
+from ...._erldist.terms import Atom
 
 Form = Tuple[Any, ...]
 
@@ -111,11 +111,12 @@ def eval_script_call(source: str, bindings: Mapping[str, Any]) -> RemoteCall:
     :param bindings: the values of the source's variables, by name.
     """
     second, none = erlang_integer(2), erlang_atom("none")
-    tokens = erlang_call("erlang", "element", second, erlang_call("erl_scan", "string", erlang_variable("Source")))
+    text = erlang_call("unicode", "characters_to_list", erlang_variable("Source"))  # a binary is cheaper to encode
+    tokens = erlang_call("erlang", "element", second, erlang_call("erl_scan", "string", text))
     parsed = erlang_call(
         "erlang", "hd", erlang_call("erlang", "element", second, erlang_call("erl_parse", "parse_exprs", tokens))
     )
     answer = erlang_call("erl_eval", "expr", parsed, erlang_variable("Bindings"), none, none, erlang_atom("value"))
     # erl_eval needs the bindings sorted by name.
     bound = [(Atom(name), bindings[name]) for name in sorted(bindings)]
-    return eval_call(answer, {"Source": charlist(f"begin {source} end."), "Bindings": bound})
+    return eval_call(answer, {"Source": f"begin {source} end.".encode(), "Bindings": bound})
