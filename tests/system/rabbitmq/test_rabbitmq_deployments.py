@@ -228,6 +228,7 @@ class TestClusterWithQueues:
         # The oldest member alone has some Mnesia tables. With Khepri it leads, and an election would add to the time.
         frozen, timeout = nodes[0 if nodes[0].keeps_mnesia() else 2], 5
         listed = [node for node in nodes if is_listed or node is not frozen]
+        heal(nodes, tmp_path)  # The last node may not have joined yet, and a join would wait for the frozen member.
         frozen.freeze()
         try:
             result = heal(listed, tmp_path, driver_config={"timeout": timeout})
