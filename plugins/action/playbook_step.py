@@ -16,7 +16,7 @@ from ansible.utils.display import Display
 from ..module_utils._model.errors import OptionError
 from ..module_utils._model.reasons import Verdict
 from ..module_utils._private_api import hide_task_source
-from ..module_utils._results.findings import drop_warnings_already_in_result
+from ..module_utils._results.findings import warnings_beside_report
 from ..modules import membership, membership_info
 from ..plugin_utils._execution.arguments import arguments_from_host_variables
 from ..plugin_utils._execution.fleet import PlayRunner
@@ -119,8 +119,8 @@ class ActionModule(ActionBase):
             show_diffs(fleet.results)
         warnings = [
             warning
-            for result in fleet.results.values()
-            for warning in drop_warnings_already_in_result(result.pop("warnings", ()), result)
+            for host, result in fleet.results.items()
+            for warning in warnings_beside_report(host, result, result.pop("warnings", ()))
         ]
         return {
             "topologies": {host: _encode_result(one) for host, one in fleet.results.items()},

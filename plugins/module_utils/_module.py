@@ -17,7 +17,7 @@ from ._model.results import ModuleResult
 from ._model.suggestions import unknown_options
 from ._private_api import module_verbosity
 from ._reconcile.debug_log import capture_log
-from ._results.findings import REPORTED_VARIABLE, drop_warnings_already_in_result
+from ._results.findings import REPORTED_VARIABLE, warnings_beside_report
 
 DEBUG_VERBOSITY = 3
 """From this verbosity on (``-vvv``), a result has the key ``debug_log``."""
@@ -128,9 +128,11 @@ def run_as_module(command: Command) -> NoReturn:
     module = ClusterModule(argument_spec=command.spec, supports_check_mode=True)  # type: ignore[no-untyped-call]
     done = execute_command(command, module.request)
     values = module.request.mask_secrets(done.returned.values)
-    warnings = [str(module.request.mask_secrets(warning)) for warning in done.returned.warnings]
-    for warning in drop_warnings_already_in_result(warnings, values) if os.environ.get(REPORTED_VARIABLE) else warnings:
-        module.warn(warning)
+    warnings = done.returned.warnings
+    if os.environ.get(REPORTED_VARIABLE):
+        warnings = warnings_beside_report(module.request.topology, done.returned.values, warnings)
+    for warning in warnings:
+        module.warn(str(module.request.mask_secrets(warning)))
     if done.problem is None:
         module.exit_json(**values)
     module.fail_json(done.problem, exception=done.traceback, **values)

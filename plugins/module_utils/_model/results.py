@@ -38,6 +38,20 @@ class RefusalCause(TypedDict):
     detail: str
 
 
+class FindingResult(TypedDict):
+    """One entry of the result key ``findings``: the fields of a ``Finding``, and its ``message`` for people."""
+
+    code: str
+    nodes: List[str]
+    observer: Optional[str]
+    action: Optional[str]
+    operation: Optional[str]
+    evidence: List[str]
+    cause: str
+    remedy: str
+    message: str
+
+
 class PlannedAction(TypedDict):
     action: str
     operation: Optional[str]
@@ -197,6 +211,7 @@ class CommonModuleResultKeys(TypedDict):
     refusal_causes: List[RefusalCause]
     removable: List[str]
     unreachable_nodes: Dict[str, str]
+    findings: List[FindingResult]
     timings: Dict[str, float]
     picture: List[str]
     keeps_table: bool

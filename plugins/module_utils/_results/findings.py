@@ -1,72 +1,163 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds the warnings about refused actions and unreachable nodes.
-
-The module's result holds the same facts. The playbooks print a report from that result, so they suppress the warnings.
-"""
+"""Turns findings into a module's result and its warnings, and reads them back from a result for the reports."""
 
 from __future__ import annotations
 
-from typing import Any, Iterable, Iterator, Mapping, Optional
+from dataclasses import replace
+from typing import Any, Iterable, Iterator, Mapping, Optional, Sequence, Union
 
-from .._model.names import abbreviate_names
-from .._model.plan import CONNECT, Plan
+from .._model.findings import NO_ANSWER_CODES, NODE_CODES, Code, Finding
+from .._model.names import abbreviate_names, natural_sorted
+from .._model.observation import Observation
+from .._model.outcomes import Failed, Pending, Unknown
+from .._model.plan import CONNECT, PRUNE, Action, Plan
 from .._model.reasons import Reason
-from .._model.results import RefusalCause
-from .causes import group_by_cause
+from .._model.results import FindingResult, RefusalCause
+from .operations import verb_for_action
 
 REPORTED_VARIABLE = "SELFHEAL_CLUSTER_REPORTED"
 """A playbook sets this environment variable to signal to modules that it will print a report."""
-PARTIAL_DISCOVERY = "the discovery is partial: "
-IS_UNDER_WAY = " is under way: "
+
+_CODES: Mapping[str, Union[Code, Reason]] = {**{one.value: one for one in Reason}, **{one.value: one for one in Code}}
+_FAILURES = frozenset({Code.DISCOVERY_FAILED, Code.STEP_DID_HARM, Code.BUSY})
+"""The codes that are not warnings, because the task's error message or the key ``busy`` has them."""
+_IN_EVERY_REPORT = _FAILURES | {Code.DISCOVERY_PARTIAL, Code.CLUSTER_FAULT}
 
 
-def refusal_causes(plan: Plan) -> list[RefusalCause]:
-    """Group the refusals of a plan by their explanation."""
-    groups: dict[tuple[Optional[str], str], dict[str, str]] = {}
-    for action in plan.refusals:
-        groups.setdefault((action.refused, action.reason.value), {})[action.node] = action.detail
+def group_findings(findings: Iterable[Finding]) -> list[Finding]:
+    """Merge the findings that differ only in their nodes and evidence, in the order of their first occurrence."""
+    groups: dict[Finding, list[Finding]] = {}
+    for one in findings:
+        groups.setdefault(Finding.from_finding(one, nodes=(), evidence=()), []).append(one)
     return [
-        {"action": refused, "reason": reason, "nodes": list(names), "detail": detail}
-        for (refused, reason), details in groups.items()
-        for names, detail in group_by_cause(details)
+        replace(
+            shared,
+            nodes=natural_sorted({node for one in group for node in one.nodes}),
+            evidence=tuple(dict.fromkeys(text for one in group for text in one.evidence)),
+        )
+        for shared, group in groups.items()
     ]
 
 
-def node_warnings(refusals: Iterable[RefusalCause], unreachable: Mapping[str, str]) -> Iterator[str]:
-    """Yield warnings about refused actions and unreachable nodes, grouping the nodes that have the same cause."""
-    for one in refusals:
-        yield f"{one['action']} of {abbreviate_names(one['nodes'])} refused ({one['reason']}): {one['detail']}"
-    for names, reason in group_by_cause(unreachable):
-        yield f"{abbreviate_names(names)} did not respond: {reason}"
+def unreachable_findings(observation: Observation) -> list[Finding]:
+    """Return one finding for each cause for which nodes could not be queried."""
+    why = observation.unreachable
+    return group_findings(Finding.from_finding(why[name], nodes=(name,)) for name in natural_sorted(why))
 
 
-def drop_warnings_already_in_result(warnings: Iterable[str], result: Mapping[str, Any]) -> list[str]:
-    """Return the warnings whose facts are not already in the module's result.
+def refusal_findings(plan: Plan) -> list[Finding]:
+    """Return one finding for each cause for which steps were refused."""
+    nodes: dict[tuple[Optional[str], Reason, str], set[str]] = {}
+    for action in plan.refusals:
+        nodes.setdefault((action.refused, action.reason, action.detail), set()).add(action.node)
+    return [
+        Finding(detail, reason, nodes=natural_sorted(names), action=refused)
+        for (refused, reason, detail), names in nodes.items()
+    ]
 
-    :param warnings: messages that each start with ``topology 'name': ``.
-    """
-    refusals = result.get("refusal_causes", ())
-    starts = [one["detail"] for one in refusals if one["reason"] == Reason.AWAITING_START and one["detail"]]
-    # A connect that failed because its node is unreachable quotes the cause that the report shows for that node.
-    unreachable = result.get("unreachable_nodes", {})
-    quoted = tuple(
-        f" {step['node']}: {step['reason']}"
-        for step in result.get("steps", ())
-        if (step["verb"], step["state"]) == (CONNECT, "failed")
-        and step["node"] in unreachable
-        and step["reason"].endswith(unreachable[step["node"]])
+
+def refusal_causes(plan: Plan) -> list[RefusalCause]:
+    return [
+        {"action": one.action, "reason": one.code.value, "nodes": list(one.nodes), "detail": one.cause}
+        for one in refusal_findings(plan)
+    ]
+
+
+def step_finding(action: Action, outcome: Union[Failed, Pending, Unknown]) -> Finding:
+    """Return the finding for an action that failed, is still pending, or has an unknown outcome."""
+    if isinstance(outcome, Failed):
+        found: Finding = outcome
+    elif isinstance(outcome, Pending):
+        found = Finding(outcome.reason + (f" ({outcome.progress})" if outcome.progress else ""), Code.STEP_PENDING)
+    else:
+        found = Finding(outcome.reason, Code.STEP_UNKNOWN)
+    return Finding.from_finding(
+        found,
+        nodes=(action.node,),
+        observer=found.observer or action.observer,
+        action=action.kind,
+        operation=action.operation_name,
     )
-    known = {
-        *result.get("reasons", ()),
-        *node_warnings(refusals, unreachable),
+
+
+def is_about_unreachable_nodes(finding: Finding) -> bool:
+    """Return True if the finding says why the run could not query its nodes."""
+    return finding.code in NODE_CODES and not (finding.action or finding.observer)
+
+
+def describe_finding(finding: Finding) -> str:
+    """Return the message of a finding: its subject, then its evidence, cause and remedy."""
+    subject = _describe_step(finding, finding.action) if finding.action else _describe_subject(finding)
+    return f"{subject}: {finding.reason}" if subject else finding.reason
+
+
+def _describe_subject(finding: Finding) -> str:
+    names = abbreviate_names(finding.nodes)
+    if is_about_unreachable_nodes(finding):
+        return f"{names} did not respond" if finding.code in NO_ANSWER_CODES else f"{names} could not be queried"
+    return "the discovery is partial" if finding.code == Code.DISCOVERY_PARTIAL else names
+
+
+def _describe_step(finding: Finding, action: str) -> str:
+    names, verb = abbreviate_names(finding.nodes), verb_for_action(action, finding.operation).infinitive
+    what = f"the step to {verb} {names}" if finding.operation else f"{action} of {names}"
+    if isinstance(finding.code, Reason):
+        return f"{what} refused ({finding.code})"
+    if finding.code == Code.STEP_PENDING:
+        return f"{what} is under way"
+    if finding.code == Code.STEP_UNKNOWN:
+        return f"the outcome of {what} is unknown, so nothing more is changed in this run"
+    if action == PRUNE:
+        return f"{names} {'was' if len(finding.nodes) == 1 else 'were'} not pruned"
+    return f"{finding.observer} could not {verb} {names}"
+
+
+def finding_to_result(finding: Finding) -> FindingResult:
+    return {
+        "code": finding.code.value,
+        "nodes": list(finding.nodes),
+        "observer": finding.observer,
+        "action": finding.action,
+        "operation": finding.operation,
+        "evidence": list(finding.evidence),
+        "cause": finding.cause,
+        "remedy": finding.remedy,
+        "message": describe_finding(finding),
     }
 
-    def is_warning_in_result(text: str) -> bool:
-        if text.startswith(PARTIAL_DISCOVERY):
-            return result.get("status") == "partial"
-        # A step that waits for a member to start has the same instructions as the refusal that follows it.
-        return text in known or text.endswith(quoted) or any(f"{IS_UNDER_WAY}{todo}" in text for todo in starts)
 
-    return [warning for warning in warnings if not is_warning_in_result(warning.partition(": ")[2])]
+def findings_in_result(entries: Iterable[FindingResult]) -> Iterator[Finding]:
+    """Read the result key ``findings``. An entry whose code is unknown, for example after masking, is skipped."""
+    for one in entries:
+        if one["code"] in _CODES:
+            texts = one["remedy"], tuple(one["evidence"]), tuple(one["nodes"])
+            yield Finding(one["cause"], _CODES[one["code"]], *texts, one["observer"], one["action"], one["operation"])
+
+
+def format_warnings(topology: str, findings: Iterable[Finding]) -> list[str]:
+    """Return a module's warnings."""
+    texts = dict.fromkeys(describe_finding(one) for one in findings if one.code not in _FAILURES)
+    return [f"topology {topology!r}: {text}" for text in texts]
+
+
+def warnings_beside_report(topology: str, result: Mapping[str, Any], warnings: Sequence[str]) -> Sequence[str]:
+    """Return the warnings to print if a playbook also prints a report of the result.
+
+    :param warnings: all warnings of the module, which are returned if its result has no usable findings.
+    """
+    findings = list(findings_in_result(result.get("findings", ())))
+    if "findings" not in result or len(findings) < len(result["findings"]):
+        return warnings
+    unreachable = {node for one in findings if is_about_unreachable_nodes(one) for node in one.nodes}
+    unstarted = {node for one in findings if one.code == Reason.AWAITING_START for node in one.nodes}
+
+    def is_in_report(one: Finding) -> bool:
+        if one.code == Code.STEP_PENDING:  # the refusal that follows the step has the same instructions
+            return unstarted.issuperset(one.nodes)
+        if one.action == CONNECT and one.code in (Code.PEER_UNREACHABLE, *NODE_CODES):
+            return unreachable.issuperset(one.nodes)
+        return isinstance(one.code, Reason) or one.code in _IN_EVERY_REPORT or is_about_unreachable_nodes(one)
+
+    return format_warnings(topology, (one for one in findings if not is_in_report(one)))

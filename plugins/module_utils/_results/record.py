@@ -10,15 +10,16 @@ import time
 from collections import deque
 from contextlib import contextmanager
 from dataclasses import replace
-from typing import Iterator, Mapping, NamedTuple, Optional, Sequence, Union, cast
+from typing import Iterator, Mapping, NamedTuple, Optional, Sequence, cast
 
+from .._model.findings import Code, Finding
 from .._model.harm import Hold
 from .._model.machines import Identity
 from .._model.member_table import MemberDetails, MemberEntry, MemberTable
 from .._model.names import abbreviate_names
 from .._model.nodes import COMPLETE, FAILED, Discovery
 from .._model.observation import Observation
-from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
+from .._model.outcomes import Done, Failed, Outcome, Pending
 from .._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
 from .._model.reasons import Operation, Reason, Verdict
 from .._model.results import (
@@ -39,13 +40,20 @@ from .._model.results import (
 )
 from .._rules.base import Rules
 from .._rules.stopping import StopDecision
-from .causes import group_by_cause
 from .diagram import draw_mesh_diagram, draw_table_diagram
 from .events import Emit, EventCollector, utc_now
-from .findings import IS_UNDER_WAY, PARTIAL_DISCOVERY, node_warnings, refusal_causes
+from .findings import (
+    describe_finding,
+    finding_to_result,
+    format_warnings,
+    group_findings,
+    refusal_causes,
+    refusal_findings,
+    step_finding,
+    unreachable_findings,
+)
 from .identities import identify_changed_nodes
 from .islands import Islands, find_islands
-from .operations import verb_for_action
 from .verdict import find_verdicts
 from .waiting import report_waiting
 
@@ -134,7 +142,7 @@ class RunRecord:
         self._steps: deque[Step] = deque(maxlen=MAX_ENTRIES)
         self.events = EventCollector(earlier.islands)
         self._verdict_before = earlier.verdict
-        self._warnings: list[str] = []
+        self._findings: dict[Finding, None] = {}
         self._timings: dict[str, float] = {}
         self._start = time.monotonic()
 
@@ -173,10 +181,13 @@ class RunRecord:
             for name, decision in decisions.items()
         }
 
+    def add_finding(self, finding: Finding) -> None:
+        if finding not in self._findings:
+            log.debug("warning: %s", describe_finding(finding))
+            self._findings[finding] = None
+
     def warn(self, text: str) -> None:
-        if text not in self._warnings:
-            log.debug("warning: %s", text)
-            self._warnings.append(text)
+        self.add_finding(Finding(text, Code.CLUSTER_RISK))
 
     def record_harm(self, message: str, holds: Sequence[Hold]) -> None:
         log.debug("harm: %s", message)
@@ -196,13 +207,13 @@ class RunRecord:
             for name, when in names.items()
         }
         for name, why in self.events.returned.items():
-            self.warn(f"{name}: {why}")
+            self.add_finding(Finding(why, Code.NODE_RETURNS, nodes=(name,)))
 
     def record_check_mode_prediction(self, plan: Plan, preparation: str = "") -> None:
         """Record what a real run would do. ``preparation`` is what the driver does before its first change."""
         self._predicted = without_impossible_connects(plan, self.observation)
         if preparation and plan.stages:
-            self.warn(f"before its first change, a real run would {preparation}")
+            self.add_finding(Finding(f"before its first change, a real run would {preparation}", Code.PREPARATION))
 
     def start_round(self, number: int) -> None:
         self.rounds = number
@@ -221,9 +232,10 @@ class RunRecord:
             if isinstance(outcome, Done) or (isinstance(outcome, Pending) and outcome.is_change):
                 self._record_change(action)
             if not isinstance(outcome, Done):
-                self.warn(_unfinished_action_warning(action, outcome))
+                self.add_finding(step_finding(action, outcome))
             elif action.operation == Operation.PROMOTE:  # the step that added the learner is over too
-                self._warnings = [text for text in self._warnings if f" {action.node}{IS_UNDER_WAY}" not in text]
+                over = (Code.STEP_PENDING, (action.node,))
+                self._findings = {one: None for one in self._findings if (one.code, one.nodes) != over}
         self._under_way |= any(not isinstance(outcome, (Done, Failed)) for outcome in outcomes.values())
         self._has_failed_step |= any(isinstance(outcome, Failed) for outcome in outcomes.values())
 
@@ -234,7 +246,7 @@ class RunRecord:
         self._pruned.append(action)
         self._pruned_in.setdefault(action.node, self.observation)
         if self._rules and self._rules.comes_back:
-            self.warn(f"{action.node} was pruned: {action.detail}")
+            self.add_finding(Finding(f"{action.node} was pruned: {action.detail}", Code.NODE_RETURNS))
 
     @property
     def baseline_for_next_run(self) -> PreviousRunEndState:
@@ -275,7 +287,7 @@ class RunRecord:
 
     def describe_unreachable_nodes(self) -> str:
         return "; ".join(
-            f"{abbreviate_names(names)}: {reason}" for names, reason in group_by_cause(self._unreachable_reasons())
+            f"{abbreviate_names(one.nodes)}: {one.reason}" for one in unreachable_findings(self.observation)
         )
 
     def _unreachable_reasons(self) -> dict[str, str]:
@@ -324,18 +336,26 @@ class RunRecord:
         }
 
     @property
-    def warnings(self) -> list[str]:
-        """The warnings for the result of ``membership`` or ``membership_info``."""
+    def findings(self) -> list[Finding]:
+        """All problems of the run and of the cluster's last observed state, grouped by cause."""
         plan = self._plan or Plan()
         discovery = self.discovery or _NOT_QUERIED
-        texts = list(self._warnings)
-        if discovery.status not in (COMPLETE, FAILED):
-            texts.append(f"{PARTIAL_DISCOVERY}{'; '.join(discovery.reasons)}")
-        texts += plan.blockers
-        texts += sorted(self.confirmation_notes.union(discovery.notes))
-        texts += [table.note for table in [self.observation.member_table] if table and table.note]
-        texts += node_warnings(refusal_causes(plan), self._unreachable_reasons())
-        return [f"topology {self._topology!r}: {text}" for text in texts]
+        found = [*self._findings, *(Finding(text, Code.STEP_DID_HARM) for text in self.harm)]
+        if discovery.status != COMPLETE:
+            code = Code.DISCOVERY_FAILED if discovery.status == FAILED else Code.DISCOVERY_PARTIAL
+            found.append(Finding("; ".join(discovery.reasons), code))
+        found += [Finding(text, Code.CLUSTER_FAULT) for text in plan.blockers]
+        found += [Finding(text, Code.BUSY) for text in [self._lock_held_message] if text]
+        notes = sorted(self.confirmation_notes.union(discovery.notes))
+        found += [Finding(text, Code.DISCOVERY_LIMITED) for text in notes]
+        table = self.observation.member_table
+        found += [Finding(table.note, Code.CLUSTER_RISK)] if table and table.note else []
+        return [*group_findings(found), *refusal_findings(plan), *unreachable_findings(self.observation)]
+
+    @property
+    def warnings(self) -> list[str]:
+        """The warnings for the result of ``membership`` or ``membership_info``."""
+        return format_warnings(self._topology, self.findings)
 
     @property
     def members(self) -> Sequence[str]:
@@ -411,6 +431,7 @@ class RunRecord:
             "refusal_causes": refusal_causes(plan),
             "removable": self.removable,
             "unreachable_nodes": self._unreachable_reasons(),
+            "findings": [finding_to_result(one) for one in self.findings],
             "timings": {
                 **{phase: round(seconds, 3) for phase, seconds in self._timings.items()},
                 "total": round(time.monotonic() - self._start, 3),
@@ -479,19 +500,6 @@ def _step_to_dict(stage: int, action: Action, outcome: Optional[Outcome] = None)
         "reason": action.detail if not outcome or isinstance(outcome, Done) else outcome.reason,
         "progress": outcome.progress if isinstance(outcome, Pending) else "",
     }
-
-
-def _unfinished_action_warning(action: Action, outcome: Union[Failed, Pending, Unknown]) -> str:
-    """Return the warning for an action that failed, is still pending, or has an unknown outcome."""
-    verb = verb_for_action(action.kind, action.operation).infinitive
-    if isinstance(outcome, Failed):
-        if action.kind == PRUNE:
-            return f"{action.node} was not pruned: {outcome.reason}"
-        return f"{action.observer} could not {verb} {action.node}: {outcome.reason}"
-    what = f"the step to {verb} {action.node}" if action.operation else f"{action.kind} of {action.node}"
-    if isinstance(outcome, Pending):
-        return f"{what}{IS_UNDER_WAY}{outcome.reason}" + (f" ({outcome.progress})" if outcome.progress else "")
-    return f"the outcome of {what} is unknown, so nothing more is changed in this run: {outcome.reason}"
 
 
 def _member_table_to_dict(table: Optional[MemberTable]) -> Optional[MemberTableResult]:

@@ -23,7 +23,7 @@ from ansible.utils.display import Display
 
 from ...module_utils._config.topology import discovery_options_with_defaults
 from ...module_utils._module import Command
-from ...module_utils._results.findings import REPORTED_VARIABLE, drop_warnings_already_in_result
+from ...module_utils._results.findings import REPORTED_VARIABLE, warnings_beside_report
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
 from .arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
@@ -92,7 +92,8 @@ class ModuleAction(ActionBase):
                 pass  # the module reports invalid arguments in Ansible's usual words
             else:
                 result = run_topologies(self.command, {"": request}, self._loader.get_basedir(), events)[""]
-                if is_reported and (warnings := drop_warnings_already_in_result(result.pop("warnings", ()), result)):
+                topology = request.mask_secrets(request.topology)
+                if is_reported and (warnings := warnings_beside_report(topology, result, result.pop("warnings", ()))):
                     result["warnings"] = warnings
                 return result
         if is_reported:  # ansible-core 2.21 takes the warnings of a module before they could be filtered here

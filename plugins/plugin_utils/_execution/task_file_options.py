@@ -16,7 +16,7 @@ from ...module_utils._config.topology import check_driver_supports_options, pars
 from ...module_utils._drivers.tasks import OPTIONS
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._model.options import Topology
-from ...module_utils._results.findings import drop_warnings_already_in_result
+from ...module_utils._results.findings import warnings_beside_report
 from ...module_utils._rules.declared import UserDeclaredClusterBehaviour, rules_from_facts_option
 from ...module_utils._strategies.registry import get_declared_options
 from .._inventory.cluster_file import FACTS_SPEC
@@ -80,7 +80,7 @@ def next_step_from_options(
     except (PluginError, ValueError) as error:
         problem = str(error)
     else:
-        for warning in drop_warnings_already_in_result(warnings, step.get("result", {})) if is_reported else warnings:
+        for warning in warnings_beside_report(topology, step.get("result", {}), warnings) if is_reported else warnings:
             Display().warning(warning)
         return dict(step)
     raise AnsibleActionFail(problem)

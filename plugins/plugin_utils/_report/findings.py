@@ -9,9 +9,8 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from ...module_utils._io.text import make_printable
+from ...module_utils._model.findings import NO_ANSWER_CODES
 from ...module_utils._model.reasons import Reason
-from ...module_utils._results.causes import group_by_cause
-from ...module_utils._results.findings import PARTIAL_DISCOVERY
 from ...module_utils._results.operations import verb_for_action
 from .markup import format_time
 from .topology_result import ActionRow, TopologyResult
@@ -31,9 +30,10 @@ class Finding(NamedTuple):
 
 def unreachable_findings(result: TopologyResult) -> Iterator[Finding]:
     failed = {one["node"] for one in result.data["steps"] if (one["verb"], one["state"]) == ("connect", "failed")}
-    for names, cause in group_by_cause(result.unreachable):
-        tried = "" if failed.isdisjoint(names) else " (a member also failed to connect)"
-        yield Finding(f"no answer from {result.abbreviate_display_names(names)}: {cause}{tried}", cause)
+    for one in result.unreachable_findings:
+        tried = "" if failed.isdisjoint(one.nodes) else " (a member also failed to connect)"
+        subject = "no answer from" if one.code in NO_ANSWER_CODES else "cannot query"
+        yield Finding(f"{subject} {result.abbreviate_display_names(one.nodes)}: {one.reason}{tried}", one.reason)
 
 
 def refusal_findings(result: TopologyResult) -> Iterator[Finding]:
@@ -82,7 +82,8 @@ def discovery_problem_findings(result: TopologyResult) -> Iterator[Finding]:
     """Yield a message for each discovery problem, unless the run's error message already contains it."""
     for number, reason in enumerate(one for one in result.data["reasons"] if one not in result.failure):
         yield Finding(
-            f"{PARTIAL_DISCOVERY}{reason}" if result.data["status"] == "partial" and not number else reason, reason
+            f"the discovery is partial: {reason}" if result.data["status"] == "partial" and not number else reason,
+            reason,
         )
 
 

@@ -13,7 +13,6 @@ from markupsafe import Markup
 from ...module_utils._model.display import Bar
 from ...module_utils._model.reasons import Reason
 from ...module_utils._model.results import RunEvent
-from ...module_utils._results.causes import group_by_cause
 from ...module_utils._results.operations import event_display_name
 from . import mesh_drawing as graph
 from .findings import describe_holds, explain_action
@@ -187,12 +186,11 @@ def _titled_lists(result: TopologyResult, command: str) -> Iterator[TitledList]:
         (ListRow(truncate(one, _MAX_REASON_LENGTH)) for one in reasons),
     )
     if result.keeps_table:
-        causes = group_by_cause(result.unreachable)
         yield _build_titled_list(
             "Unreachable",
             (
-                ListRow(node=result.abbreviate_display_names(names), why=truncate(why, _MAX_REASON_LENGTH))
-                for names, why in causes
+                ListRow(node=result.abbreviate_display_names(one.nodes), why=truncate(one.reason, _MAX_REASON_LENGTH))
+                for one in result.unreachable_findings
             ),
         )
     if result.plan is not None:

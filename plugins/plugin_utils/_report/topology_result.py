@@ -11,10 +11,12 @@ from typing import Any, NamedTuple
 
 from ...module_utils._drivers.registry import DISPLAYS
 from ...module_utils._model.display import TableDisplay
+from ...module_utils._model.findings import Code, Finding
 from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.names import abbreviate_names, natural_sorted
 from ...module_utils._model.reasons import Operation
 from ...module_utils._model.results import MemberResult, MemberTableResult, TaskResult
+from ...module_utils._results.findings import findings_in_result, group_findings, is_about_unreachable_nodes
 from ...module_utils._results.operations import VerbForms, verb_for_action
 from .coercion import coercer
 
@@ -89,6 +91,20 @@ class TopologyResult:
         views = {name: frozenset(peers) for name, peers in self.data["views"].items()}
         omitted = self.desired & self.members - views.keys() - self.unreachable.keys()
         return views | {name: self.members - {name} for name in omitted}
+
+    @cached_property
+    def findings(self) -> Sequence[Finding]:
+        return list(findings_in_result(self.data["findings"]))
+
+    @cached_property
+    def unreachable_findings(self) -> Sequence[Finding]:
+        """Why the nodes in ``unreachable_nodes`` could not be queried, even if the result lacks their findings."""
+        found = [one for one in self.findings if is_about_unreachable_nodes(one)]
+        others = natural_sorted(set(self.unreachable).difference(*(one.nodes for one in found)))
+        return [
+            *found,
+            *group_findings(Finding(self.unreachable[one], Code.UNREACHABLE, nodes=(one,)) for one in others),
+        ]
 
     @cached_property
     def islands(self) -> Sequence[tuple[str, ...]]:

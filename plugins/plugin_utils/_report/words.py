@@ -10,7 +10,6 @@ from typing import NamedTuple
 
 from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.reasons import STATE_UNKNOWN, Operation, Reason, Role, Verdict
-from ...module_utils._results.causes import group_by_cause
 from .topology_result import UNDER_WAY, ActionRow, MemberList, TopologyResult
 
 BAD, WARN, NOTICE, GOOD = "bad", "warn", "notice", "good"
@@ -130,11 +129,10 @@ def _describe_unreachable(result: TopologyResult, with_causes: bool) -> str:
     problems = result.unreachable
     if not problems:
         return ""
-    causes = sorted(group_by_cause(problems), key=lambda cause: -len(cause[0]))
+    causes = sorted(result.unreachable_findings, key=lambda one: -len(one.nodes))
     if not with_causes or len(causes) > _MAX_CAUSES:
         return f"Unreachable: {result.abbreviate_display_names(problems)}."
-    groups = ((result.abbreviate_display_names(names), cause) for names, cause in causes)
-    texts = (cause if cause.startswith(f"{names} ") else f"{names} ({cause})" for names, cause in groups)
+    texts = (f"{result.abbreviate_display_names(one.nodes)} ({one.reason})" for one in causes)
     return f"Unreachable: {'; '.join(texts)}."
 
 

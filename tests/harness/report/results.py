@@ -54,6 +54,11 @@ def result(
     }
 
 
+def finding(code: str, evidence: Mapping[str, str], **more: Any) -> dict[str, Any]:
+    """Return an entry of ``findings`` for the nodes that are the keys of ``evidence``."""
+    return {"code": code, "nodes": list(evidence), "evidence": list(evidence.values()), **more}
+
+
 def member(number: int, state: str = "runs", **more: Any) -> dict[str, Any]:
     """Return an entry of ``table.members``. Member 1 is the leader."""
     name, role = f"kv{number}", more.get("role", "leader" if number == 1 else "voter")

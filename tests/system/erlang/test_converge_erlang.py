@@ -252,7 +252,11 @@ def test_wrong_cookie_is_reported_for_each_member() -> None:
         with pytest.raises(RoundError) as caught:
             heal(nodes, driver_config={"cookie": "wrong-cookie"})
         both = ", ".join(node.name for node in nodes)
-        assert f"{both}: cookie rejected by …" in str(caught.value)
+        assert f"{both}: the node rejected the login (for example, cookie rejected by {nodes[0].name}" in str(
+            caught.value
+        )
+        (finding,) = caught.value.result["findings"]
+        assert (finding["code"], finding["nodes"]) == ("login_failed", [node.name for node in nodes])
         assert "wrong-cookie" not in str(caught.value)
         assert caught.value.result["changed"] is False
         foreign_node = foreign_nodes[0]

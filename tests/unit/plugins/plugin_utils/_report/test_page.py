@@ -20,7 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words imp
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.harness.report.results import TIME, member, names, result, table_result
+from tests.harness.report.results import TIME, finding, member, names, result, table_result
 
 HOSTILE = [
     "<script>alert(1)</script>",
@@ -181,16 +181,19 @@ def test_html_report_shows_node_problems_planned_actions_and_refusals() -> None:
 
 
 def test_summary_groups_unreachable_nodes_by_cause() -> None:
-    def sentence(unreachable):
+    def sentence(unreachable, *found):
         given = result([], desired=names(4), unreachable=unreachable, verdict="no_node_answers", converged=False)
-        return summarize_cluster(parse_result("app", given))
+        return summarize_cluster(parse_result("app", {**given, "findings": found}))
 
     refused = {name: f"no epmd on {name.partition('@')[2]}:4369: Connection refused" for name in names(4)}
-    prefix, no_epmd = "No node answers (4 desired). Unreachable:", "(no epmd on …:4369: Connection refused)"
+    prefix = "No node answers (4 desired). Unreachable:"
     first, *others = names(4)
-    assert sentence(refused) == f"{prefix} {', '.join(names(4))} {no_epmd}."
-    some = sentence({**refused, first: "cookie rejected"})
-    assert some == f"{prefix} {', '.join(others)} {no_epmd}; {first} (cookie rejected)."
+    closed = "(nothing listens on the port (for example, {}))".format
+    assert sentence(refused, finding("port_closed", refused)) == (
+        f"{prefix} {', '.join(names(4))} {closed(refused[first])}."
+    )
+    some = sentence({**refused, first: "timed out"}, finding("port_closed", {name: refused[name] for name in others}))
+    assert some == f"{prefix} {', '.join(others)} {closed(refused[others[0]])}; {first} (timed out)."
     all_differ = {name: f"time-out {name}{letter}" for name, letter in zip(names(4), "abcd")}
     assert sentence(all_differ) == f"{prefix} {', '.join(names(4))}."
 

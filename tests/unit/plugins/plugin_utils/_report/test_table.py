@@ -14,7 +14,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words imp
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.harness.report.results import names, result
+from tests.harness.report.results import finding, names, result
 
 NAMES = names(4)
 
@@ -69,12 +69,13 @@ def test_status_table_lists_planned_actions() -> None:
 
 def test_status_table_groups_nodes_with_the_same_error_on_one_line() -> None:
     everyone = names(40)
-    silent = {name: f"no epmd on {name.partition('@')[2]}:4369: Connection refused" for name in everyone[1:]}
+    silent = {name: f"{name.partition('@')[2]}:4369: Connection refused" for name in everyone[1:]}
+    found = [finding("port_closed", silent)]
     refused = [{"action": "prune", "node": f"old{number}", "reason": "max_prune"} for number in (10, 9)]
-    below = lines(parse_result("chat", result([everyone], unreachable=silent, refused=refused)))[2:]
+    below = lines(parse_result("chat", result([everyone], unreachable=silent, refused=refused, findings=found)))[2:]
     assert below == [
         "  chat: no answer from app@10.0.0.2, app@10.0.0.3, app@10.0.0.4, app@10.0.0.5, app@10.0.0.6 and 34 more: "
-        "no epmd on …:4369: Connection refused",
+        "nothing listens on the port (for example, 10.0.0.2:4369: Connection refused)",
         f"  chat: refused to prune old9, old10: {describe_reason('max_prune')}",
     ]
 
