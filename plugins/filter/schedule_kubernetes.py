@@ -6,14 +6,12 @@
 from __future__ import annotations
 
 import base64
-import os
-from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleFilterError
 
-from ..module_utils._io.text import decode_file
 from ..plugin_utils._inventory.source_options import PluginError, strip_ansible_tags
+from ..plugin_utils._schedule.kubernetes_files import check_size, place_files
 from ..plugin_utils._schedule.kubernetes_objects import (
     check_roles,
     content_checksum,
@@ -23,12 +21,11 @@ from ..plugin_utils._schedule.kubernetes_objects import (
     required_rbac_rules,
     state_rbac_rules,
 )
-from ..plugin_utils._schedule.plain_secrets import find_secret_line
-from ..plugin_utils._schedule.source_files import source_files
+from ..plugin_utils._schedule.project import Project, read_files
 
 
 def schedule_kubernetes(
-    paths: list[str],
+    found: dict[str, Any],
     name: str,
     namespace: str,
     interval: float,
@@ -39,37 +36,41 @@ def schedule_kubernetes(
     sources_in_secret: bool = False,
     creates_secret: bool = True,
     has_volume: bool = False,
+    ansible_cfg: str = "",
 ) -> dict[str, Any]:
     """Return the cron expression, file contents, RBAC rules and checksum of a schedule. See schedule_kubernetes.yml."""
     try:
-        texts = {path: _read_text_file(path) for path in strip_ansible_tags(paths)}
-        files = {os.path.basename(path): text for path, text in texts.items()}
-        topologies = parse_topologies(files)
-        secrets = strip_ansible_tags(secrets or {})
-        copied = source_files(texts, secrets if sources_in_secret else ()).copied
-        contents = {source: Path(path).read_bytes() for source, path in copied.items()}
-        encoded = {source: base64.b64encode(content).decode() for source, content in contents.items()}
-        public = {} if sources_in_secret else contents
-        for source, content in public.items():
-            _check_no_plain_secret(source, content)
-        sources = {source: content.decode() for source, content in public.items() if _is_utf8(content)}
-        hidden = encoded if sources_in_secret else {}
-        binary = {source: encoded[source] for source in public if source not in sources}
+        project, secrets = Project(**strip_ansible_tags(found)), strip_ansible_tags(secrets or {})
+        contents = {path: (path, content, is_program) for path, content, is_program in read_files(project, loop)}
+        if ansible_cfg:
+            project = project._replace(config=project.config or "ansible.cfg")
+            contents[project.config] = (project.config, str(ansible_cfg).encode(), False)
+        topologies = parse_topologies({path: _decode(path, contents[path][1]) for path in project.cluster_files})
+        files = place_files(project, list(contents.values()), secrets, sources_in_secret)
+        public, hidden = ([file for file in files if file.is_in_secret == wanted] for wanted in (False, True))
+        check_size("ConfigMap", {file.path: file.content for file in public})
+        values = {key: (value or "").encode() for key, value in secrets.items()}
+        check_size("Secret", {**values, **{file.path: file.content for file in hidden}})
+        texts = {file.key: file.content.decode() for file in public if _is_utf8(file.content)}
+        binary = {file.key: base64.b64encode(file.content).decode() for file in public if file.key not in texts}
+        encoded = {file.key: base64.b64encode(file.content).decode() for file in hidden}
+        is_flat = all(file.key == file.path and not file.is_executable for file in public)
         return {
             "cron": None if loop else cron_expression(interval),
-            "files": files,
-            "sources": sources,
-            "binary_sources": binary,
-            "secret_names": sorted(hidden),
-            "secret_sources": hidden,
-            "topologies": sum(len(found) for found in topologies.values()),
+            "files": texts,
+            "binary_files": binary,
+            "public_items": [] if is_flat else [file.to_volume_item() for file in public],
+            "secret_items": [file.to_volume_item() for file in hidden],
+            "secret_sources": encoded,
+            "config": project.config,
+            "topologies": sum(map(len, topologies.values())),
             "roles": required_rbac_rules(topologies, namespace, loop, watch)
             if roles is None
             else check_roles(strip_ansible_tags(roles)),
             "memory": default_memory(topologies, namespace),
             "state_roles": state_rbac_rules(topologies, namespace, not has_volume),
             "checksum": content_checksum(
-                {**files, **sources, **binary}, {**secrets, **hidden} if creates_secret else {}, f"{namespace}/{name}"
+                {**texts, **binary}, {**secrets, **encoded} if creates_secret else {}, f"{namespace}/{name}"
             ),
         }
     except (OSError, PluginError) as error:
@@ -77,21 +78,11 @@ def schedule_kubernetes(
     raise AnsibleFilterError(f"schedule {str(name)!r}: {problem}")
 
 
-def _check_no_plain_secret(name: str, content: bytes) -> None:
-    if line := find_secret_line(decode_file(content)):
-        raise PluginError(
-            f"{name}: line {line}: looks like a plain-text secret and would be stored in a ConfigMap. Set"
-            " schedule_kubernetes_sources_in_secret: true to keep the file in the Secret, or encrypt the file with"
-            " Ansible Vault"
-        )
-
-
-def _read_text_file(path: str) -> str:
-    """Return the text of a file, with its own line endings.
+def _decode(path: str, content: bytes) -> str:
+    """Return the text of a cluster file, with its own line endings.
 
     :raises PluginError: the file is not valid UTF-8.
     """
-    content = Path(path).read_bytes()
     if not _is_utf8(content):
         raise PluginError(f"{path}: is not valid UTF-8")
     return content.decode()

@@ -16,9 +16,8 @@ DOCUMENTATION:
   options:
     _input:
       description:
-        - The paths of the inventory files.
-      type: list
-      elements: path
+        - The project, as M(selfheal.cluster.schedule_step) returns it.
+      type: dict
       required: true
     name:
       description:
@@ -57,7 +56,7 @@ DOCUMENTATION:
       default: {}
     sources_in_secret:
       description:
-        - Whether the files of the strategies C(inventory) and C(command) go into the Secret instead of the ConfigMap.
+        - Whether the files other than cluster files and C(ansible.cfg) go into the Secret instead of the ConfigMap.
       type: bool
       default: false
     creates_secret:
@@ -70,18 +69,24 @@ DOCUMENTATION:
         - Whether the state is on a volume by default, instead of in the API.
       type: bool
       default: false
+    ansible_cfg:
+      description:
+        - The text of an C(ansible.cfg) that replaces the project's.
+      type: str
+      default: ""
 EXAMPLES: |
   ---
   - name: Show which permissions the topologies need
     ansible.builtin.debug:
-      msg: "{{ (['app.cluster.yml'] | selfheal.cluster.schedule_kubernetes('selfheal', 'ops', 60)).roles }}"
+      msg: "{{ (found.project | selfheal.cluster.schedule_kubernetes('selfheal', 'ops', 60)).roles }}"
 RETURN:
   _value:
     description:
-      - C(files) contains the text of each file by its name.
-      - C(sources) contains the text of each source file in the ConfigMap, by its name. A file that is not UTF-8 is in
-        C(binary_sources) instead, as Base64.
-      - C(secret_sources) contains each source file in the Secret as Base64, and C(secret_names) lists their names.
+      - C(files) contains the text of each file in the ConfigMap, by its key. A file that is not UTF-8 is in
+        C(binary_files) instead, as Base64.
+      - C(secret_sources) contains each file in the Secret as Base64.
+      - C(public_items) and C(secret_items) map the keys to paths in the pod's volume.
+      - C(config) is the path of the C(ansible.cfg) in that volume, or empty.
       - C(topologies) is the number of topologies in them.
       - C(roles) contains the rules of a Role for each namespace.
       - C(state_roles) contains the rules for the state objects, and C(memory) the default location of the state.
@@ -91,7 +96,6 @@ RETURN:
     sample:
       files:
         app.cluster.yml: "plugin: selfheal.cluster.nodes"
-      sources: {}
       topologies: 1
       roles:
         prod:

@@ -4,39 +4,39 @@
 ---
 DOCUMENTATION:
   name: schedule_sources
-  short_description: Internal - find the files that a schedule's sources need
+  short_description: Internal - read the files of a schedule
   version_added: 1.0.0
   author:
     - The selfheal.cluster maintainers (@selfheal)
   description:
     - For P(selfheal.cluster.schedule#role) only. It may change in any release.
-    - Fails if a topology with the strategy C(inventory) or C(command) needs a file that the role cannot install.
+    - Files that are encrypted with Ansible Vault stay encrypted.
   options:
     _input:
-      description: The text of each cluster file, by its path on the controller.
+      description: The project, as M(selfheal.cluster.schedule_step) returns it.
       type: dict
       required: true
-    name:
-      description: The name of the schedule.
-      type: str
-      required: true
-    secret_names:
-      description: The names of the schedule's secrets, which no file may have.
-      type: list
-      elements: str
-      default: []
+    loops:
+      description: Whether the schedule is a loop.
+      type: bool
+      default: false
+    secrets:
+      description: The schedule's secrets, each of which becomes a file.
+      type: dict
+      default: {}
+    own:
+      description: The text of the role's own files, by name.
+      type: dict
+      default: {}
 EXAMPLES: |
   ---
   - name: Show which files the role would install
     ansible.builtin.debug:
-      msg: "{{ {'app.cluster.yml': lookup('ansible.builtin.file', 'app.cluster.yml')} | selfheal.cluster.schedule_sources('selfheal') }}"
+      msg: "{{ found.project | selfheal.cluster.schedule_sources | map(attribute='path') }}"
 RETURN:
   _value:
-    description:
-      - C(copied) contains the path on the controller of each file to install, by its name.
-      - C(expected) lists the absolute paths that must exist where the schedule runs.
-    type: dict
+    description: The option O(selfheal.cluster.schedule_files#module:files).
+    type: list
+    elements: dict
     sample:
-      copied:
-        chat.aws_ec2.yml: /srv/clusters/chat.aws_ec2.yml
-      expected: [/usr/local/bin/list-nodes]
+      - {path: inventory/hosts.ini, content: MTAuMC4wLjEK, executable: false}

@@ -25,6 +25,7 @@ from ...module_utils._module import Command, CommandRequest
 from ...module_utils._private_api import inventory_host
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
+from .._report.trial import TRIAL_VARIABLE
 from .arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
 from .event_tail import EventTailer, print_to_stderr
 from .in_process import can_share_process
@@ -32,6 +33,7 @@ from .loop_supervisor import report_failure
 from .role_options import RoleOptions
 from .run_variables import REMOVE, assign_names, parse_names, parse_survey_answer
 from .runner import print_debug_log, run_topologies
+from .trial import check_task_file, check_vault_password
 
 _INVALID_VARIABLE_ERRORS = (AnsibleError, TypeError, ValueError)
 
@@ -125,6 +127,15 @@ class PlayRunner:
             print_debug_log(result)
             if self._converges and options.has_hook_for_events(result):
                 self.pending[host.name] = "hooks/run"
+            if TRIAL_VARIABLE in host.variables and host.name in requests:
+                self._check_vault_password(host, requests[host.name])
+
+    def _check_vault_password(self, host: TopologyHost, request: CommandRequest) -> None:
+        encrypted, loader = host.resolve(TRIAL_VARIABLE)["encrypted"], self._task.get_loader()
+        try:
+            check_vault_password(self.results[host.name], request.params["strategy"], encrypted, loader)
+        except ValueError as error:
+            self._mark_host_failed(host, error)
 
     def _assign_names_to_remove(
         self, hosts: list[tuple[TopologyHost, RoleOptions]], directory: str
@@ -159,9 +170,12 @@ class PlayRunner:
                 # Ansible checks the ``when`` of an import_playbook only for the first host of a run_once task.
                 if all(map(host.templar.evaluate_conditional, self._task.when)):
                     options = RoleOptions(host.variables, host.resolve)
-                    is_checked = self._converges or "topology_facts" in host.variables
+                    is_trial = TRIAL_VARIABLE in host.variables
+                    is_checked = self._converges or is_trial or "topology_facts" in host.variables
                     if is_checked and (problem := options.describe_invalid_options(needs_fork=False)):
                         raise ValueError(problem)
+                    for option, path in options.task_files() if is_trial else ():
+                        check_task_file(option, path, self._task.get_loader())
                     suits = together and not options.has_task_files
                     suits = suits and can_share_process(host.name, host.variables, host.templar, self._task)
                     (for_runner if suits else for_role).append((host, options))

@@ -57,12 +57,19 @@ class RoleOptions:
         name = self._option_value("name") or self._variables["inventory_hostname"]
         return f"topology {str(name)!r}: {problems}" if problems else None
 
-    def _missing_files(self) -> Iterator[str]:
+    def task_files(self) -> Iterator[tuple[str, str]]:
+        """Yield the option and the path of each hook and task file."""
         directory = self._option_value("directory") or self._variables["playbook_dir"]
+        for option, file in self._files.items():
+            if isinstance(file, str):
+                yield option, os.path.join(directory, os.path.expanduser(file))
+
+    def _missing_files(self) -> Iterator[str]:
         for option, file in self._files.items():
             if not isinstance(file, str):
                 yield f"{option}: must be the path of one task file, but is of type {native_type_name(file)}"
-            elif not os.path.isfile(path := os.path.join(directory, os.path.expanduser(file))):
+        for option, path in self.task_files():
+            if not os.path.isfile(path):
                 yield f"{option}: the file {path} does not exist"
 
     def _option_conflicts(self) -> Iterator[str]:

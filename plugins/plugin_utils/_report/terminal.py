@@ -23,6 +23,7 @@ from .footer import removal_lines, state_lines
 from .node_explanation import node_explanations
 from .table import TableLine, detail_lines, diagram_lines, format_report_table
 from .topology_result import TopologyResult
+from .trial import TRIAL_VARIABLE, format_trial_line
 from .words import BAD, GOOD, NOTICE, WARN
 from .writing import absolute_path, write_files
 
@@ -56,6 +57,9 @@ def show_table(
         lines += state_lines(topology_results)
         _warn_of_omitted_findings(topology_results, lambda one: " ".join(detail_lines(one)))
     print_lines([*diagram_lines(topology_results), *lines] if Display().verbosity else lines)
+    if TRIAL_VARIABLE in variables:
+        Display().display(format_trial_line(topology_results, [line.text for line in lines]))
+        return {}
     return write_files(topology_results, options, variables, check_mode)
 
 

@@ -5,6 +5,8 @@
 schedule_name: selfheal
 schedule_state: present
 schedule_inventories: []
+schedule_files: []
+schedule_trial: true
 schedule_playbook: selfheal.cluster.converge
 schedule_interval: 60
 schedule_deadline: 300

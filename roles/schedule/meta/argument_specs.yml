@@ -31,15 +31,32 @@ argument_specs:
         default: selfheal
       schedule_inventories:
         description:
-          - The inventory files on the controller. Their names must end in C(cluster.yml). They are copied to where the
-            playbook runs.
+          - The inventory files and directories on the controller, as you would pass them with C(-i). At least one must be a
+            cluster file.
           - A relative path starts at the directory in which C(ansible-playbook) was started.
-          - Files beside them that the strategies C(inventory) and C(command) name are copied too. Inventory scripts,
-            programs and directories need an absolute path, and must already exist where the playbook runs.
+          - They are copied to where the playbook runs, in the same layout, with their variables and with the files that they
+            name by a relative path, such as sources, programs, hooks and certificates.
           - The backend C(awx) reads them from a project instead, see O(schedule_awx_inventories).
         type: list
         elements: path
         default: []
+      schedule_files:
+        description:
+          - More files and directories of the project to copy, which the role cannot find by itself because their names are
+            computed.
+          - The backend C(awx) has the whole project, and ignores this option.
+        type: list
+        elements: path
+        default: []
+      schedule_trial:
+        description:
+          - Whether to run the playbook C(status) once as the schedule will run, and to show its table. The trial stores no
+            state.
+          - A mistake in the project fails the play. With the backends C(systemd) and C(cron), an earlier schedule then stays
+            as it is. A failing source, a cluster that does not answer and a trial that cannot start are warnings.
+          - There is no trial in check mode, with O(schedule_kubernetes_output) or with O(schedule_systemd_start=false).
+        type: bool
+        default: true
       schedule_playbook:
         description: The playbook to run. The default converges all topologies in one process.
         type: str
@@ -79,6 +96,7 @@ argument_specs:
         description:
           - The secrets that the inventory files need, keyed by name. Each is written to a file that only the run can
             read, and the environment variable C(<name>_FILE) holds its path.
+          - The secret C(ANSIBLE_VAULT_PASSWORD) lets the runs decrypt the project's Vault files and values.
           - For example, with a secret C(CHAT_COOKIE), set C(cookie_file) in the inventory file to the
             P(ansible.builtin.env#lookup) lookup of C(CHAT_COOKIE_FILE).
         type: dict
@@ -173,8 +191,8 @@ argument_specs:
         default: {}
       schedule_kubernetes_ansible_cfg:
         description:
-          - The contents of an C(ansible.cfg) that replaces the image's configuration. If it is empty, the image's
-            configuration is used.
+          - The contents of an C(ansible.cfg) that replaces the project's and the image's configuration. If it is
+            empty, the project's is used, or else the image's.
           - With O(schedule_loop) the default lowers Ansible's internal polling from a thousand to ten times a second.
             Otherwise the default is empty.
         type: str
@@ -188,10 +206,10 @@ argument_specs:
         type: path
       schedule_kubernetes_sources_in_secret:
         description:
-          - Whether the files that the strategies C(inventory) and C(command) read go into the Secret. Otherwise they go
-            into the ConfigMap, and a file that seems to contain a plain-text secret is refused.
+          - Whether the files of the project, other than cluster files and C(ansible.cfg), go into the Secret.
+            Otherwise they go into the ConfigMap, and a file that seems to contain a plain-text secret is refused.
           - The default is V(true), or V(false) with O(schedule_kubernetes_output). There, V(true) means that you add
-            each file to the Secret yourself, with its name as the key.
+            each file to the Secret yourself, under the key that the pod's volume lists for it.
         type: bool
       schedule_kubernetes_kubeconfig:
         description: The kubeconfig with which the role applies the objects. This and the other connection options work

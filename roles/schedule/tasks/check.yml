@@ -9,22 +9,6 @@
     fail_msg: "{{ __schedule_subject }}: schedule_inventories: is empty. List at least one file that ends in .cluster.yml"
   when: schedule_backend != 'awx'
 
-- name: Check each inventory
-  ansible.builtin.assert:
-    that:
-      - item is regex('(^|/)[A-Za-z0-9_.-]*(?i:cluster)\.ya?ml$')
-      - item is exists
-      - __schedule_inventory_names | select('eq', item | basename) | length == 1
-    quiet: true
-    fail_msg: >-
-      {{ __schedule_subject }}: schedule_inventories: {{ item }}:
-      {{ 'the name must end in cluster.yml and may contain only letters, digits, dots, dashes and underscores'
-         if item is not regex('(^|/)[A-Za-z0-9_.-]*(?i:cluster)\.ya?ml$')
-         else 'no such file on the controller'
-         if item is not exists
-         else 'another inventory has the same name, and all are copied to one directory' }}
-  loop: "{{ __schedule_inventory_files }}"
-
 - name: Check that the durations are not zero
   ansible.builtin.assert:
     that: __schedule_zero | length == 0
@@ -67,23 +51,26 @@
          else item ~ ': is not a valid environment variable name' }}
   loop: "{{ schedule_secrets.keys() | list }}"
 
-# AWX has the whole project, and the backend kubernetes finds these files when it computes its objects
-- name: Find the files from which the topologies read their nodes
-  ansible.builtin.set_fact:
-    __schedule_sources: >-
-      {{ dict(__schedule_inventory_files | zip(lookup('ansible.builtin.file', *__schedule_inventory_files, wantlist=true)))
-         | selfheal.cluster.schedule_sources(schedule_name, schedule_secrets.keys() | list) }}
-  when: schedule_backend in ['systemd', 'cron']
+# AWX has the whole project
+- name: Find the files that a run reads
+  selfheal.cluster.schedule_step:
+    step: find_files
+    name: "{{ schedule_name }}"
+    inventories: "{{ __schedule_given_inventories }}"
+    files: "{{ __schedule_given_files }}"
+    has_vault_password: "{{ 'ANSIBLE_VAULT_PASSWORD' in schedule_secrets }}"
+  register: __schedule_found
+  when: schedule_backend != 'awx'
 
-- name: Check the absolute paths of sources and commands
-  when: schedule_backend in ['systemd', 'cron'] and __schedule_sources.expected | length > 0
+- name: Check the absolute paths of sources, commands and task files
+  when: schedule_backend in ['systemd', 'cron'] and __schedule_project.expected | length > 0
   block:
     - name: Look for the sources and commands on the host
       ansible.builtin.stat:
         path: "{{ item }}"
         follow: true
         get_checksum: false
-      loop: "{{ __schedule_sources.expected | default([]) }}"
+      loop: "{{ __schedule_project.expected | default([]) }}"
       register: __schedule_expected
 
     - name: Check that the sources and commands exist on the host
@@ -91,7 +78,7 @@
         that: __schedule_missing | length == 0
         quiet: true
         fail_msg: >-
-          {{ __schedule_subject }}: {{ inventory_hostname }} lacks {{ __schedule_missing | join(', ') }}, from which a topology
-          reads its nodes. The role does not copy files with absolute paths, so install them first.
+          {{ __schedule_subject }}: {{ inventory_hostname }} lacks {{ __schedule_missing | join(', ') }}, which a topology
+          needs. The role does not copy files with absolute paths, so install them first, or use relative paths.
       vars:
         __schedule_missing: "{{ __schedule_expected.results | rejectattr('stat.exists') | map(attribute='item') }}"

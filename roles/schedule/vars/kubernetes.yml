@@ -15,20 +15,19 @@ __schedule_kubernetes_comment: "{{ __schedule_marker }} ({{ schedule_kubernetes_
 __schedule_kubernetes_files: /run/selfheal
 # A relative path starts where ansible-playbook was started, as for the inventories.
 __schedule_kubernetes_directory: "{{ schedule_kubernetes_output | regex_replace('^(?=[^/])', ('.' | realpath) ~ '/') }}"
-# The checksum makes Kubernetes replace the pod when its inventories, secrets or ansible.cfg change.
+# The checksum makes Kubernetes replace the pod when its files or secrets change.
 __schedule_kubernetes_annotations:
-  selfheal.cluster/checksum: >-
-    {{ __schedule_kubernetes_needs.checksum
-       ~ (('-' ~ schedule_kubernetes_ansible_cfg | hash('sha256'))[:13] if schedule_kubernetes_ansible_cfg else '') }}
+  selfheal.cluster/checksum: "{{ __schedule_kubernetes_needs.checksum }}"
 # This includes the content of the Secret, which must not become a fact: a verbose run prints facts.
 __schedule_kubernetes_computed: >-
-  {{ __schedule_inventory_files | selfheal.cluster.schedule_kubernetes(
+  {{ __schedule_project | selfheal.cluster.schedule_kubernetes(
        schedule_name, schedule_kubernetes_namespace | string, __schedule_interval, schedule_loop | bool, __schedule_watch,
        schedule_kubernetes_roles | default(none),
        dict.fromkeys(schedule_secrets) if schedule_kubernetes_output is defined else schedule_secrets,
        schedule_kubernetes_sources_in_secret | default(schedule_kubernetes_output is not defined) | bool,
-       schedule_kubernetes_output is not defined, schedule_memory_claim | string | length > 0) }}
-__schedule_kubernetes_has_secret: "{{ schedule_secrets | length > 0 or __schedule_kubernetes_needs.secret_names | length > 0 }}"
+       schedule_kubernetes_output is not defined, schedule_memory_claim | string | length > 0,
+       '' if __schedule_project.config and schedule_kubernetes_ansible_cfg == __schedule_poll_config else schedule_kubernetes_ansible_cfg) }}
+__schedule_kubernetes_has_secret: "{{ schedule_secrets | length > 0 or __schedule_kubernetes_needs.secret_items | length > 0 }}"
 __schedule_kubernetes_workload: "{{ 'Deployment' if schedule_loop | bool else 'CronJob' }}"
 __schedule_kubernetes_pod: >-
   {{ lookup('ansible.builtin.template', 'kubernetes/pod.yml.j2') | from_yaml

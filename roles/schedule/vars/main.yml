@@ -46,14 +46,34 @@ __schedule_awx_surveys:
     - {variable: rolling_take_over, question_name: "Continue the maintenance that a failed job has left?", type: multiplechoice,
        choices: ["false", "true"], required: true, default: "false"}
   preview_removals: []
-# A relative path starts where ansible-playbook was started.
-__schedule_inventory_files: "{{ __schedule_given_inventories | map('expanduser') | map('regex_replace', '^(?=[^/])', ('.' | realpath) ~ '/') }}"
-__schedule_inventory_names: "{{ __schedule_given_inventories | map('basename') }}"
+__schedule_given_files: "{{ schedule_files.split(',') | map('trim') | select if schedule_files is string else schedule_files }}"
+__schedule_project: "{{ __schedule_found.project }}"
+
+__schedule_has_trial: "{{ schedule_trial | bool and not ansible_check_mode }}"
+# The tasks of a trial set this, to get the same unit, script or pod with another playbook.
+__schedule_is_trial: false
+__schedule_trial_variables:
+  topology_memory: "false"
+  topology_fail_on: []
+  __schedule_trial:
+    # A few are enough to tell whether the Vault password works
+    encrypted: "{{ [] if schedule_backend == 'awx' else [__schedule_run_root] | product(__schedule_project.encrypted[:10]) | map('join', '/') }}"
+__schedule_playbook_arguments: >-
+  {{ ['--extra-vars', __schedule_trial_variables | to_json, 'selfheal.cluster.status'] if __schedule_is_trial else [schedule_playbook] }}
+# Where a run sees the top of the project, and the run's working directory
+__schedule_run_root: >-
+  {{ '/run/selfheal/inventories' if schedule_backend == 'kubernetes'
+     else __schedule_copy if schedule_backend == 'cron' else '/run/' ~ __schedule_runtime ~ '/project' }}
+__schedule_run_directory: "{{ (__schedule_run_root ~ '/' ~ __schedule_project.directory) | normpath }}"
 
 # The marker identifies the role's files on a host and must never change. The paths are for the backends systemd and
 # cron.
 __schedule_marker: "# Made by the role selfheal.cluster.schedule, which overwrites it."
 __schedule_directory: "/etc/selfheal/{{ schedule_name }}"
+__schedule_trial_directory: "/etc/selfheal-{{ schedule_name }}.trial"
+__schedule_copy: "{{ __schedule_trial_directory if __schedule_is_trial else __schedule_directory }}"
+# The unit's directory in /run
+__schedule_runtime: "selfheal-{{ schedule_name }}{{ '.trial' if __schedule_is_trial else '' }}"
 __schedule_home: "/var/lib/selfheal/{{ schedule_name }}"
 # A directory in /var/lib. With DynamicUser it is a symlink into /var/lib/private.
 __schedule_state: "selfheal-{{ schedule_name }}"
@@ -62,7 +82,7 @@ __schedule_path: /usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 # The output of files/host/probe.sh as a list of values per key. The list is empty for a key that was not printed.
 __schedule_probe_pairs: "{{ __schedule_probe.stdout.split('\n') | map('split', '=', 1) | selectattr(1, 'defined') | groupby(0) }}"
 __schedule_facts: >-
-  {{ dict(['user', 'systemd', 'runs', 'config', 'lacks', 'programs', 'own', 'foreign', 'files', 'sources', 'last', 'owner', 'outdated'] | product([[]]))
+  {{ dict(['user', 'systemd', 'runs', 'config', 'lacks', 'programs', 'own', 'foreign', 'files', 'trial', 'last', 'owner', 'outdated'] | product([[]]))
      | combine(dict(__schedule_probe_pairs | map('first') | zip(__schedule_probe_pairs | map('last') | map('map', 'last')))) }}
 # Ansible polls a running task a thousand times a second, which costs a loop a sixth of a CPU. No environment variable
 # changes that.
@@ -70,7 +90,13 @@ __schedule_poll_config: |
   [defaults]
   internal_poll_interval = 0.1
 # The role's ansible.cfg would hide the host's, so it is written only if the host has none.
-__schedule_config: "{{ __schedule_loops and __schedule_facts.config | length == 0 }}"
+__schedule_has_own_config: "{{ __schedule_loops and not __schedule_project.config and __schedule_facts.config | length == 0 }}"
+__schedule_config: "{{ 'ansible.cfg' if __schedule_has_own_config else __schedule_project.config }}"
+__schedule_own_files: {}
+# This includes the secrets, so it must not become a fact: a verbose run prints facts.
+__schedule_contents: >-
+  {{ __schedule_project | selfheal.cluster.schedule_sources(__schedule_loops, schedule_secrets, __schedule_own_files
+       | combine({'ansible.cfg': __schedule_poll_config} if __schedule_has_own_config else {})) }}
 __schedule_program: "{{ __schedule_facts.programs | first }}"
 
 __schedule_cron_file: "/etc/cron.d/{{ schedule_name }}"

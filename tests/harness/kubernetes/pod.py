@@ -130,7 +130,14 @@ def container(
     if pod["automountServiceAccountToken"]:
         assert api.token
         account = {"token": api.token, "ca.crt": api.ca_cert.read_text(), "namespace": namespace}
-        script.append(_files(SERVICE_ACCOUNT, account, group, directory / "account"))
+        script.append(
+            _files(
+                SERVICE_ACCOUNT,
+                {key: (text.encode(), 0o400) for key, text in account.items()},
+                group,
+                directory / "account",
+            )
+        )
     script.append(_START)
     output = directory / "output"
     with output.open("w") as file:
@@ -197,25 +204,33 @@ def _volume(
 ) -> str:
     if "emptyDir" in volume:
         return f'mkdir -p "$root{path}"; mount -t tmpfs -o mode=2777,gid={group} volume "$root{path}"'
-    if "configMap" in volume:
-        files = objects["ConfigMap", volume["configMap"]["name"]]["data"]
-    else:
-        data = objects["Secret", volume["secret"]["secretName"]]["data"]
-        files = {key: base64.b64decode(value).decode() for key, value in data.items()}
-        assert volume["secret"]["defaultMode"] == 0o400
+    files = {}
+    for source in volume["projected"]["sources"] if "projected" in volume else [volume]:
+        given = source.get("configMap") or source["secret"]
+        if "configMap" in source:
+            found = objects["ConfigMap", given["name"]]
+            texts, encoded = found.get("data", {}), found.get("binaryData", {})
+        else:
+            texts, encoded = {}, objects["Secret", given.get("secretName") or given["name"]]["data"]
+        data = {key: text.encode() for key, text in texts.items()}
+        data |= {key: base64.b64decode(value) for key, value in encoded.items()}
+        for item in given.get("items") or [{"key": key, "path": key} for key in data]:
+            files[item["path"]] = data[item["key"]], item.get("mode", given.get("defaultMode", 0o644))
     return _files(path, files, group, directory / volume["name"])
 
 
-def _files(path: str, files: Mapping[str, str], group: int, directory: Path) -> str:
+def _files(path: str, files: Mapping[str, tuple[bytes, int]], group: int, directory: Path) -> str:
     """Write volume files like a kubelet (root-owned, group-readable, behind symlinks); return the mount command."""
     now = directory / "..now"
     now.mkdir(parents=True)
     (directory / "..data").symlink_to("..now")
-    for name, text in files.items():
-        (now / name).write_text(text)
+    for name, (content, mode) in files.items():
+        (now / name).parent.mkdir(parents=True, exist_ok=True)
+        (now / name).write_bytes(content)
         os.chown(now / name, 0, group)
-        (now / name).chmod(0o440)
-        (directory / name).symlink_to(f"..data/{name}")
+        (now / name).chmod(mode | 0o440)
+    for entry in now.iterdir():
+        (directory / entry.name).symlink_to(f"..data/{entry.name}")
     directory.chmod(0o777)
     now.chmod(0o755)
     return f'mkdir -p "$root{path}"; mount --bind {shlex.quote(str(directory))} "$root{path}"'

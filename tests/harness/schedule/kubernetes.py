@@ -40,6 +40,7 @@ class Schedule:
             "inventories": [str(self.inventory)],
             "kubernetes_namespace": NAMESPACE,
             "kubernetes_image": IMAGE,
+            "trial": False,
             **options,
         }
         self._ansible = ansible

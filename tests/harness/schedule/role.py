@@ -50,6 +50,7 @@ class Role:
             "schedule_collections_path": str(ROOT / ".build" / "collections"),
             "schedule_inventories": [str(self.file)],
             "schedule_systemd_start": False,
+            "schedule_trial": False,
             **options,
         }
 
@@ -126,12 +127,16 @@ class Service:
 
     def start(self) -> subprocess.Popen[str]:
         assert self.one("DynamicUser") == "yes"
+        self._host.run("rm", "-rf", f"/run/{self.one('RuntimeDirectory')}")
         self._give_to_nobody(f"/run/{self.one('RuntimeDirectory')}", self.one("RuntimeDirectoryMode"))
         for credential in self.all("LoadCredential"):
             name, path = credential.split(":", 1)
             self._host.write(f"{self._credentials}/{name}", self._host.read(path))
             self._give_to_nobody(f"{self._credentials}/{name}", "400")
-        return self._host.start(*AS_NOBODY, *self.command, environment=self.environment)
+        done = self._host.run(*(word.replace("$$", "$").removeprefix("+") for word in self._words("ExecStartPre")))
+        assert done.returncode == 0, done.stdout
+        directory = self.one("WorkingDirectory").removeprefix("-").replace("%%", "%")
+        return self._host.start(*AS_NOBODY, "env", "-C", directory, *self.command, environment=self.environment)
 
     def _give_to_nobody(self, path: str, mode: str) -> None:
         make = ["install", "-d", path] if path.startswith("/run/selfheal") else ["true"]

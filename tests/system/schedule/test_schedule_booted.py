@@ -18,6 +18,7 @@ from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole
 from tests.harness.kubernetes.double import kube_api
 from tests.harness.schedule.booted import ANSIBLE_PLAYBOOK, Booted, Control, booted
 from tests.harness.schedule.machine import AS_NOBODY
+from tests.harness.schedule.project import HOOK_OUTPUT, OPTIONS, project_files, write_project
 from tests.harness.schedule.role import Role, changed, topology_of_nodes
 from tests.harness.waiting import wait_until
 
@@ -258,3 +259,31 @@ def self_contained(kubeconfig: Path) -> str:
     authority = Path(cluster.pop("certificate-authority")).read_bytes()
     cluster["certificate-authority-data"] = base64.b64encode(authority).decode()
     return yaml.safe_dump(content)
+
+
+def test_trial_runs_the_project_in_the_sandbox_and_a_failed_one_changes_nothing(
+    schedule: Role, host: Booted, nodes: list[Beam]
+) -> None:
+    place = Path("/root/my site")
+    write_project(place, project_files(nodes), host.write)
+    options = {f"schedule_{name}": value for name, value in OPTIONS.items()}
+    options |= {"schedule_trial": None, "schedule_interval": LONG}
+    options["schedule_inventories"] = [str(place / name) for name in OPTIONS["inventories"]]
+    schedule.ansible.environment["ANSIBLE_CONFIG"] = str(place / "ansible.cfg")
+    assert "chat split" in schedule.apply(**options).ok().text
+    wait(host, lambda: HOOK_OUTPUT in service_log(host), "the hook")
+    assert is_whole(nodes[:2])
+    assert changed(schedule.apply(**options)) == 0
+
+    snapshot = ("sh", "-c", "find /etc/selfheal* /etc/systemd/system /run/systemd/system -type f -exec md5sum {} +")
+    before = host.ok(*snapshot)
+    # Root can read this file, and the service cannot.
+    write_project(place, project_files(nodes, on_leave=f"{place}/hooks/joined.yml"), host.write)
+    run = schedule.apply(**options)
+    assert run.code != 0
+    assert "the trial run failed: topology 'chat': on_leave" in run.text
+    assert host.ok(*snapshot) == before
+    assert "trial" not in host.ok("systemctl", "list-units", "--all")
+
+    run = schedule.apply(**options, schedule_systemd_settings={"SupplementaryGroups": "absent"}).ok()
+    assert "the schedule is untested" in run.text

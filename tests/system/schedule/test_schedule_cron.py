@@ -165,6 +165,7 @@ def test_cron_job_is_created_and_removed_without_leftovers(schedule: Scheduler) 
         "/etc/cron.d/selfheal": ["f644", "root"],
         "/etc/selfheal": ["d755"],
         CONFIG_DIR: ["d711"],
+        f"{CONFIG_DIR}/.sources": ["f600", "root"],
         f"{CONFIG_DIR}/CHAT_COOKIE.secret": ["f600", "nobody"],
         f"{CONFIG_DIR}/app.cluster.yml": ["f600", "nobody"],
         f"{CONFIG_DIR}/run": ["f700", "nobody"],

@@ -51,22 +51,14 @@ def refusals(schedule: Scheduler, cases: list[dict[str, Any]]) -> tuple[list[str
 @pytest.mark.extended
 @pytest.mark.parametrize("backend_under_test", BACKENDS)
 def test_invalid_option_is_rejected_before_anything_is_written(tmp_path: Path, backend_under_test: str) -> None:
-    other = tmp_path / "other"
-    other.mkdir()
-    twin = other / "app.cluster.yml"
-    twin.write_text("{}")
     plain = tmp_path / "hosts.yml"
     plain.write_text("{}")
     cases: list[tuple[str, dict[str, Any], str]] = [
         ("systemd", {"schedule_name": "Self Heal"}, "schedule_name: must be 1 to 52 lower-case letters"),
         ("systemd", {"schedule_inventories": []}, "schedule_inventories: is empty"),
         ("cron", {"schedule_inventories": [str(tmp_path / "no.cluster.yml")]}, "no such file"),
-        ("cron", {"schedule_inventories": [str(plain)]}, "must end in cluster.yml"),
-        (
-            "systemd",
-            {"schedule_inventories": [str(twin), str(tmp_path / "app.cluster.yml")]},
-            "another inventory has the same name",
-        ),
+        ("cron", {"schedule_inventories": [str(plain)]}, "has no cluster file"),
+        ("systemd", {"schedule_files": ["absent"]}, "absent: no such file"),
         ("systemd", {"schedule_interval": 0}, "schedule_interval: must be more than 0"),
         ("systemd", {"schedule_deadline": -1}, "schedule_deadline: -1 is less than 0"),
         ("systemd", {"schedule_watch": True}, "schedule_watch: only a loop can watch"),

@@ -63,6 +63,7 @@ def test_systemd_schedule_switches_from_timer_to_loop_and_is_removed_completely(
     assert sorted(set(there) - set(before)) == [
         "/etc/selfheal",
         CONFIG_DIR,
+        f"{CONFIG_DIR}/.sources",
         f"{CONFIG_DIR}/CHAT_COOKIE.secret",
         f"{CONFIG_DIR}/app.cluster.yml",
         f"{UNITS}/selfheal.service",

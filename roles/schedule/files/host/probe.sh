@@ -65,8 +65,8 @@ if [ -d /run/systemd/system ]; then
     fi
 fi
 entries "$directory" | sed 's/^/files=/'
-if [ -f "$directory/.sources" ]; then
-    sed 's/^/sources=/' "$directory/.sources"
+if [ -d "${directory%/*}-$name.trial" ]; then
+    printf 'trial=%s\n' "${directory%/*}-$name.trial"
 fi
 for path in "${directory%/*}" "${home%/*}"; do
     # Report a shared directory that contains only this schedule

@@ -14,6 +14,10 @@
     - name: Check the interval and the programs
       ansible.builtin.include_tasks: cron/check.yml
 
+    - name: Try the project before anything changes
+      ansible.builtin.include_tasks: host/trial.yml
+      when: __schedule_has_trial
+
     - name: Remove the schedule's previous systemd units
       ansible.builtin.include_tasks: systemd/remove.yml
       when: __schedule_own_units | length > 0
@@ -25,16 +29,18 @@
         removes: "{{ __schedule_home }}/lock"
       when: __schedule_facts.owner | difference([schedule_cron_user]) | length > 0
 
-    - name: Write the inventories and the secrets
-      ansible.builtin.include_tasks: host/files.yml
-
-# Write the script before the home directory, because removal cleans up the home directory only if the script exists
-- name: Write the script that cron starts
-  ansible.builtin.template:
-    src: cron/run.j2
-    dest: "{{ __schedule_directory }}/run"
-    owner: "{{ schedule_cron_user }}"
-    mode: "0700"
+    # Write the script before the home directory, because removal cleans up the home directory only if the script exists
+    - name: Install the project, the secrets and the script that cron starts
+      selfheal.cluster.schedule_files:
+        directory: "{{ __schedule_directory }}"
+        owner: "{{ schedule_cron_user }}"
+        files: "{{ __schedule_contents }}"
+        prune: true
+        lock: "{{ __schedule_home }}/lock"
+        lock_timeout: "{{ __schedule_deadline + 60 }}"
+      vars:
+        __schedule_own_files:
+          run: "{{ lookup('ansible.builtin.template', 'cron/run.j2') }}"
 
 - name: Create the parent of all schedules' home directories
   ansible.builtin.file:

@@ -7,3 +7,9 @@
   ansible.builtin.file:
     path: "{{ __schedule_directory | dirname if __schedule_directory | dirname in __schedule_facts.last else __schedule_directory }}"
     state: absent
+
+- name: Remove the files of an interrupted trial
+  ansible.builtin.file:
+    path: "{{ item }}"
+    state: absent
+  loop: "{{ __schedule_facts.trial }}"

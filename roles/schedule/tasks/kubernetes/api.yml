@@ -102,3 +102,7 @@
         break_when: __schedule_kubernetes_applied is failed
       vars:
         __schedule_kubernetes_others: "{{ __schedule_kubernetes_objects | rejectattr('kind', 'eq', 'Secret') }}"
+
+    - name: Try the project
+      ansible.builtin.include_tasks: kubernetes/trial.yml
+      when: schedule_state == 'present' and __schedule_has_trial

@@ -10,6 +10,12 @@
 - name: Check systemd and the programs
   ansible.builtin.include_tasks: systemd/check.yml
 
+- name: Try the project before anything changes
+  ansible.builtin.include_tasks: host/trial.yml
+  vars:
+    __schedule_user: root
+  when: __schedule_has_trial and schedule_systemd_start | bool
+
 - name: Remove the schedule's previous cron job
   ansible.builtin.include_tasks: cron/remove.yml
   when: __schedule_has_cron_job
@@ -22,20 +28,13 @@
     (__schedule_own_units | map('basename') | sort)
     == ([schedule_name ~ '.service', schedule_name ~ '.timer'] if __schedule_loops else [schedule_name ~ '.service'])
 
-- name: Write the inventories and the secrets
-  ansible.builtin.include_tasks: host/files.yml
-  vars:
-    __schedule_user: root
-
-- name: Write an ansible.cfg that lowers Ansible's internal polling
-  ansible.builtin.copy:
-    content: |
-      {{ __schedule_marker }}
-      {{ __schedule_poll_config }}
-    dest: "{{ __schedule_directory }}/ansible.cfg"
+- name: Install the project and the secrets
+  selfheal.cluster.schedule_files: &files
+    directory: "{{ __schedule_directory }}"
     owner: root
-    mode: "0600"
-  when: __schedule_config | bool
+    files: "{{ __schedule_contents }}"
+    lock: "{{ __schedule_directory }}"
+  register: __schedule_installed
 
 - name: Write the units
   ansible.builtin.template:
@@ -45,6 +44,14 @@
     mode: "0644"
   loop: "{{ [schedule_name ~ '.service', __schedule_unit] | unique }}"
   register: __schedule_units_written
+
+# Only now, because the previous unit may have needed them
+- name: Remove the files and secrets that are no longer used
+  selfheal.cluster.schedule_files:
+    <<: *files
+    prune: true
+  register: __schedule_removed
+  when: __schedule_installed.has_obsolete_files
 
 - name: Remove the timer if the schedule is a loop
   ansible.builtin.file:
@@ -59,8 +66,7 @@
     # A timer's next run reads the changed files anyway, but a loop read them only when it started
     __schedule_is_outdated: >-
       {{ __schedule_units_written is changed or 'units' in __schedule_facts.outdated
-         or __schedule_loops and (__schedule_inventories_copied is changed or __schedule_secrets_written is changed
-                              or __schedule_removed is changed or 'files' in __schedule_facts.outdated) }}
+         or __schedule_loops and (__schedule_installed is changed or __schedule_removed is changed or 'files' in __schedule_facts.outdated) }}
   block:
     - name: Enable the unit without starting it
       ansible.builtin.systemd_service:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Tests which files the role ``schedule`` installs for the strategies ``inventory`` and ``command``."""
+"""Tests which files of a project the role ``schedule`` installs, and where Kubernetes keeps them."""
 
 from __future__ import annotations
 
@@ -12,24 +12,46 @@ from typing import Any
 
 import pytest
 from ansible.errors import AnsibleFilterError
-from ansible_collections.selfheal.cluster.plugins.filter.schedule_kubernetes import schedule_kubernetes
-from ansible_collections.selfheal.cluster.plugins.filter.schedule_sources import schedule_sources
+from ansible_collections.selfheal.cluster.plugins.filter import schedule_kubernetes as kubernetes_filter
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.project import (
+    Controller,
+    Project,
+    find_project,
+    read_files,
+)
+
+VAULT = "$ANSIBLE_VAULT;1.1;AES256\n6162\n"
 
 
 @pytest.fixture
 def directory(tmp_path: Path) -> Path:
-    (tmp_path / "sub").mkdir()
-    for name in ("hosts.yml", "sub/hosts.yml", "run", "TOKEN"):
-        (tmp_path / name).write_text("all: {}\n")
-    (tmp_path / "nodes.sh").write_text("#!/bin/sh\n")
+    write(tmp_path, dict.fromkeys(("hosts.yml", "sub/hosts.yml", "run"), "all: {}\n"))
+    write(tmp_path, {"nodes.sh": "#!/bin/sh\n"})
     return tmp_path
 
 
-def cluster_file(directory: Path, config: Any, name: str = "app.cluster.yml") -> dict[str, str]:
-    topology = {"strategy": "command" if "argv" in config else "inventory", "config": config}
-    file = directory / name
-    file.write_text(json.dumps({"plugin": "selfheal.cluster.nodes", "topologies": {"chat": topology}}))
-    return {str(file): file.read_text()}
+def write(directory: Path, files: dict[str, str]) -> None:
+    for name, text in files.items():
+        (directory / name).parent.mkdir(parents=True, exist_ok=True)
+        (directory / name).write_text(text)
+        (directory / name).chmod(0o755 if text.startswith("#!") else 0o644)
+
+
+def cluster_file(directory: Path, config: Any, name: str = "app.cluster.yml", **options: Any) -> list[str]:
+    topology = {"strategy": "command" if "argv" in config else "inventory", "config": config, **options}
+    write(directory, {name: json.dumps({"plugin": "selfheal.cluster.nodes", "topologies": {"chat": topology}})})
+    return [str(directory / name)]
+
+
+def project_of(inventories: list[str], *extra: str, **controller: Any) -> Project:
+    return find_project(
+        inventories, extra, Controller(**{"directory": str(Path(inventories[-1]).parent), **controller})
+    )
+
+
+def schedule_kubernetes(inventories: list[str], *arguments: Any, **options: Any) -> dict[str, Any]:
+    return kubernetes_filter.schedule_kubernetes(project_of(inventories)._asdict(), *arguments, **options)
 
 
 @pytest.mark.parametrize(
@@ -37,55 +59,130 @@ def cluster_file(directory: Path, config: Any, name: str = "app.cluster.yml") ->
     [
         ({"sources": ["./hosts.yml", "/etc/hosts.d"]}, ["hosts.yml"], ["/etc/hosts.d"]),
         ({"sources": "hosts.yml, /etc/hosts.d"}, ["hosts.yml"], ["/etc/hosts.d"]),
-        ({"sources": ["sub/hosts.yml"], "directory": "/srv"}, [], ["/srv/sub/hosts.yml"]),
+        ({"sources": ["hosts.ini"], "directory": "/srv"}, [], ["/srv/hosts.ini"]),
         ({"sources": ["/srv/{{ stage }}.yml"]}, [], []),
+        ({"sources": ["sub"]}, ["sub/hosts.yml"], []),
+        ({"sources": ["{{ topology_directory }}/sub"]}, ["sub/hosts.yml"], []),
+        ({"sources": ["nodes.sh"]}, ["nodes.sh"], []),
         ({"argv": ["sh", "nodes.sh", ".", "--json", "/not/a/file", "x" * 5000]}, ["nodes.sh"], []),
+        ({"argv": ["./nodes.sh", "--from=sub/hosts.yml"]}, ["nodes.sh", "sub/hosts.yml"], []),
         ({"argv": ["/opt/nodes"]}, [], ["/opt/nodes"]),
     ],
 )
-def test_inventory_files_next_to_the_cluster_file_are_copied_for_scheduled_runs(
+def test_sources_and_programs_keep_their_relative_paths(
     directory: Path, config: Any, copied: list[str], expected: list[str]
 ) -> None:
-    found = schedule_sources(cluster_file(directory, config), "selfheal")
-    assert found == {"copied": {name: str(directory / name) for name in copied}, "expected": expected}
+    found = project_of(cluster_file(directory, config))
+    assert (list(found.files), found.expected) == (["app.cluster.yml", *copied], expected)
 
 
 @pytest.mark.parametrize(
     ("config", "fact"),
     [
-        ({"sources": ["nodes.sh"]}, "inventory script nodes.sh"),
-        ({"sources": ["sub"]}, "cannot install sub"),
-        ({"sources": ["sub/hosts.yml"]}, "cannot install sub/hosts.yml"),
-        ({"sources": ["~/hosts.yml"]}, "cannot install ~/hosts.yml"),
-        ({"sources": ["run"]}, "cannot install run"),
-        ({"sources": ["TOKEN"]}, "also named TOKEN"),
-        ({"sources": ["absent.yml"]}, "does not exist"),
-        ({"sources": ["app.cluster.yml"]}, "is a cluster file"),
-        ({"sources": ["{{ stage }}.yml"]}, "template"),
-        ({"sources": ["hosts.yml"], "directory": "sub"}, "absolute path"),
-        ("{{ shared }}", "dictionary"),
-        ({"argv": ["./nodes.sh"]}, "interpreter"),
-        ({"argv": ["cat", "sub/hosts.yml"]}, r"argv\[1\]"),
+        ({"sources": ["~/hosts.yml"]}, "home directory"),
+        ({"sources": ["absent.yml"]}, "no such file"),
+        ({"sources": ["."]}, "is a cluster file"),
+        ({"sources": ["{{ stage }}.yml"]}, "schedule_files"),
+        ("{{ shared }}", "schedule_files"),
+        ({"argv": ["./hosts.yml"]}, "chmod"),
     ],
 )
 def test_source_file_that_would_be_missing_in_the_scheduled_run_is_rejected(
     directory: Path, config: Any, fact: str
 ) -> None:
-    with pytest.raises(AnsibleFilterError, match=rf"app\.cluster\.yml: topology 'chat': config.*{fact}"):
-        schedule_sources(cluster_file(directory, config), "selfheal", ["TOKEN"])
+    with pytest.raises(PluginError, match=rf"app\.cluster\.yml: topology 'chat': config.*{fact}"):
+        project_of(cluster_file(directory, config))
 
 
-def test_inventory_source_with_adjacent_host_vars_is_rejected(directory: Path) -> None:
-    (directory / "host_vars").mkdir()
-    with pytest.raises(AnsibleFilterError, match="host_vars"):
-        schedule_sources(cluster_file(directory, {"sources": ["hosts.yml"]}), "selfheal")
+def test_project_has_what_a_run_uses_and_nothing_else(tmp_path: Path) -> None:
+    used = {
+        "ansible.cfg": "[defaults]\nroles_path = roles\nvault_password_file = vault.txt\nfilter_plugins = filters\n"
+        "[ssh_connection]\nssh_args = -F ssh/config\n[galaxy_server.own]\ntoken = hunter2\n",
+        "ssh/config": "Host *\n  UserKnownHostsFile known_hosts\n  IdentityFile ~/.ssh/id_ed25519\n",
+        "known_hosts": "",
+        "deploy": "",
+        "filters/own.py": "",
+        "inventory/hosts.ini": "[kv]\nkv1 ansible_ssh_private_key_file=deploy\n",
+        "inventory/group_vars/kv/main.yml": "pki: '{{ inventory_dir }}/../pki'\nca: '{{ pki }}/ca.pem'\n"
+        "signer: '{{ pki }}/ca.key'\n",
+        "inventory/group_vars/kv/vault.yml": VAULT,
+        "pki/ca.pem": "",
+        "pki/nodes/kv1.pem": "",
+        "hooks/start.yml": "- template: {src: env.j2}\n- copy: {src: 'pki/nodes/{{ host }}.pem'}\n"
+        "- include_role: {name: kv}\n- debug: {msg: vault.txt}\n",
+        "hooks/templates/env.j2": "{% include 'common.j2' %}",
+        "hooks/templates/common.j2": "",
+        "roles/kv/meta/main.yml": "dependencies: [base]",
+        "roles/base/tasks/main.yml": "",
+    }
+    unused = ("pki/ca.key", "vault.txt", "site.yml", "roles/web/tasks/main.yml", "inventory/.git/x", "inventory/hosts~")
+    write(tmp_path, {**used, **dict.fromkeys(unused, "")})
+    options = {"on_join": "hooks/start.yml", "driver_config": {"tls": {"ca_cert": "{{ ca }}"}}}
+    inventories = ["inventory", *cluster_file(tmp_path, {"sources": ["inventory"]}, **options)]
+    found = project_of(inventories, config_file=f"{tmp_path}/ansible.cfg", password_files=[f"{tmp_path}/vault.txt"])
+    assert set(found.files) == {"app.cluster.yml", *used}
+    assert found.encrypted == ["inventory/group_vars/kv/vault.yml"]
+    (warning,) = found.warnings
+    assert "~/.ssh/id_ed25519 is not installed" in warning
+    config = next(content for path, content, _is_program in read_files(found, True) if path == found.config).decode()
+    assert [word in config for word in ("ssh_args", "internal_poll", "vault", "hunter2")] == [True, True, False, False]
 
 
-def test_two_inventory_files_with_the_same_name_are_rejected(directory: Path) -> None:
-    config = {"sources": ["hosts.yml"]}
-    files = {**cluster_file(directory, config), **cluster_file(directory / "sub", config, "web.cluster.yml")}
-    with pytest.raises(AnsibleFilterError, match=r"also named hosts\.yml"):
-        schedule_sources(files, "selfheal")
+def test_files_outside_the_directory_and_reserved_names_move_the_top_of_the_copy(directory: Path) -> None:
+    found = project_of(cluster_file(directory / "clusters", {"sources": ["../sub"]}))
+    assert (list(found.files), found.directory) == (["clusters/app.cluster.yml", "sub/hosts.yml"], "clusters")
+    found = project_of(cluster_file(directory, {"sources": ["run"]}))
+    assert list(found.files) == [f"{directory.name}/app.cluster.yml", f"{directory.name}/run"]
+
+
+def test_symbolic_links_are_followed_and_broken_ones_are_rejected(directory: Path) -> None:
+    inventories = cluster_file(directory, {"sources": ["sub"]})
+    write(directory, {"shared/all.yml": "a: 1"})
+    (directory / "sub/group_vars").symlink_to("../shared")
+    assert "sub/group_vars/all.yml" in project_of(inventories).files
+    for target, problem in (("absent", "no such file"), (".", "Remove the link")):
+        (directory / "sub/link").symlink_to(target)
+        with pytest.raises(PluginError, match=f"sub/link: .*{problem}"):
+            project_of(inventories)
+        (directory / "sub/link").unlink()
+
+
+def test_schedule_without_a_vault_password_gets_no_vault_file_that_lies_beside_its_cluster_file(
+    directory: Path,
+) -> None:
+    variables = {"group_vars/all/vault.yml": VAULT, "group_vars/web.yml": "", "host_vars/chat.yml": ""}
+    write(directory, {**variables, "ansible.cfg": "[defaults]\nremote_user = deploy\n"})
+    inventories = cluster_file(directory, {"argv": ["/opt/nodes"]})
+    found = project_of(inventories, config_file=f"{directory}/ansible.cfg")
+    assert list(found.files) == ["app.cluster.yml", "host_vars/chat.yml"]
+    assert "ANSIBLE_VAULT_PASSWORD" in found.warnings[0]
+    assert find_project(inventories, [], Controller(str(directory)), True).encrypted == ["group_vars/all/vault.yml"]
+
+
+def test_kubernetes_keys_are_unique_and_programs_are_executable(directory: Path) -> None:
+    inventories = cluster_file(directory, {"sources": ["hosts.yml", "sub", "nodes.sh"]})
+    items = {item.pop("path"): item for item in schedule_kubernetes(inventories, "selfheal", "ops", 60)["public_items"]}
+    assert (items["hosts.yml"], items["nodes.sh"]) == ({"key": "hosts.yml"}, {"key": "nodes.sh", "mode": 0o555})
+    assert items["sub/hosts.yml"]["key"].endswith("-hosts.yml")
+
+
+def test_file_that_is_used_as_a_secret_stays_out_of_the_config_map_unless_it_is_encrypted(directory: Path) -> None:
+    inventories = cluster_file(
+        directory, {"sources": ["hosts.yml"]}, driver_config={"cookie": "{{ lookup('file', 'x') }}"}
+    )
+    write(directory, {"x": "hunter2"})
+    with pytest.raises(AnsibleFilterError, match="x: seems to be a key or a password"):
+        schedule_kubernetes(inventories, "selfheal", "ops", 60)
+    write(directory, {"x": VAULT})
+    assert schedule_kubernetes(inventories, "selfheal", "ops", 60)["files"]["x"] == VAULT
+
+
+@pytest.mark.parametrize("kind", ["ConfigMap", "Secret"])
+def test_project_beyond_the_size_limit_of_kubernetes_is_rejected(directory: Path, kind: str) -> None:
+    write(directory, {"sub/large.ini": "10.0.0.1\n" * 120_000})
+    inventories = cluster_file(directory, {"sources": ["sub"]})
+    with pytest.raises(AnsibleFilterError, match=rf"in its {kind}, and Kubernetes allows 1024 KiB.* sub/large\.ini"):
+        schedule_kubernetes(inventories, "selfheal", "ops", 60, sources_in_secret=kind == "Secret")
 
 
 def test_kubernetes_schedule_includes_inventory_files_but_rejects_plaintext_secrets_in_them(directory: Path) -> None:
@@ -94,7 +191,7 @@ def test_kubernetes_schedule_includes_inventory_files_but_rejects_plaintext_secr
         return schedule_kubernetes([*cluster_file(directory, {"sources": ["hosts.yml"]})], "selfheal", "ops", 60)
 
     text = "secret_key: '{{ key }}'\ntoken: !vault |\n  0\n# password: old\n"
-    assert (needs(text)["sources"], list(needs(text)["files"])) == ({"hosts.yml": text}, ["app.cluster.yml"])
+    assert needs(text)["files"]["hosts.yml"] == text
     assert needs(text)["checksum"] != needs("all: {}")["checksum"]
     for secret in (
         "secret_key: hunter2",
@@ -119,12 +216,11 @@ def test_source_files_in_the_secret_are_not_scanned_and_keep_their_bytes(directo
 
     content = b"one password=hunter2\r\n\xff\x7f"
     found = needs(content)
-    assert (found["sources"], found["binary_sources"], found["secret_names"]) == ({}, {}, ["hosts.yml"])
+    assert (list(found["files"]), found["binary_files"]) == (["app.cluster.yml"], {})
     assert base64.b64decode(found["secret_sources"]["hosts.yml"]) == content
     assert found["checksum"] != needs(b"two")["checksum"]
     assert needs(content, creates_secret=False)["checksum"] == needs(b"two", creates_secret=False)["checksum"]
-    with pytest.raises(AnsibleFilterError, match=r"also named hosts\.yml"):
-        needs(content, secrets={"hosts.yml": "x"})
+    assert "hosts.yml" not in needs(content, secrets={"hosts.yml": "x"})["secret_sources"]
 
 
 @pytest.mark.parametrize(
@@ -158,15 +254,15 @@ def test_kubernetes_schedule_accepts_a_command_that_only_refers_to_secrets(direc
 
 
 def test_program_of_the_driver_external_is_installed_and_its_plain_secrets_are_refused(directory: Path) -> None:
-    def write(secret: str) -> Path:
+    def with_secret(secret: str) -> Path:
         config = {"argv": ["sh", "nodes.sh"], "secrets": {"a": "{{ a }}", "b": secret}}
         topology = {"strategy": "static", "config": {"nodes": ["db"]}, "driver": "external", "driver_config": config}
         file = directory / "db.cluster.yml"
         file.write_text(json.dumps({"plugin": "selfheal.cluster.nodes", "topologies": {"db": topology}}))
         return file
 
-    file = write("{{ b }}")
-    assert list(schedule_sources({str(file): file.read_text()}, "selfheal")["copied"]) == ["nodes.sh"]
+    file = with_secret("{{ b }}")
+    assert list(project_of([str(file)]).files) == ["db.cluster.yml", "nodes.sh"]
     assert schedule_kubernetes([str(file)], "selfheal", "ops", 60)["topologies"] == 1
     with pytest.raises(AnsibleFilterError, match=r"driver_config\.secrets\.b: is a plain-text secret"):
-        schedule_kubernetes([str(write("hunter22"))], "selfheal", "ops", 60)
+        schedule_kubernetes([str(with_secret("hunter22"))], "selfheal", "ops", 60)

@@ -1,0 +1,11 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+minor_changes:
+  - schedule role - ``schedule_inventories`` accepts any inventory file or directory beside the cluster files. The role
+    installs what a run reads in the project's layout, such as variables, hooks, programs, templates, certificates and
+    ``ansible.cfg``. ``schedule_files`` adds other files. If you create the Kubernetes Secret yourself and use
+    ``schedule_kubernetes_sources_in_secret``, check whether the pod's volume lists new keys.
+  - schedule role - the role runs ``status`` once as the schedule will, and fails if the project has a mistake. With
+    systemd and cron, an earlier schedule then stays in place. ``schedule_trial=false`` skips this trial.

@@ -1,0 +1,109 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The action plugin that finds a schedule's files on the controller, and judges its trial run."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping
+from typing import Any
+
+from ansible import constants as C
+from ansible import context
+from ansible.errors import AnsibleError
+from ansible.plugins.action import ActionBase
+from ansible.utils.display import Display
+
+from ..module_utils._private_api import hide_task_source
+from ..plugin_utils._inventory.source_options import PluginError
+from ..plugin_utils._report.trial import parse_trial_output
+from ..plugin_utils._schedule.project import Controller, find_project
+
+_NAMES = {"type": "list", "elements": "str", "default": []}
+_SPEC = {
+    "step": {"required": True, "choices": ["find_files", "judge_trial"]},
+    "name": {"type": "str", "required": True},
+    "inventories": _NAMES,
+    "files": _NAMES,
+    "has_vault_password": {"type": "bool", "default": False},
+    "topologies": _NAMES,
+    "output": {"type": "str", "default": ""},
+    "succeeded": {"type": "bool", "default": False},
+    "obstacle": {"type": "str", "default": ""},
+    "consequence": {"type": "str", "default": ""},
+}
+_MACHINE_CONFIGS = ("~/.ansible.cfg", "/etc/ansible/ansible.cfg")
+_SHOWN_LINES = 40
+
+
+class ActionModule(ActionBase):
+    _requires_connection = False
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        super().run(tmp, task_vars)
+        hide_task_source(self._task)
+        options = self.validate_argument_spec(_SPEC)[1]
+        subject = f"schedule {str(options['name'])!r}"
+        try:
+            if options["step"] == "find_files":
+                result = self._find_files(options, task_vars or {})
+            else:
+                result = {"warnings": _judge_trial(options)}
+        except PluginError as error:
+            return {"changed": False, "failed": True, "msg": f"{subject}: {error}"}
+        for warning in result.pop("warnings"):
+            Display().warning(f"{subject}: {warning}")
+        return {"changed": False, **result}
+
+    def _find_files(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> dict[str, Any]:
+        config = variables.get("ansible_config_file")
+        is_own = config and config not in map(os.path.expanduser, _MACHINE_CONFIGS)
+        controller = Controller(os.getcwd(), str(config) if is_own else None, _vault_password_files(), self._decrypt)
+        project = find_project(options["inventories"], options["files"], controller, options["has_vault_password"])
+        return {"project": project._asdict(), "warnings": project.warnings}
+
+    def _decrypt(self, path: str) -> str:
+        try:
+            return str(self._loader.get_text_file_contents(path))
+        except AnsibleError:
+            return ""
+
+
+def _vault_password_files() -> list[str]:
+    given = [
+        *(context.CLIARGS.get("vault_ids") or ()),
+        *(context.CLIARGS.get("vault_password_files") or ()),
+        *C.config.get_config_value("DEFAULT_VAULT_IDENTITY_LIST"),
+        C.config.get_config_value("DEFAULT_VAULT_PASSWORD_FILE"),
+    ]
+    return [os.path.expanduser(str(one).split("@", 1)[-1]) for one in given if one]
+
+
+def _judge_trial(options: Mapping[str, Any]) -> list[str]:
+    """Show the trial's table, and return the warnings.
+
+    :raises PluginError: the trial found a mistake in the project.
+    """
+    outcome = parse_trial_output(options["output"])
+    if not outcome and options["obstacle"]:
+        return [f"the trial has no result, so the schedule is untested: {options['obstacle'].strip()}"]
+    tail = options["output"].strip().splitlines()[-_SHOWN_LINES:]
+    absent = [name for name in options["topologies"] if outcome and name not in outcome.topologies]
+    Display().display("\n".join(outcome.table if outcome and not absent else tail))
+    if outcome:
+        mistakes = {**outcome.mistakes, **dict.fromkeys(absent, "was not loaded, see the output above")}
+        problem = "; ".join(f"topology {name!r}: {text.rstrip('.')}" for name, text in mistakes.items())
+    else:
+        problem = "" if options["succeeded"] else "the run ended before its report, see the output above"
+    if problem:
+        raise PluginError(
+            f"the trial run failed: {problem}. {options['consequence']} Correct the project and run the role again. "
+            "If the role missed a file, list it in schedule_files."
+        )
+    if not outcome:
+        return ["the schedule has an older release of the collection, whose trial does not check hooks. Update it"]
+    return [
+        f"topology {name!r}: {text} in the trial run. Scheduled runs cannot heal it until that is resolved"
+        for name, text in outcome.warnings.items()
+    ]

@@ -1,0 +1,47 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The checks that a schedule's trial adds to ``status``, for mistakes that would otherwise look like an outage."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from typing import Any
+
+from ansible.errors import AnsibleError
+from ansible.parsing.dataloader import DataLoader
+
+from ...module_utils._model.reasons import Verdict
+
+
+def check_vault_password(
+    result: Mapping[str, Any], strategy: Any, encrypted: Sequence[str], loader: DataLoader
+) -> None:
+    """Check whether an inventory source failed while none of the project's encrypted files can be decrypted.
+
+    :raises ValueError: that is the case.
+    """
+    if strategy != "inventory" or result.get("verdict") != Verdict.DISCOVERY_FAILED or not encrypted:
+        return
+    for path in encrypted:
+        with suppress(AnsibleError):
+            loader.get_text_file_contents(path)
+            return
+    raise ValueError(
+        f"the inventory cannot be read, and the schedule cannot decrypt {encrypted[0]}. Give the Vault password as "
+        "ANSIBLE_VAULT_PASSWORD in schedule_secrets"
+    )
+
+
+def check_task_file(option: str, path: str, loader: DataLoader) -> None:
+    """Check a task file that ``status`` does not run.
+
+    :raises ValueError: the file cannot be read as a list of tasks.
+    """
+    try:
+        tasks = loader.load_from_file(path)
+    except AnsibleError as error:
+        raise ValueError(f"{option}: the file {path} cannot be read: {error}") from None
+    if tasks is not None and not isinstance(tasks, list):
+        raise ValueError(f"{option}: the file {path} is not a list of tasks")

@@ -1,0 +1,49 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Passes the outcome of a schedule's trial run to the role ``schedule``, as one line of JSON in the run's output."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from ...module_utils._model.reasons import Verdict
+from .topology_result import TopologyResult
+from .words import topology_status
+
+TRIAL_VARIABLE = "__schedule_trial"
+"""The extra variable that makes the playbook ``status`` a trial."""
+_PREFIX = "selfheal.cluster trial: "
+_UNREAD = (Verdict.DISCOVERY_FAILED, Verdict.NO_NODE_ANSWERS)
+
+
+class TrialOutcome(NamedTuple):
+    """``mistakes`` and ``warnings`` hold a message for each topology that has one."""
+
+    table: list[str]
+    topologies: list[str]
+    mistakes: dict[str, str]
+    warnings: dict[str, str]
+
+
+def format_trial_line(results: Sequence[TopologyResult], table: Sequence[str]) -> str:
+    """Return the outcome. A run that failed before it had a verdict shows a mistake in the project."""
+    outcome = TrialOutcome(
+        list(table),
+        [one.topology for one in results],
+        {one.topology: one.failure for one in results if one.failure and not one.verdict},
+        {one.topology: topology_status(one).label for one in results if one.verdict in _UNREAD},
+    )
+    return _PREFIX + json.dumps(outcome._asdict())
+
+
+def parse_trial_output(output: str) -> TrialOutcome | None:
+    """Return the outcome in a trial's output, or None if the run ended before its report."""
+    _before, found, rest = output.rpartition(f"\n{_PREFIX}")
+    try:
+        data = json.JSONDecoder().raw_decode(rest)[0] if found else None
+        return TrialOutcome(*(data[field] for field in TrialOutcome._fields)) if data else None
+    except (ValueError, LookupError, TypeError):
+        return None

@@ -1,0 +1,73 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A schedule runs a copy of the user's project, after a trial."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.harness.erlang.beam import COOKIE, beams, is_whole
+from tests.harness.schedule.machine import AS_NOBODY
+from tests.harness.schedule.project import HOOK_OUTPUT, OPTIONS, PASSWORD, project_files, write_project
+from tests.harness.schedule.role import Service, changed, scheduler
+
+CONFIG_DIR = "/etc/selfheal/selfheal"
+HOME = "/var/lib/selfheal/selfheal"
+pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
+
+
+def test_cron_job_runs_the_project_and_survives_a_failed_trial(tmp_path: Path) -> None:
+    with scheduler(tmp_path, backend="cron", cron_user="nobody", trial=None, **OPTIONS) as schedule, beams(3) as nodes:
+        host, files = schedule.host, project_files(nodes)
+        write_project(tmp_path, {**files, "inventory/old/hosts.ini": "old.example.net"})
+        run = schedule.apply("-vvv", "--diff").ok()
+        assert "chat split" in run.text
+        assert PASSWORD not in run.output
+        assert COOKIE not in run.output
+        assert host.run("ls", "-A", HOME).stdout == "", "the trial stores nothing"
+        assert host.read(f"{CONFIG_DIR}/inventory/group_vars/all/vault.yml").startswith("$ANSIBLE_VAULT")
+        assert host.run("find", CONFIG_DIR, "-type", "f", "-perm", "/077").stdout == ""
+        assert host.run(*AS_NOBODY, "find", CONFIG_DIR + "/inventory", "-type", "d", "-writable").stdout == ""
+
+        installed = host.written()
+        mistaken = project_files(nodes, on_leave="{{ 'hooks/absent.yml' }}")["prod.cluster.yml"]
+        write_project(tmp_path, {"prod.cluster.yml": mistaken.replace("bin/list nodes", "{{ lister }}", 1)})
+        run = schedule.apply(schedule_interval=120, schedule_files=["bin"])
+        assert run.code != 0
+        assert "topology 'chat': on_leave: the file" in run.text
+        assert "'lister' is undefined" in run.text
+        assert host.written() == installed
+
+        done = host.run(f"{CONFIG_DIR}/run")
+        assert done.returncode == 0, done.stdout
+        assert is_whole(nodes[:2])
+        assert HOOK_OUTPUT in host.read(f"{HOME}/output")
+
+        # A source that fails is no reason to refuse the schedule.
+        (tmp_path / "inventory/old/hosts.ini").unlink()
+        write_project(tmp_path, {**files, "bin/list nodes": "#!/bin/sh\nexit 1\n"})
+        run = schedule.apply()
+        assert changed(run) == 1
+        assert "[WARNING]: schedule 'selfheal': topology 'web': " in run.text
+        assert not host.exists(f"{CONFIG_DIR}/inventory/old")
+        assert not host.exists(f"{CONFIG_DIR}/data")
+
+
+def test_systemd_service_runs_the_project_after_an_upgrade_from_a_flat_directory(tmp_path: Path) -> None:
+    with scheduler(tmp_path, backend="systemd", **OPTIONS) as schedule, beams(3) as nodes:
+        earlier = {".sources": "inventory\n", "inventory": "", "app.cluster.yml": "", "OLD.secret": "", "notes": ""}
+        for name, text in earlier.items():
+            schedule.host.write(f"{CONFIG_DIR}/{name}", text, 0o600)
+        write_project(tmp_path, project_files(nodes))
+        schedule.apply().ok()
+        assert [name for name in earlier if not schedule.host.exists(f"{CONFIG_DIR}/{name}")] == [
+            *("app.cluster.yml", "OLD.secret")
+        ]
+        process = Service(schedule.host, "selfheal").start()
+        output = process.communicate(timeout=300)[0]
+        assert process.returncode == 0, output
+        assert is_whole(nodes[:2])
+        assert HOOK_OUTPUT in output
