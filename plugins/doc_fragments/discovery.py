@@ -38,14 +38,14 @@ options:
       - The options of the strategy. An option that the chosen O(strategy) does not support is an error.
       - V(kubernetes) takes C(api_key), C(ca_cert), C(cluster_domain), C(context), C(epmd_port), C(field_selector),
         C(host), C(include_not_ready), C(kubeconfig), C(lookup), C(mode), C(namespace), C(namespaces), C(node_basename),
-        C(node_basename_label), C(page_size), C(port_name), C(selector), C(service_name), C(timeout) and
+        C(node_basename_label), C(node_host), C(page_size), C(port_name), C(selector), C(service_name), C(timeout) and
         C(validate_certs).
       - V(dns) takes C(epmd_port), C(nameservers), C(node_basename), C(port), C(query), C(tcp), C(timeout) and C(types).
       - V(dns_srv) takes C(epmd_port), C(nameservers), C(node_basename), C(port), C(query), C(tcp) and C(timeout).
       - V(kubernetes_dns) takes C(epmd_port), C(nameservers), C(node_basename), C(port), C(service), C(tcp),
         C(timeout) and C(types).
       - V(kubernetes_dns_srv) takes C(cluster_domain), C(epmd_port), C(nameservers), C(namespace), C(node_basename),
-        C(port), C(service), C(tcp) and C(timeout).
+        C(node_host), C(port), C(service), C(tcp) and C(timeout).
       - V(static) takes C(epmd_port), C(node_basename), C(nodes) and C(verbatim).
       - V(local_epmd) takes C(epmd_port), C(node_host) and C(timeout).
       - V(erlang_hosts) takes C(epmd_port), C(hosts_file) and C(timeout).
@@ -184,7 +184,7 @@ options:
           - For V(kubernetes). How to form the host part of a node's name, after the C(@).
           - V(ip) uses the pod's IP address, V(dns) the pod's DNS name, and V(hostname) the pod's host name in the
             domain of O(config.service_name).
-          - The default is V(ip).
+          - The default is V(ip). For any other form, set O(config.node_host) instead.
         type: str
       multicast_addr:
         description:
@@ -253,10 +253,16 @@ options:
         type: str
       node_host:
         description:
-          - For V(local_epmd). The host part of the node names, after the C(@), which epmd does not report. Set it for
-            nodes that were started with C(-name). It does not change which epmd is queried, which is always the local
-            one.
-          - The default is the short name of the host on which the module runs, as with C(erl -sname).
+          - For V(kubernetes), V(kubernetes_dns_srv) and V(local_epmd). The host part of the node names, after the C(@).
+          - With V(kubernetes), it is a template that replaces O(config.mode), such as
+            V(<hostname>.<service>.<namespace>). The placeholders are C(<hostname>), C(<pod>), C(<ip>), C(<dashed_ip>),
+            C(<service>), C(<namespace>) and C(<cluster_domain>). With O(config.lookup=pods), a second template after a
+            comma names the pods that have no host name.
+          - With V(kubernetes_dns_srv), it is a template with C(<hostname>), C(<service>), C(<namespace>) and
+            C(<cluster_domain>). By default, the host part is the target of the SRV record.
+          - With V(local_epmd), it is a host name, which epmd does not report. Set it for nodes that were started with
+            C(-name). It does not change which epmd is queried, which is always the local one. By default, it is the
+            short name of the host on which the module runs, as with C(erl -sname).
         type: str
       nodes:
         description:
@@ -316,7 +322,7 @@ options:
           - For V(kubernetes). The Service whose EndpointSlices or Endpoints are read. The default is every Service that
             matches O(config.selector), or every Service in the namespace if there is no selector.
           - With O(config.mode=hostname) it is also part of the node names. It is required if that mode is combined with
-            O(config.lookup=pods).
+            O(config.lookup=pods). It is also the value of C(<service>) in O(config.node_host).
         type: str
       sources:
         description:

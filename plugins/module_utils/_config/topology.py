@@ -74,9 +74,8 @@ def parse_source(params: Mapping[str, Any]) -> Source:
     options = strategies.get_declared_options(strategy)
     config = _fill_in_defaults("config", strategy, options, params.get("config") or {})
     _check_ranges("config", options, config)
-    return Source(
-        params.get("topology") or "default", strategy, options.check_combination(config), options.authoritative
-    )
+    name, config = params.get("topology") or "default", options.check_combination(config)
+    return Source(name, strategy, config, options.authoritative, advise_on_host=options.advise_on_host)
 
 
 def parse_topology(params: Mapping[str, Any], uses_driver: bool = True) -> Topology:

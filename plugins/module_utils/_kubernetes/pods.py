@@ -11,11 +11,13 @@ from typing import Any, Mapping, Optional
 
 from .._model.addresses import canonical_ip
 from .._model.errors import DiscoveryError
+from .._model.host_templates import FIELDS, ip_from_dashed, parse_host_form
 from .auth import ApiConnection
 from .list_requests import ListRequest, list_all_pages
 from .resources import LABEL
 
 _POD_NAME = re.compile(rf"{LABEL}(?:\.{LABEL})*")
+_FIELD_PATTERNS = {**dict.fromkeys(FIELDS, LABEL), "ip": "[0-9A-Fa-f.:]{2,45}", "dashed_ip": "[0-9A-Fa-f-]{2,45}"}
 _PAGE_SIZE = 100
 _GONE_PHASES = ("Failed", "Succeeded")
 _NO_SELECTORS: Mapping[str, Any] = {"selector": None, "field_selector": None}
@@ -48,23 +50,21 @@ def is_pod_name(name: Any) -> bool:
     return isinstance(name, str) and len(name) <= 253 and _POD_NAME.fullmatch(name) is not None
 
 
-def pod_hints_from_node_name(host: str, mode: str, cluster_domain: str) -> Optional[PodNameHints]:
-    """Extract the pod's name or IP address from a node's host name; return None if the name does not fit ``mode``.
+def pod_hints_from_node_name(host: str, form: str, cluster_domain: str) -> Optional[PodNameHints]:
+    """Extract the pod's name or IP address from a node's host name; return None if the name does not fit ``form``.
 
     :param host: the part of a node's name after the ``@``; untrusted.
-    :param mode: the naming mode of strategy ``kubernetes``.
+    :param form: the value of ``config.node_host`` or ``config.mode``.
     """
-    if mode == "ip":
-        ip = canonical_ip(host)
-        return PodNameHints(ip) if ip else None
-    domain = re.escape(cluster_domain)
-    if mode == "dns":
-        match = re.fullmatch(rf"([0-9A-Fa-f-]{{2,45}})\.({LABEL})\.pod\.{domain}", host)
-        ip = match and (canonical_ip(match[1].replace("-", ".")) or canonical_ip(match[1].replace("-", ":")))
-        return PodNameHints(ip, namespace=match[2]) if match and ip else None
-    # By default only StatefulSet pods have such names, and their host name is the pod's name.
-    match = re.fullmatch(rf"({LABEL})\.{LABEL}\.({LABEL})\.svc\.{domain}", host)
-    return PodNameHints(pod_name=match[1], namespace=match[2]) if match else None
+    patterns = {**_FIELD_PATTERNS, "cluster_domain": re.escape(cluster_domain)}
+    for template in parse_host_form(form):
+        found = template.match(host, patterns) or {}
+        # By default only StatefulSet pods have a host name, and it is the pod's name.
+        pod_name = found.get("pod") or found.get("hostname")
+        ip = canonical_ip(found.get("ip", "")) or ip_from_dashed(found.get("dashed_ip", ""))
+        if ip if template.uses_ip else pod_name:
+            return PodNameHints(ip, pod_name, found.get("namespace"))
+    return None
 
 
 def find_pod_by_ip(connection: ApiConnection, ip: str, namespaces: list[str], timeout: float) -> Optional[Pod]:

@@ -9,6 +9,7 @@ import re
 from typing import Any, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
 
 from .addresses import canonical_ip
+from .host_templates import ip_from_dashed
 from .names import has_port, spelling_insensitive_key
 from .nodes import Node
 
@@ -56,11 +57,12 @@ class AliasIndex:
     def find_match(self, names: Sequence[str]) -> Optional[Alias]:
         """Return an alias that matches one of a member's names or hosts, with or without the host's domain."""
         for name in names:
-            host = host_of(name)
-            for alias in self._by_short_host.get(_short_host(host), ()) if host else ():
-                shorter, longer = sorted((host, host_of(alias.text)), key=len)
-                if f"{longer}.".startswith(f"{shorter}.") and not _is_neighbour(alias, names):
-                    return alias
+            own = host_of(name)
+            for host in filter(None, (own, ip_from_dashed(_short_host(own)))):
+                for alias in self._by_short_host.get(_short_host(host), ()):
+                    shorter, longer = sorted((host, host_of(alias.text)), key=len)
+                    if f"{longer}.".startswith(f"{shorter}.") and not _is_neighbour(alias, names):
+                        return alias
         return None
 
 
@@ -69,6 +71,8 @@ def _is_neighbour(alias: Alias, names: Sequence[str]) -> bool:
     node, ports = alias.node, {name.rpartition(":")[2] for name in names if has_port(name)}
     if alias.origin == _ADDRESS and node.known_port and ports:
         return str(node.known_port) not in ports
+    if "@" in node.name and node.attributes.get("pod_name"):
+        return False  # the source lists one node for each pod, and may have its basename wrong
     is_members_name = alias.text in names and (alias.origin == "name" or "@" in alias.text)
     return not is_members_name and host_of(node.name) in map(host_of, names)
 

@@ -10,7 +10,7 @@ from typing import Any, Callable, Collection, Iterable, Mapping, Optional, Seque
 
 from .display import Column, TableDisplay
 from .errors import OptionError
-from .names import check_basename
+from .names import check_basename, check_node_name
 from .nodes import Node
 from .policy import Policy
 from .reasons import BaseOperation
@@ -134,6 +134,15 @@ def unsupported_for_any_config(config: Mapping[str, Any]) -> bool:
     return False
 
 
+HostAdvice = Callable[[Mapping[str, Any], Node, str], str]
+"""Takes a config, a listed node and the host in its real name. Returns the change that makes the names match, or ""."""
+
+
+def advise_to_correct_source(config: Mapping[str, Any], node: Node, host: str) -> str:
+    """Return the advice for a source whose entries are the node names. This is the default for ``advise_on_host``."""
+    return f"make the source list the node under that name, or use the strategy static with address: {node.address}"
+
+
 @dataclass(frozen=True)
 class StrategyOptions(Options):
     """The options of a strategy, and the capabilities of its source.
@@ -148,6 +157,7 @@ class StrategyOptions(Options):
     ``has_cross_check``: returns whether the source has a second query that checks if an unlisted node still runs.
     ``lists_full_names``: returns whether the source can supply full ``name@host`` node names by itself.
     ``uses_kubernetes_api``: ``config`` describes a Kubernetes API server, which can forward ports to the nodes.
+    ``advise_on_host``: returns the setting to change if a node responds with another host in its name.
     """
 
     source: tuple[str, ...] = ()
@@ -160,6 +170,7 @@ class StrategyOptions(Options):
     has_cross_check: Callable[[Mapping[str, Any]], bool] = unsupported_for_any_config
     lists_full_names: Callable[[Mapping[str, Any]], bool] = unsupported_for_any_config
     uses_kubernetes_api: bool = False
+    advise_on_host: HostAdvice = advise_to_correct_source
 
     @property
     def may_omit_live_members(self) -> bool:
@@ -236,6 +247,25 @@ class Source:
     config: Mapping[str, Any]
     authoritative: bool
     secrets: Collection[str] = field(default=(), repr=False, compare=False)
+    advise_on_host: HostAdvice = field(default=advise_to_correct_source, repr=False, compare=False)
+
+    def advise_on_name(self, node: Node, real_name: str) -> str:
+        """Return the settings that would list a node under the name with which it responds, or an empty string.
+
+        :param real_name: untrusted, because the node sends it before the cookie is checked.
+        """
+        try:
+            basename, _at, host = check_node_name("name", real_name).partition("@")
+        except OptionError:
+            return ""
+        listed_basename, _at, listed_host = node.name.partition("@")
+        changes = []
+        if basename != listed_basename:
+            has_option = self.config.get("node_basename")
+            changes.append(f"set config.node_basename: {basename}" if has_option else f"list the node as {basename}@…")
+        if host != listed_host:
+            changes.append(self.advise_on_host(self.config, node, host))
+        return " and ".join(changes) if all(changes) else ""
 
 
 @dataclass(frozen=True)

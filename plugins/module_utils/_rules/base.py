@@ -92,8 +92,6 @@ class Rules:
 
     keeps_table: ClassVar[bool] = False
     """Whether the cluster keeps a member table, where a request that got no response may still take effect later."""
-    rejoin_operations: ClassVar[tuple[str, ...]] = ()
-    """The operations with which the end of a maintenance may bring back a member that has restarted empty."""
 
     @property
     def is_mesh(self) -> bool:

@@ -8,13 +8,34 @@ It corresponds to libcluster's ``Kubernetes.DNSSRV``.
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any, Mapping
 
-from .._model.nodes import Discovery
+from .._model.errors import OptionError
+from .._model.host_templates import check_host_template, derive_host_template, parse_host_form
+from .._model.names import build_node_name
+from .._model.nodes import PARTIAL, Discovery, Node
 from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions
 from .common.resolver import RESOLVER_OPTIONS
 from .common.service_names import explain_missing_service
 from .dns_srv import discover_srv_targets
+
+_FIELDS = ("hostname", "service", "namespace", "cluster_domain")
+
+
+def _check_node_host(option: str, text: str) -> None:
+    if "," in text:
+        raise OptionError(option, "must be one template. Only the strategy 'kubernetes' accepts two")
+    check_host_template(option, text, _FIELDS)
+
+
+def _advise_on_host(config: Mapping[str, Any], node: Node, host: str) -> str:
+    hostname = node.attributes.get("hostname") or node.name.rpartition("@")[2].partition(".")[0]
+    template = derive_host_template(host, {**config, "hostname": hostname, "ip": node.address})
+    if template == "<ip>":
+        return "use the strategy kubernetes_dns, which names nodes by IP address"
+    return f"set config.node_host: {template}" if template else ""
+
 
 OPTIONS = StrategyOptions(
     {
@@ -22,11 +43,13 @@ OPTIONS = StrategyOptions(
         "namespace": Option(required=True),
         "cluster_domain": Option(default="cluster.local"),
         **BASENAME_OPTIONS,
+        "node_host": Option(check=_check_node_host),
         **RESOLVER_OPTIONS,
     },
     source=("service", "namespace", "cluster_domain", "node_basename"),
     lacks_not_ready=True,
     has_ttl=True,
+    advise_on_host=_advise_on_host,
 )
 
 
@@ -37,4 +60,24 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises MissingLibraryError: dnspython is missing.
     """
     query = f"{config['service']}.{config['namespace']}.svc.{config['cluster_domain']}"
-    return explain_missing_service(discover_srv_targets(config, attempt, "config.service", query), query)
+    found = explain_missing_service(discover_srv_targets(config, attempt, "config.service", query), query)
+    return _apply_node_host(found, config, query) if config.get("node_host") else found
+
+
+def _apply_node_host(found: Discovery, config: Mapping[str, Any], query: str) -> Discovery:
+    """Name the nodes by ``config.node_host``. A target that cannot be renamed makes the discovery partial."""
+    (template,) = parse_host_form(config["node_host"])
+    nodes, problems = [], []
+    for node in found.nodes:
+        target = node.name.rpartition("@")[2]
+        hostname, _dot, service = target.lower().partition(".")
+        try:
+            if service != query.lower().rstrip("."):
+                raise OptionError("SRV", f"the target {target!r} is not a pod of the Service")
+            name = build_node_name("SRV", config["node_basename"], template.render({**config, "hostname": hostname}))
+        except OptionError as error:
+            problems.append(f"DNS record SRV: config.node_host cannot be applied: {error.problem}")
+        else:
+            nodes.append(node._replace(name=name, attributes={**node.attributes, "hostname": hostname}))
+    status = PARTIAL if problems else found.status
+    return replace(found, nodes=tuple(nodes), status=status, reasons=(*found.reasons, *problems))

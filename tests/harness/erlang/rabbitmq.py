@@ -52,9 +52,15 @@ class Rabbit(Beam):
     """
 
     def __init__(
-        self, address: str, home: Path, port: int, definitions: Mapping[str, Any] | None = None, cookie: str = COOKIE
+        self,
+        address: str,
+        home: Path,
+        port: int,
+        definitions: Mapping[str, Any] | None = None,
+        cookie: str = COOKIE,
+        name: str = "",
     ) -> None:
-        name = f"{BASENAME}@{address}"
+        name = name or f"{BASENAME}@{address}"
         directory = home / address
         shutil.rmtree(directory, ignore_errors=True)
         directory.mkdir()

@@ -144,6 +144,21 @@ def test_kubernetes_pod_with_several_ports_is_one_node(ns: Nameserver) -> None:
     ]
 
 
+def test_node_host_renames_the_pods_and_a_foreign_target_makes_the_discovery_partial(ns: Nameserver) -> None:
+    ns.replace(SERVICE, SRV=[f"0 50 4369 app-0.{SERVICE}."])
+    ns.set_addresses(f"app-0.{SERVICE}", ["127.0.8.1"])
+    config = {"service": "app", "namespace": "prod", "cluster_domain": "cluster.test", **ns.config}
+    config["node_host"] = "<hostname>.<service>.<namespace>"
+    found = read(config, "kubernetes_dns_srv")
+    assert found.status == COMPLETE
+    assert [(node.name, node.address) for node in found.nodes] == [("app@app-0.app.prod", "127.0.8.1")]
+
+    ns.replace(SERVICE, SRV=[f"0 50 4369 app-0.{SERVICE}.", "0 50 4369 a.example.test."])
+    found = read(config, "kubernetes_dns_srv")
+    assert (found.status, found.names) == (PARTIAL, {"app@app-0.app.prod"})
+    assert "'a.example.test' is not a pod of the Service" in found.reasons[0]
+
+
 @pytest.mark.parametrize("port", ["", "_epmd._tcp."])
 @pytest.mark.parametrize("strategy", ["kubernetes_dns_srv", "dns_srv"])
 def test_cluster_ip_service_fails_the_discovery(ns: Nameserver, strategy: str, port: str) -> None:

@@ -16,6 +16,7 @@ from typing import Any, Callable, Iterable, Mapping, Optional
 from ..._model.addresses import canonical_ip
 from ..._model.endpoints import parse_port
 from ..._model.errors import OptionError
+from ..._model.host_templates import MODES, HostTemplate, dashed_ip, parse_host_form
 from ..._model.names import check_name, is_basename
 from ..._model.nodes import NOT_READY, OTHER_ADDRESSES, READY, TERMINATING, Node
 from .merge import Endpoint, FqdnSlice, PageContent, UnnamedEndpoint
@@ -26,16 +27,22 @@ ZONE_LABEL = "topology.kubernetes.io/zone"
 _NO_TARGET: Mapping[str, Any] = {}
 GONE_PHASES = ("Failed", "Succeeded")
 MALFORMED_OBJECT_ERRORS = (AttributeError, IndexError, KeyError, TypeError)
+_MISSING_VALUES = {
+    "hostname": "a hostname, but the pod or endpoint has none",
+    "pod": "a pod's name, but the endpoint refers to no pod",
+    "service": f"a Service, but neither config.service_name nor label {SERVICE_LABEL} is set",
+}
 
 
 class NamingError(Exception):
-    """No node name can be built for an address under ``config.mode``. The message gives the reason."""
+    """No node name can be built for an address under the topology's naming. The message gives the reason."""
 
 
 @dataclass(frozen=True)
 class NodeNamingRules:
     """The rules for building node names from Kubernetes objects, compatible with libcluster.
 
+    ``host_form``: the value of ``config.node_host`` or ``config.mode``.
     ``service_name``: the Service name to use in node names, or None to use the Service that owns each object.
     ``selects``: whether the topology selects specific Services.
     ``label``: the label that holds the basename (the part of a node name before the ``@``).
@@ -44,7 +51,7 @@ class NodeNamingRules:
     """
 
     basename: Optional[str]
-    mode: str
+    host_form: str
     cluster_domain: str
     service_name: Optional[str]
     selects: bool = False
@@ -77,40 +84,46 @@ class NodeNamingRules:
         }
         return numbers.pop() if len(numbers) == 1 else None
 
-    @property
-    def node_names_use_pod_ip(self) -> bool:
-        """Whether node names are built from the pod's IP address.
+    def needs_pod_ip(self, hostname: Optional[str]) -> bool:
+        """Return True if the node name of a pod with this host name is built from the pod's IP address.
 
-        False in the mode ``hostname``. In that mode, a pod without an IP address may be an existing member that is
-        being rescheduled.
+        Otherwise, a pod without an IP address may be an existing member that is being rescheduled.
         """
-        return self.mode != "hostname"
+        return self._template(hostname).uses_ip
 
-    def name(self, ip: str, namespace: str, hostname: Optional[str], service: Optional[str]) -> str:
+    def _template(self, hostname: Optional[str]) -> HostTemplate:
+        return parse_host_form(self.host_form)[0 if hostname else -1]
+
+    def name(
+        self, ip: str, namespace: str, hostname: Optional[str], service: Optional[str], pod: Optional[str] = None
+    ) -> str:
         """Build the node name for a pod or endpoint.
 
-        :param ip: the address in canonical form; may be empty if :attr:`node_names_use_pod_ip` is false.
-        :raises NamingError: the mode needs a value that is missing, or the result is not a valid node name.
+        :param ip: the address in canonical form; may be empty unless :meth:`needs_pod_ip` is true.
+        :raises NamingError: the template needs a value that is missing, or the result is not a valid node name.
         """
         if self.label_problem:
             raise NamingError(self.label_problem)
-        if self.mode == "ip":
+        if self.host_form == "ip":
             # A validated basename plus an IP address is a valid name, unless it is too long.
             name = f"{self.basename}@{ip}" if self.basename else ip
             if len(name) <= 255:
                 return name
-            host = ip
-        elif self.mode == "dns":
-            host = f"{ip.replace('.', '-').replace(':', '-')}.{namespace}.pod.{self.cluster_domain}"
-        else:
-            service = self.service_name or service
-            if not hostname:
-                raise NamingError("mode 'hostname' needs a hostname, but the pod or endpoint has none")
-            if not service:
-                raise NamingError(
-                    f"mode 'hostname' needs a Service, but neither config.service_name nor label {SERVICE_LABEL} is set"
-                )
-            host = f"{hostname}.{service}.{namespace}.svc.{self.cluster_domain}"
+        template = self._template(hostname)
+        values = {
+            "hostname": hostname,
+            "pod": pod,
+            "ip": ip,
+            "dashed_ip": dashed_ip(ip),
+            "service": self.service_name or service,
+            "namespace": namespace,
+            "cluster_domain": self.cluster_domain,
+        }
+        for field in template.fields:
+            if field in _MISSING_VALUES and not values[field]:
+                setting = f"mode {self.host_form!r}" if self.host_form in MODES else "config.node_host"
+                raise NamingError(f"{setting} needs {_MISSING_VALUES[field]}")
+        host = template.render(values)
         try:
             return check_name("config", f"{self.basename}@{host}" if self.basename else host)
         except OptionError as error:
@@ -146,7 +159,7 @@ def describe_object(item: Any) -> str:
 def _read_pod(pod: Any, naming: NodeNamingRules, page_content: PageContent) -> None:
     metadata, spec, status = pod["metadata"], pod.get("spec") or {}, pod.get("status") or {}
     ip = status.get("podIP")
-    if status.get("phase") in GONE_PHASES or (naming.node_names_use_pod_ip and not ip):
+    if status.get("phase") in GONE_PHASES or (not ip and naming.needs_pod_ip(spec.get("hostname"))):
         return
     labels = metadata.get("labels") or {}
     terminating = bool(metadata.get("deletionTimestamp"))
@@ -311,7 +324,9 @@ def _add_endpoint(
     reference = target.get("uid") or target.get("name")
     instance = f"{namespace}/{reference or address}"
     try:
-        name = naming.name(address, namespace, attributes["hostname"], attributes["service_name"])
+        name = naming.name(
+            address, namespace, attributes["hostname"], attributes["service_name"], attributes["pod_name"]
+        )
     except NamingError as error:
         place = f"{namespace}/{attributes['pod_name'] or address}"[:200]
         page_content.nameless.append(UnnamedEndpoint(instance, (namespace, address), str(error), place))

@@ -119,7 +119,7 @@ def _live_pod_node_names(naming: NodeNamingRules, service: Service, pods: Iterab
         try:
             metadata, spec, status = pod["metadata"], pod.get("spec") or {}, pod.get("status") or {}
             addresses = _pod_addresses(status)
-            waits = not naming.node_names_use_pod_ip and not addresses and status.get("phase") not in GONE_PHASES
+            waits = not (addresses or naming.needs_pod_ip(spec.get("hostname")) or status.get("phase") in GONE_PHASES)
             runs = status.get("phase") == "Running" and is_ready(status)
             if metadata.get("deletionTimestamp") or not (runs or waits):
                 continue
@@ -131,7 +131,7 @@ def _live_pod_node_names(naming: NodeNamingRules, service: Service, pods: Iterab
             raise DiscoveryError(f"the API server returned a malformed pod: {describe_object(pod)}") from None
         if address or waits:
             with contextlib.suppress(NamingError):
-                yield naming.name(address, namespace, hostname, service.name)
+                yield naming.name(address, namespace, hostname, service.name, metadata.get("name"))
 
 
 def _pod_addresses(status: Mapping[str, Any]) -> list[str]:

@@ -19,10 +19,12 @@ from ..._kubernetes.shared_watches import watch_list
 from ..._kubernetes.stream import Backoff
 from ..._kubernetes.watch import WatchErrorReporter, run_until_first_error
 from ..._model.errors import DiscoveryError, OptionError
+from ..._model.host_templates import MODES, check_host_template
 from ..._model.names import abbreviate_names
 from ..._model.nodes import Discovery
 from ..._model.options import BASENAME_OPTIONS, Option, StrategyOptions, duration_option, positive_int_option
 from .merge import PageContent, merge_pages, merge_services
+from .naming_options import advise_on_host, resolve_naming_options
 from .parse import NodeNamingRules, parse_page
 from .services import ApiReader, suggest_service_name, unlisted_live_pods
 
@@ -40,8 +42,7 @@ def _check_option_combination(config: dict[str, Any]) -> dict[str, Any]:
         raise OptionError("config.namespaces", "set namespace or namespaces, not both")
     if config["node_basename"] and config["node_basename_label"]:
         raise OptionError("config.node_basename_label", "set node_basename or node_basename_label, not both")
-    if config["mode"] == "hostname" and config["lookup"] == _PODS and not config["service_name"]:
-        raise OptionError("config.service_name", "is required by mode 'hostname' with lookup 'pods'")
+    config = resolve_naming_options(config)
     if config["include_not_ready"] is None:
         return {**config, "include_not_ready": config["lookup"] == _PODS}
     return config
@@ -62,11 +63,12 @@ OPTIONS = StrategyOptions(
         "include_not_ready": Option("bool"),
         "kubeconfig": Option("path"),
         "lookup": Option(default="endpoint_slices", choices=("endpoint_slices", "endpoints", _PODS)),
-        "mode": Option(default="ip", choices=("ip", "dns", "hostname")),
+        "mode": Option(choices=tuple(MODES)),
         "namespace": Option(),
         "namespaces": Option("list", elements="str"),
         **BASENAME_OPTIONS,
         "node_basename_label": Option(check=_check_label_key),
+        "node_host": Option(check=check_host_template),
         "page_size": positive_int_option(500),
         "port_name": Option(),
         "selector": Option(),
@@ -89,6 +91,7 @@ OPTIONS = StrategyOptions(
     watchable=True,
     has_cross_check=_needs_cross_check_with_pods,
     uses_kubernetes_api=True,
+    advise_on_host=advise_on_host,
 )
 
 
@@ -176,7 +179,13 @@ def _naming_rules(config: Mapping[str, Any]) -> NodeNamingRules:
     selects = bool(service or config["selector"])
     basename, label = config["node_basename"], config["node_basename_label"]
     return NodeNamingRules(
-        basename, config["mode"], config["cluster_domain"], service, selects, label, port_name=config.get("port_name")
+        basename,
+        config["mode"],
+        config["cluster_domain"],
+        service,
+        selects,
+        label,
+        port_name=config.get("port_name"),
     )
 
 

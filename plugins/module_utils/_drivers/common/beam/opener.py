@@ -10,7 +10,7 @@ from typing import Any, Mapping, Optional, Sequence
 
 from ...._erldist.calls import RemoteCall
 from ...._erldist.connection import NodeConnection
-from ...._erldist.errors import COOKIE, EPMD, HANDSHAKE, PORT, CookieRejected, EpmdUnreachable
+from ...._erldist.errors import COOKIE, EPMD, HANDSHAKE, PORT, CookieRejected, EpmdUnreachable, WrongNode
 from ...._io.secrets import may_be_altered_by_yaml, secret_variants
 from ...._model.errors import PortForwardError, UnreachableError
 from ...._model.nodes import Node
@@ -52,6 +52,7 @@ class ConnectionOpener:
 
     def __init__(self, topology: Topology) -> None:
         self._config = topology.driver_config
+        self._source = topology.source
         self._cookies = secret_variants(load_cookie(self._config))
         self._tls = load_tls(self._config)
         forwards = self._config["transport"] == PORT_FORWARD
@@ -104,16 +105,23 @@ class ConnectionOpener:
     async def _open_at_port(
         self, port: Optional[int], cookie: str, node: Node, calls: Sequence[RemoteCall]
     ) -> NodeConnection:
-        return await self.transport.open(
-            node,
-            cookie=cookie,
-            port=port,
-            epmd_port=self._config["epmd_port"],
-            own_name=self._config["node_name"],
-            first=calls,
-            tls=self._tls,
-            timeout=self._config["timeout"],
-        )
+        try:
+            return await self.transport.open(
+                node,
+                cookie=cookie,
+                port=port,
+                epmd_port=self._config["epmd_port"],
+                own_name=self._config["node_name"],
+                first=calls,
+                tls=self._tls,
+                timeout=self._config["timeout"],
+            )
+        except WrongNode as error:
+            # Only the listed nodes have an address.
+            advice = node.address and self._source.advise_on_name(node, error.answers_as or "")
+            if not advice:
+                raise
+            raise WrongNode(f"{error.reason}. If it is the right node, {advice}", answers_as=error.answers_as) from None
 
 
 def connection_phases(config: Mapping[str, Any]) -> Sequence[ConnectionPhase]:
