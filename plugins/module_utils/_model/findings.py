@@ -55,16 +55,20 @@ class Code(StringEnum):
     STEP_PENDING = "step_pending"
     STEP_UNKNOWN = "step_unknown"
     STEP_CANCELLED = "step_cancelled"
-    STEP_DID_HARM = "step_did_harm"
+    STEP_DID_HARM = "step_did_harm", "a step made the cluster worse"
+    HARM_SUSPECTED = "harm_suspected"
     NODE_RETURNS = "node_returns"
     PREPARATION = "preparation"
 
     # The cluster as a whole.
     CLUSTER_FAULT = "cluster_fault"
     CLUSTER_RISK = "cluster_risk"
+    UNTESTED_VERSION = "untested_version"
+    CHECK_SKIPPED = "check_skipped"
+    OPTION_STALE = "option_stale"
 
     # The source.
-    DISCOVERY_FAILED = "discovery_failed"
+    DISCOVERY_FAILED = "discovery_failed", "the source could not be read"
     DISCOVERY_PARTIAL = "discovery_partial"
     DISCOVERY_LIMITED = "discovery_limited"
     PRUNE_UNCONFIRMED = "prune_unconfirmed"
@@ -73,6 +77,13 @@ class Code(StringEnum):
     OPTION_IGNORED = "option_ignored"
     BUSY = "busy"
     STATE_UNUSABLE = "state_unusable"
+    STATE_RESET = "state_reset"
+    STATE_NOT_SHARED = "state_not_shared"
+    LOG_NOT_WRITTEN = "log_not_written"
+
+    # A maintenance.
+    STOP_RISK = "stop_risk"
+    FORCED = "forced"
 
 
 NO_ANSWER_CODES = frozenset(
@@ -118,6 +129,7 @@ class Finding:
     ``nodes``: the nodes that have the problem. The run fills this in for an unreachable node and for a step.
     ``observer``: the member that saw the problem, or that made the step. None means the host that runs the module.
     ``action``, ``operation``: the step that was refused or did not finish, if any.
+    ``is_fatal``: the run fails with this finding, so the error message has it and no warning repeats it.
     """
 
     cause: str
@@ -128,6 +140,7 @@ class Finding:
     observer: Optional[str] = None
     action: Optional[str] = None
     operation: Optional[str] = None
+    is_fatal: bool = False
 
     @classmethod
     def from_finding(cls: type[F], finding: Finding, **changes: Any) -> F:
@@ -144,6 +157,11 @@ class Finding:
         if len(self.evidence) > 1:
             return _join_clauses(f"{self.cause_or_summary} (for example, {self.evidence[0]})", self.remedy)
         return _join_clauses(*self.evidence, self.cause, self.remedy)
+
+
+def findings_with_code(code: Code, *causes: Optional[str]) -> tuple[Finding, ...]:
+    """Return a finding for each cause that is not empty."""
+    return tuple(Finding(cause, code) for cause in causes if cause)
 
 
 def _join_clauses(*clauses: str) -> str:

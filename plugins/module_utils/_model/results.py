@@ -49,6 +49,7 @@ class FindingResult(TypedDict):
     evidence: List[str]
     cause: str
     remedy: str
+    fatal: bool
     message: str
 
 

@@ -12,6 +12,7 @@ from typing import AbstractSet, Awaitable, Callable, Mapping, Sequence
 from .._drivers.base import Driver
 from .._io.request_guard import RequestBlockedError, guard_requests
 from .._model.errors import ClusterError
+from .._model.findings import Code, Finding
 from .._model.nodes import Node
 from .._model.observation import Observation
 from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
@@ -52,16 +53,21 @@ class PlanExecutor:
             return False
         if check_mode:
             state.table.override_pending_change(for_later_runs=False)
-            record.warn("an earlier change has an unknown outcome, which a real run settles first")
+            record.add_finding(
+                Finding("an earlier change has an unknown outcome, which a real run settles first", Code.STEP_UNKNOWN)
+            )
             return False
         try:
             with guard_requests(state.lock.check_still_held):
                 await self._driver.settle_change(called)
         except (ClusterError, RequestBlockedError) as error:
-            record.warn(f"an earlier change with an unknown outcome could not be settled: {error}")
+            record.add_finding(
+                Finding(f"an earlier change with an unknown outcome could not be settled: {error}", Code.STEP_UNKNOWN)
+            )
             return False
         state.table.clear_finished_change(lambda _member: True, table)
-        record.warn("an earlier change had an unknown outcome. It is settled, and can have no further effect")
+        settled = "an earlier change had an unknown outcome. It is settled, and can have no further effect"
+        record.add_finding(Finding(settled, Code.STEP_UNKNOWN))
         return True
 
     async def apply_plan(
@@ -77,7 +83,9 @@ class PlanExecutor:
             if number:
                 paused = self._state.pause.pause_message(reread=True)
                 if paused:
-                    record.warn(f"the topology was paused during this round: {paused}")
+                    record.add_finding(
+                        Finding(f"the topology was paused during this round: {paused}", Code.STEP_CANCELLED)
+                    )
                     break
                 if self._driver.rules.guarded:
                     stage = self._actions_still_allowed_by_rules(planned, await observe(), record)
@@ -97,7 +105,14 @@ class PlanExecutor:
         """Return the stage's actions that are still safe in the newly observed cluster, and warn about the others."""
         held_back = self._driver.rules.find_actions_to_cancel(stage, observation)
         for action, obstacle in held_back.items():
-            record.warn(f"{action.kind} of {action.node} was cancelled ({obstacle.reason}): {obstacle.detail}")
+            record.add_finding(
+                Finding(
+                    f"{obstacle.detail} ({obstacle.reason})",
+                    Code.STEP_CANCELLED,
+                    nodes=(action.node,),
+                    action=action.kind,
+                )
+            )
         return tuple(action for action in stage if action not in held_back)
 
     def _store_pending_change(self, stage: Stage, record: RunRecord) -> bool:
@@ -110,7 +125,8 @@ class PlanExecutor:
         counted = leaving.difference(action.node for action in stage if action.is_replaced)
         others = state.prune_budget.reserve_prunes(counted) if counted else ()
         if others:
-            record.warn(f"another run has just pruned {', '.join(sorted(others))}, so this run makes a new plan")
+            cause = f"another run has just pruned {', '.join(sorted(others))}, so this run makes a new plan"
+            record.add_finding(Finding(cause, Code.STEP_CANCELLED))
             return False
         if not self._driver.rules.keeps_table:
             return not (state.store.is_out_of_reach and (leaving or self._driver.rules.comes_back))

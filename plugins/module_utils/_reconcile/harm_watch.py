@@ -13,6 +13,7 @@ from dataclasses import replace
 from typing import Mapping, Optional, Sequence
 
 from .._drivers.base import Driver
+from .._model.findings import Code, Finding
 from .._model.harm import Baseline, Harm, Hold, StepKey
 from .._model.names import abbreviate_names
 from .._model.nodes import TERMINATING, Node
@@ -128,7 +129,8 @@ class HarmWatch:
             undone = await self._driver.undo_connects(hold.nodes, hold.mesh)
             if undone:
                 record.record_progress("")
-                record.warn(f"disconnected {abbreviate_names(undone)} again, so that the mesh can be repaired")
+                cause = f"disconnected {abbreviate_names(undone)} again, so that the mesh can be repaired"
+                record.add_finding(Finding(cause, Code.STEP_DID_HARM))
 
     def _staying_nodes(self, desired: Sequence[Node], observation: Observation) -> frozenset[str]:
         """Return the listed nodes that are not expected to leave by themselves."""
@@ -144,12 +146,15 @@ class HarmWatch:
             groups.setdefault(verb_for_action(step.kind, step.operation).infinitive, []).append(step.node)
         steps = " and ".join(f"{verb} {abbreviate_names(nodes)}" for verb, nodes in groups.items())
         if harm.doubt:
-            record.warn(f"after the step to {steps}, {harm.loss}. The step is not held, because {harm.doubt}")
+            cause = f"after the step to {steps}, {harm.loss}. The step is not held, because {harm.doubt}"
+            record.add_finding(Finding(cause, Code.HARM_SUSPECTED))
             return
         holds = self._holds.hold_steps(harm)
         problem = f"the step to {steps} did harm: {harm.loss}"
         if self._holds.is_read_only:
-            record.warn(f"{problem}. The next converge run will hold the step and fail")
+            record.add_finding(
+                Finding(f"{problem}. The next converge run will hold the step and fail", Code.STEP_DID_HARM)
+            )
         elif self._state.location and not self._state.why_temporary:
             record.record_harm(f"{problem}. {self._holds.describe_release(holds[0])}", holds)
         else:

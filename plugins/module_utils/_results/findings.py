@@ -10,6 +10,7 @@ from typing import Any, Iterable, Iterator, Mapping, Optional, Sequence, Union
 
 from .._model.findings import NO_ANSWER_CODES, NODE_CODES, Code, Finding
 from .._model.names import abbreviate_names, natural_sorted
+from .._model.nodes import COMPLETE, FAILED, Discovery
 from .._model.observation import Observation
 from .._model.outcomes import Failed, Pending, Unknown
 from .._model.plan import CONNECT, PRUNE, Action, Plan
@@ -21,9 +22,7 @@ REPORTED_VARIABLE = "SELFHEAL_CLUSTER_REPORTED"
 """A playbook sets this environment variable to signal to modules that it will print a report."""
 
 _CODES: Mapping[str, Union[Code, Reason]] = {**{one.value: one for one in Reason}, **{one.value: one for one in Code}}
-_FAILURES = frozenset({Code.DISCOVERY_FAILED, Code.STEP_DID_HARM, Code.BUSY})
-"""The codes that are not warnings, because the task's error message or the key ``busy`` has them."""
-_IN_EVERY_REPORT = _FAILURES | {Code.DISCOVERY_PARTIAL, Code.CLUSTER_FAULT}
+_IN_EVERY_REPORT = (Code.DISCOVERY_PARTIAL, Code.CLUSTER_FAULT)
 
 
 def group_findings(findings: Iterable[Finding]) -> list[Finding]:
@@ -39,6 +38,14 @@ def group_findings(findings: Iterable[Finding]) -> list[Finding]:
         )
         for shared, group in groups.items()
     ]
+
+
+def discovery_findings(discovery: Discovery) -> Iterator[Finding]:
+    """Yield why a discovery failed or is partial, and what the strategy could not check."""
+    if discovery.status != COMPLETE:
+        code = Code.DISCOVERY_FAILED if discovery.status == FAILED else Code.DISCOVERY_PARTIAL
+        yield Finding("; ".join(discovery.reasons), code, is_fatal=discovery.status == FAILED)
+    yield from (Finding(note, Code.DISCOVERY_LIMITED) for note in sorted(discovery.notes))
 
 
 def unreachable_findings(observation: Observation) -> list[Finding]:
@@ -107,6 +114,8 @@ def _describe_step(finding: Finding, action: str) -> str:
         return f"{what} refused ({finding.code})"
     if finding.code == Code.STEP_PENDING:
         return f"{what} is under way"
+    if finding.code == Code.STEP_CANCELLED:
+        return f"{what} was cancelled"
     if finding.code == Code.STEP_UNKNOWN:
         return f"the outcome of {what} is unknown, so nothing more is changed in this run"
     if action == PRUNE:
@@ -124,6 +133,7 @@ def finding_to_result(finding: Finding) -> FindingResult:
         "evidence": list(finding.evidence),
         "cause": finding.cause,
         "remedy": finding.remedy,
+        "fatal": finding.is_fatal,
         "message": describe_finding(finding),
     }
 
@@ -132,13 +142,22 @@ def findings_in_result(entries: Iterable[FindingResult]) -> Iterator[Finding]:
     """Read the result key ``findings``. An entry whose code is unknown, for example after masking, is skipped."""
     for one in entries:
         if one["code"] in _CODES:
-            texts = one["remedy"], tuple(one["evidence"]), tuple(one["nodes"])
-            yield Finding(one["cause"], _CODES[one["code"]], *texts, one["observer"], one["action"], one["operation"])
+            yield Finding(
+                one["cause"],
+                _CODES[one["code"]],
+                one["remedy"],
+                tuple(one["evidence"]),
+                tuple(one["nodes"]),
+                one["observer"],
+                one["action"],
+                one["operation"],
+                one["fatal"],
+            )
 
 
 def format_warnings(topology: str, findings: Iterable[Finding]) -> list[str]:
-    """Return a module's warnings."""
-    texts = dict.fromkeys(describe_finding(one) for one in findings if one.code not in _FAILURES)
+    """Return a module's warnings. They omit what the task's error message or the result key ``busy`` says."""
+    texts = dict.fromkeys(describe_finding(one) for one in findings if not one.is_fatal and one.code != Code.BUSY)
     return [f"topology {topology!r}: {text}" for text in texts]
 
 

@@ -12,12 +12,12 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Iterator, Mapping, NamedTuple, Optional, Sequence, cast
 
-from .._model.findings import Code, Finding
+from .._model.findings import Code, Finding, findings_with_code
 from .._model.harm import Hold
 from .._model.machines import Identity
 from .._model.member_table import MemberDetails, MemberEntry, MemberTable
 from .._model.names import abbreviate_names
-from .._model.nodes import COMPLETE, FAILED, Discovery
+from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.outcomes import Done, Failed, Outcome, Pending
 from .._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
@@ -44,6 +44,7 @@ from .diagram import draw_mesh_diagram, draw_table_diagram
 from .events import Emit, EventCollector, utc_now
 from .findings import (
     describe_finding,
+    discovery_findings,
     finding_to_result,
     format_warnings,
     group_findings,
@@ -143,6 +144,7 @@ class RunRecord:
         self.events = EventCollector(earlier.islands)
         self._verdict_before = earlier.verdict
         self._findings: dict[Finding, None] = {}
+        self._is_unreachable_node_fatal = False
         self._timings: dict[str, float] = {}
         self._start = time.monotonic()
 
@@ -340,17 +342,24 @@ class RunRecord:
         """All problems of the run and of the cluster's last observed state, grouped by cause."""
         plan = self._plan or Plan()
         discovery = self.discovery or _NOT_QUERIED
-        found = [*self._findings, *(Finding(text, Code.STEP_DID_HARM) for text in self.harm)]
-        if discovery.status != COMPLETE:
-            code = Code.DISCOVERY_FAILED if discovery.status == FAILED else Code.DISCOVERY_PARTIAL
-            found.append(Finding("; ".join(discovery.reasons), code))
-        found += [Finding(text, Code.CLUSTER_FAULT) for text in plan.blockers]
-        found += [Finding(text, Code.BUSY) for text in [self._lock_held_message] if text]
-        notes = sorted(self.confirmation_notes.union(discovery.notes))
-        found += [Finding(text, Code.DISCOVERY_LIMITED) for text in notes]
         table = self.observation.member_table
-        found += [Finding(table.note, Code.CLUSTER_RISK)] if table and table.note else []
-        return [*group_findings(found), *refusal_findings(plan), *unreachable_findings(self.observation)]
+        harm = findings_with_code(Code.STEP_DID_HARM, *self.harm)
+        found = [
+            *self._findings,
+            *(replace(one, is_fatal=True) for one in harm if one not in self._findings),
+            *discovery_findings(replace(discovery, notes=tuple(self.confirmation_notes.union(discovery.notes)))),
+            *findings_with_code(Code.CLUSTER_FAULT, *plan.blockers),
+            *findings_with_code(Code.BUSY, self._lock_held_message),
+            *findings_with_code(Code.CLUSTER_RISK, table.note if table else None),
+        ]
+        # If no node could be queried, the refusals follow from that and say nothing about the cluster.
+        refusals = refusal_findings(plan) if self.observation.peer_lists or not self.observation.unreachable else []
+        unreachable = unreachable_findings(self.observation)
+        return [
+            *group_findings(found),
+            *refusals,
+            *(replace(one, is_fatal=self._is_unreachable_node_fatal) for one in unreachable),
+        ]
 
     @property
     def warnings(self) -> list[str]:

@@ -7,15 +7,15 @@ from __future__ import annotations
 
 import json
 from collections.abc import Collection, Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.reasons import STATE_UNKNOWN, Verdict
-from .findings import discovery_problem_findings
+from .findings import format_omitted, reason_problems, refusal_problems, unreachable_problems
 from .markup import truncate
 from .table import TableLine, node_counts
 from .topology_result import TopologyResult, latest_results_by_name
-from .words import BAD, GOOD, WARN, summarize_cluster, topology_status
+from .words import BAD, GOOD, MAX_CAUSES, WARN, summarize_cluster, topology_status
 
 OK, NOT_WHOLE, UNDETERMINED = 0, 2, 4
 """The exit codes. Ansible exits with 2 if a host failed and with 4 if a host is unreachable, which takes precedence."""
@@ -39,13 +39,37 @@ def topology_exit_code(result: TopologyResult, allow: Collection[str] = ()) -> i
 
 def format_check_line(result: TopologyResult) -> str:
     """Return one line with the topology, its verdict, the affected nodes, and the causes if they fit."""
+    return _fit_line(result).text
+
+
+def omitted_from_check_line(result: TopologyResult) -> list[str]:
+    """Return a warning for each problem that the topology's line omits."""
+    line = _fit_line(result)
+    has_causes = line.has_causes and len(result.unreachable_findings) <= MAX_CAUSES
+    return format_omitted(
+        result,
+        *(() if line.has_reasons else reason_problems(result)),
+        *refusal_problems(result),
+        *(() if has_causes else unreachable_problems(result)),
+    )
+
+
+class _Line(NamedTuple):
+    text: str
+    has_causes: bool
+    has_reasons: bool
+
+
+def _fit_line(result: TopologyResult) -> _Line:
     start = f"{result.topology}: {topology_status(result).label}: "
     line = make_printable(start + summarize_cluster(result))
     if len(line) > _MAX_LINE_LENGTH:
-        return truncate(make_printable(start + summarize_cluster(result, with_causes=False)), _MAX_LINE_LENGTH)
-    why = make_printable("; ".join(finding.text for finding in discovery_problem_findings(result)))
+        short = make_printable(start + summarize_cluster(result, with_causes=False))
+        return _Line(truncate(short, _MAX_LINE_LENGTH), has_causes=False, has_reasons=False)
+    why = make_printable("; ".join(one.text for one in reason_problems(result)))
     longer = f"{line} Cause: {why}."
-    return longer if why and len(longer) <= _MAX_LINE_LENGTH else line
+    fits = bool(why) and len(longer) <= _MAX_LINE_LENGTH
+    return _Line(longer if fits else line, has_causes=True, has_reasons=fits)
 
 
 def format_check_lines(results: Sequence[TopologyResult], allow: Collection[str] = ()) -> list[TableLine]:

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
 from ...module_utils._io.text import make_printable
@@ -17,48 +17,52 @@ from .topology_result import ActionRow, TopologyResult
 from .words import describe_reason
 
 
-class Finding(NamedTuple):
-    """One problem to report.
-
-    ``text``: the full message.
-    ``fact``: the key part of the message. If an output already contains this part, the problem counts as reported.
-    """
+class Problem(NamedTuple):
+    """The message on one problem, and the nodes that have the problem."""
 
     text: str
-    fact: str
+    nodes: Collection[str] = ()
+    fact: str = ""
 
 
-def unreachable_findings(result: TopologyResult) -> Iterator[Finding]:
+def unreachable_problems(result: TopologyResult, with_fatal: bool = True) -> Iterator[Problem]:
+    """Yield a message for each cause for which nodes could not be queried.
+
+    :param with_fatal: whether to include the causes that the run's error message has.
+    """
     failed = {one["node"] for one in result.data["steps"] if (one["verb"], one["state"]) == ("connect", "failed")}
     for one in result.unreachable_findings:
-        tried = "" if failed.isdisjoint(one.nodes) else " (a member also failed to connect)"
-        subject = "no answer from" if one.code in NO_ANSWER_CODES else "cannot query"
-        yield Finding(f"{subject} {result.abbreviate_display_names(one.nodes)}: {one.reason}{tried}", one.reason)
+        if with_fatal or not one.is_fatal:
+            tried = "" if failed.isdisjoint(one.nodes) else " (a member also failed to connect)"
+            subject = "no answer from" if one.code in NO_ANSWER_CODES else "cannot query"
+            yield Problem(
+                f"{subject} {result.abbreviate_display_names(one.nodes)}: {one.reason}{tried}", one.nodes, one.reason
+            )
 
 
-def refusal_findings(result: TopologyResult) -> Iterator[Finding]:
+def refusal_problems(result: TopologyResult) -> Iterator[Problem]:
     """Yield one message for each reason why actions were refused.
 
     Refused connects to unreachable nodes are skipped, because those nodes are reported separately.
     """
     changed = {(row.action, row.operation, row.node) for row in result.done}
     groups: dict[tuple[ActionRow, bool], set[str]] = {}
-    for row in result.refused:
+    for row in result.refusals_to_show:
         if not (row.reason == Reason.NO_ANSWER and row.action == "connect" and row.node in result.unreachable):
             is_again = (row.action, row.operation, row.node) in changed
             groups.setdefault((row._replace(node=""), is_again), set()).add(row.node)
     for (row, is_again), names in sorted(groups.items(), key=lambda group: group[0]):
         why = explain_action(row, result)
         if row.reason == Reason.AWAITING_START:
-            yield Finding(f"waiting for {result.abbreviate_display_names(names)} to start: {why}", why)
+            yield Problem(f"waiting for {result.abbreviate_display_names(names)} to start: {why}", names, why)
             continue
         since = min((time for name, time in result.memory["missing"].items() if name in names), default="")
-        missing = f" (missing since {format_time(since)})" if since and row.action == "prune" else ""
-        missing = "" if "missing since" in why else missing
+        is_dated = row.action == "prune" and not (row.reason == Reason.NOT_YET and row.detail)  # that has the time
+        missing = f" (missing since {format_time(since)})" if since and is_dated else ""
         subject = f"further changes to {result.abbreviate_display_names(names)} are held back"
         if not is_again:
             subject = f"refused to {row.verb.infinitive} {result.abbreviate_display_names(names)}"
-        yield Finding(f"{subject}: {why}{missing}", why)
+        yield Problem(f"{subject}: {why}{missing}", names, why)
 
 
 def describe_holds(result: TopologyResult) -> Iterator[str]:
@@ -78,26 +82,21 @@ def explain_action(row: ActionRow, result: TopologyResult) -> str:
     return f"{row.reason}: {row.detail}"
 
 
-def discovery_problem_findings(result: TopologyResult) -> Iterator[Finding]:
-    """Yield a message for each discovery problem, unless the run's error message already contains it."""
-    for number, reason in enumerate(one for one in result.data["reasons"] if one not in result.failure):
-        yield Finding(
-            f"the discovery is partial: {reason}" if result.data["status"] == "partial" and not number else reason,
-            reason,
-        )
+def reason_problems(result: TopologyResult) -> Iterator[Problem]:
+    """Yield a message for each problem of the source or the whole cluster, unless the run failed with it."""
+    for number, reason in enumerate(result.reasons_beside_failure):
+        is_first_of_partial = result.data["status"] == "partial" and not number
+        yield Problem(f"the discovery is partial: {reason}" if is_first_of_partial else reason, (), reason)
 
 
-def omitted_findings(result: TopologyResult, shown: str) -> Iterator[str]:
-    """Yield a warning for each problem that the printed output omits or truncates."""
+def omitted_findings(result: TopologyResult, shown: str) -> list[str]:
+    """Return a warning for each problem that the printed output omits or truncates."""
     words = " ".join(shown.split())
+    problems = (*reason_problems(result), *refusal_problems(result), *unreachable_problems(result))
+    return format_omitted(result, *(one for one in problems if " ".join(make_printable(one.fact).split()) not in words))
 
-    def findings_missing_from_output(findings: Iterator[Finding]) -> list[str]:
-        return [one.text for one in findings if " ".join(make_printable(one.fact).split()) not in words]
 
-    for text in (
-        "; ".join(findings_missing_from_output(discovery_problem_findings(result))),
-        *findings_missing_from_output(refusal_findings(result)),
-        *findings_missing_from_output(unreachable_findings(result)),
-    ):
-        if text:
-            yield make_printable(f"topology {result.topology!r}: {text}")
+def format_omitted(result: TopologyResult, *problems: Problem) -> list[str]:
+    """Return the warnings on the problems that an output omits or truncates. Problems without nodes share one."""
+    texts = ["; ".join(one.text for one in problems if not one.nodes), *(one.text for one in problems if one.nodes)]
+    return [make_printable(f"topology {result.topology!r}: {text}") for text in texts if text]

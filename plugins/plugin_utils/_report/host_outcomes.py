@@ -8,10 +8,15 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
+from ...module_utils._io.text import make_printable
+from ...module_utils._model.findings import Code
 from .._inventory.escaping import escape_templates
 from .check import OK, UNDETERMINED, topology_exit_code
+from .markup import truncate
 from .topology_result import TopologyResult, latest_results_by_name, parse_result
-from .words import RUN_FAILED, topology_status
+from .words import topology_status
+
+_MAX_CAUSE_LENGTH = 160
 
 
 def host_results(hosts: Iterable[str], hostvars: Any) -> list[TopologyResult]:
@@ -39,12 +44,26 @@ def failed_task_result(one: TopologyResult, allow: Collection[str] | None) -> di
     status = topology_status(one)
     if allow is None:
         fails, is_unknown = bool(one.failure), one.data["unreachable"]
-        message = f"topology {one.topology!r}: {'' if status == RUN_FAILED else f'{status.label}, and '}the run failed"
+        message = f"topology {one.topology!r}: the run failed{_summarize_failure(one)}"
     else:
         fails, is_unknown = topology_exit_code(one, allow) != OK, topology_exit_code(one, allow) == UNDETERMINED
         message = f"{one.topology}: {status.label}"
     # "shown" tells the callback summary that the cause is already printed.
     return {"unreachable" if is_unknown else "failed": True, "shown": True, "msg": message} if fails else {}
+
+
+def _summarize_failure(one: TopologyResult) -> str:
+    """Return the cause of a failure in a few words. The report has it in full, and Ansible prints this text twice."""
+    causes = dict.fromkeys(
+        f"{found.code.summary} ({found.code})"
+        for found in one.findings
+        if found.is_fatal and isinstance(found.code, Code) and found.code.summary
+    )
+    if causes and one.verdict:
+        return f": {'; '.join(causes)}"
+    if one.verdict:
+        return f": {truncate(make_printable(one.failure, ' '), _MAX_CAUSE_LENGTH)}"
+    return " before it read the cluster. The report above has the error"
 
 
 def custom_stats(results: Sequence[TopologyResult]) -> dict[str, Any]:

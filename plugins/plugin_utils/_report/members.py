@@ -15,7 +15,7 @@ from ...module_utils._model.results import MemberResult
 from ...module_utils._results.diagram import STATE_WORDS
 from .markup import format_time
 from .topology_result import MemberList, TopologyResult
-from .words import BAD, GOOD, NOTICE, WARN, format_count
+from .words import BAD, GOOD, NOTICE, WARN, describe_stop_reason, format_count
 
 OPTIONAL_COLUMNS = (*(column.heading for column in COLUMNS if column.is_optional), "Index", "Endpoint")
 """The columns to drop, in this order, if the terminal is too narrow."""
@@ -60,7 +60,8 @@ def _member_row(member: MemberResult, result: TopologyResult, table: MemberList)
     name, notices = member["name"], table.display.notices
     state, level = (notices[name], NOTICE) if name in notices else _state_label(member, result)
     stop = result.data["ok_to_stop"].get(name)
-    may_stop = stop and ("yes" if stop["ok"] else f"no: {stop['reasons'][0]['reason']}" if stop["reasons"] else "no")
+    why = describe_stop_reason(stop["reasons"][0]["reason"], table) if stop and stop["reasons"] else ""
+    may_stop = stop and ("yes" if stop["ok"] else f"no: {why}" if why else "no")
     cells = {
         "Name": result.display_name(name),
         "ID": member["id"] if member["id"] != name else "",

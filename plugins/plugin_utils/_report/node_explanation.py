@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.results import ExplanationLine
 from ...module_utils._results.node_explanation import unknown_node_message
+from .findings import format_omitted, reason_problems, refusal_problems, unreachable_problems
 from .markup import truncate
 from .table import TableLine
 from .topology_result import TopologyResult, latest_results_by_name
@@ -42,6 +43,14 @@ def node_explanations(query: str, results: Sequence[TopologyResult], width: int 
         lines.append(TableLine(make_printable(unknown_node_message(query, names)), WARN))
         lines += [line for row in stories[0][1:] for line in _wrap_line(row, width)]
     return [*lines, *_missing_explanation_lines(query, ordered)]
+
+
+def omitted_from_explanation(result: TopologyResult) -> list[str]:
+    """Return a warning for each problem of the topology that does not concern the explained node alone."""
+    nodes = result.data["story"]["nodes"]
+    explained = set(nodes if len(nodes) == 1 else ())
+    of_nodes = (*refusal_problems(result), *unreachable_problems(result, with_fatal=not result.failure))
+    return format_omitted(result, *reason_problems(result), *(one for one in of_nodes if set(one.nodes) - explained))
 
 
 def _missing_explanation_lines(query: str, results: Sequence[TopologyResult]) -> Iterator[TableLine]:

@@ -24,7 +24,7 @@ from .node_list import NodeGroup, node_groups
 from .topology_result import ActionRow, MemberList, TopologyResult
 from .words import (
     Status,
-    describe_quorum,
+    describe_outlook,
     describe_reason,
     format_count,
     past_tense_verb,
@@ -141,7 +141,7 @@ def _summary_statistics(result: TopologyResult) -> Iterator[SummaryStatistic]:
             yield _numeric_summary_statistic("missing links", result.missing_links, result.missing_links > 0)
     if known:
         yield _numeric_summary_statistic("unreachable", len(result.unreachable), bool(result.unreachable))
-        yield _numeric_summary_statistic("refused", len(result.refused), bool(result.refused))
+        yield _numeric_summary_statistic("refused", len(result.refusals_to_show), bool(result.refusals_to_show))
     if result.data["ok_to_stop"]:
         yield _numeric_summary_statistic("may stop", sum(answer["ok"] for answer in result.data["ok_to_stop"].values()))
     if result.memory["paused"]:
@@ -172,18 +172,16 @@ def _build_mesh_drawing(result: TopologyResult) -> MeshDrawing:
 def _build_member_table(result: TopologyResult, table: MemberList) -> MemberTableDisplayData:
     rows = member_rows(result, table)
     votes = [number < table.running_voter_count for number in range(len(table.voters))]
-    quorum = describe_quorum(result, table)
-    outlook = quorum._replace(label=quorum.label.rpartition(": ")[2])
+    outlook = describe_outlook(table)
     return MemberTableDisplayData(
         non_empty_column_headings(rows), rows, votes, table.data["quorum"], outlook, table.display.data_bar
     )
 
 
 def _titled_lists(result: TopologyResult, command: str) -> Iterator[TitledList]:
-    reasons = [reason for reason in result.data["reasons"] if reason not in result.failure]
     yield _build_titled_list(
         _REASON_TITLES.get(result.data["status"], "Why the cluster is not whole"),
-        (ListRow(truncate(one, _MAX_REASON_LENGTH)) for one in reasons),
+        (ListRow(truncate(one, _MAX_REASON_LENGTH)) for one in result.reasons_beside_failure),
     )
     if result.keeps_table:
         yield _build_titled_list(
@@ -212,7 +210,7 @@ def _titled_lists(result: TopologyResult, command: str) -> Iterator[TitledList]:
     waiting = [row for row in result.refused if row.reason == Reason.AWAITING_START]
     yield _build_titled_list("Waiting to be started", (_action_row(row, result)._replace(word="") for row in waiting))
     yield _build_titled_list(
-        "Refused changes", (_action_row(row, result) for row in result.refused if row not in waiting)
+        "Refused changes", (_action_row(row, result) for row in result.refusals_to_show if row not in waiting)
     )
     if result.memory["paused"]:
         yield _build_titled_list("Paused", [ListRow(truncate(result.memory["paused"], _MAX_REASON_LENGTH))])

@@ -15,7 +15,7 @@ from ...module_utils._model.reasons import Operation, Reason, Role, Verdict
 from . import findings, members
 from .markup import format_time, truncate
 from .topology_result import ActionRow, MemberList, TopologyResult, latest_results_by_name
-from .words import GOOD, describe_quorum, past_tense_verb, topology_status
+from .words import GOOD, describe_quorum, describe_stop_reason, past_tense_verb, topology_status
 
 _HEADINGS = ("TOPOLOGY", "VERDICT", "NODES", "ISLANDS", "UNREACHABLE", "REFUSED", "DONE")
 _NUMERIC_COLUMNS = ("NODES", "ISLANDS", "UNREACHABLE", "REFUSED")
@@ -99,7 +99,7 @@ def diagram_lines(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
             for row in result.plan or ()
             if row.action != "refuse"
         ]
-        for row in result.refused:
+        for row in result.refusals_to_show:
             when = "once it is confirmed" if row.reason == Reason.UNCONFIRMED else f"is refused ({row.reason})"
             actions.append(f"{row.verb.infinitive} {result.display_name(row.node)} {when}")
         if result.data["picture"]:
@@ -137,9 +137,31 @@ def node_counts(result: TopologyResult) -> tuple[int, int] | None:
     return len(result.desired.intersection(largest)), len(result.desired)
 
 
+def omitted_from_table(result: TopologyResult) -> list[str]:
+    """Return a warning for each problem that the lines below the table omit or truncate."""
+    reasons = enumerate(findings.reason_problems(result))
+    failure = _shown_failure(result)
+    is_failure_cut = len(failure) > _MAX_TEXT_LENGTH
+    listed = list(findings.unreachable_problems(result, not failure))
+    return findings.format_omitted(
+        result,
+        *(one for number, one in reasons if number >= _MAX_REASONS or len(one.text) > _MAX_TEXT_LENGTH),
+        *(
+            one
+            for one in findings.unreachable_problems(result)
+            if (len(one.text) > _MAX_TEXT_LENGTH if one in listed else is_failure_cut)
+        ),
+    )
+
+
+def _shown_failure(result: TopologyResult) -> str:
+    """Return the run's error message, unless the lines on the unreachable nodes replace it."""
+    return "" if result.verdict == Verdict.NO_NODE_ANSWERS and result.unreachable else result.failure
+
+
 def _change_and_problem_lines(result: TopologyResult, would: bool, with_quorum: bool) -> Iterator[str]:
     """Yield one line for each kind of change and each problem."""
-    failure = "" if result.verdict == Verdict.NO_NODE_ANSWERS and result.unreachable else result.failure
+    failure = _shown_failure(result)
     if failure:
         yield truncate("; ".join(failure.splitlines()), _MAX_TEXT_LENGTH)
     for verb, rows in _group_by_verb(result.done, would).items():
@@ -150,9 +172,7 @@ def _change_and_problem_lines(result: TopologyResult, would: bool, with_quorum: 
     planned = (row for row in result.plan or () if row.action in ("connect", "prune"))
     for verb, rows in _group_by_verb(planned, would=True).items():
         yield f"{verb} {result.abbreviate_display_names({row.node for row in rows})}"
-    yield from (
-        truncate(one.text, _MAX_TEXT_LENGTH) for one in findings.unreachable_findings(result) if one.fact not in failure
-    )
+    yield from (truncate(one.text, _MAX_TEXT_LENGTH) for one in findings.unreachable_problems(result, not failure))
     if result.data["not_ready"]:
         yield (
             f"{len(result.data['not_ready'])} of {len(result.desired)} nodes left out as not ready (see "
@@ -172,8 +192,8 @@ def _change_and_problem_lines(result: TopologyResult, would: bool, with_quorum: 
         yield from (f"may not stop: {text}" for text in _describe_stop_blockers(result))
     if result.data["changing"]:
         yield f"being changed by {truncate(result.data['changing'], _MAX_TEXT_LENGTH)}"
-    yield from (finding.text for finding in findings.refusal_findings(result))
-    reasons = [truncate(finding.text, _MAX_TEXT_LENGTH) for finding in findings.discovery_problem_findings(result)]
+    yield from (finding.text for finding in findings.refusal_problems(result))
+    reasons = [truncate(finding.text, _MAX_TEXT_LENGTH) for finding in findings.reason_problems(result)]
     yield from reasons[:_MAX_REASONS]
     if len(reasons) > _MAX_REASONS:
         yield f"and {len(reasons) - _MAX_REASONS} more reasons"
@@ -183,7 +203,8 @@ def _describe_stop_blockers(result: TopologyResult) -> Iterator[str]:
     """Yield the members that are not safe to stop, grouped by reason code."""
     blocked = {name: why["reason"] for name, one in result.data["ok_to_stop"].items() for why in one["reasons"][:1]}
     for reason in sorted(set(blocked.values())):
-        yield f"{result.abbreviate_display_names(name for name in blocked if blocked[name] == reason)} ({reason})"
+        why = describe_stop_reason(reason, result.table)
+        yield f"{result.abbreviate_display_names(name for name in blocked if blocked[name] == reason)} ({why})"
 
 
 def _group_by_verb(rows: Iterable[ActionRow], would: bool) -> dict[str, list[ActionRow]]:
@@ -206,7 +227,7 @@ def _topology_cells(result: TopologyResult, would: bool) -> tuple[str, ...]:
         f"{nodes[0]}/{nodes[1]}" if nodes else _UNKNOWN,
         str(len(result.islands)) if known and not result.keeps_table else _UNKNOWN,
         str(len(result.unreachable)) if known else _UNKNOWN,
-        str(len(result.refused)) if known else _UNKNOWN,
+        str(len(result.refusals_to_show)) if known else _UNKNOWN,
         make_printable(", ".join(counts)) or _UNKNOWN,
     )
 

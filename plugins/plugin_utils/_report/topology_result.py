@@ -93,6 +93,19 @@ class TopologyResult:
         return views | {name: self.members - {name} for name in omitted}
 
     @cached_property
+    def refusals_to_show(self) -> Sequence[ActionRow]:
+        """The refusals, unless they only follow from the fact that no node could be queried."""
+        return [] if self.unreachable and not self.data["views"] and not self.members else self.refused
+
+    @cached_property
+    def reasons_beside_failure(self) -> Sequence[str]:
+        """The result's ``reasons``, without those with which the run failed."""
+        if self.failure and any(one.code == Code.DISCOVERY_FAILED for one in self.findings):
+            return []
+        fatal = self.data["busy"] if "busy" in self.data["failed_on"] else None
+        return [one for one in self.data["reasons"] if one != fatal]
+
+    @cached_property
     def findings(self) -> Sequence[Finding]:
         return list(findings_in_result(self.data["findings"]))
 

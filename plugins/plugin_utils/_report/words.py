@@ -8,12 +8,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sized
 from typing import NamedTuple
 
+from ...module_utils._model.findings import NO_ANSWER_CODES
 from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.reasons import STATE_UNKNOWN, Operation, Reason, Role, Verdict
 from .topology_result import UNDER_WAY, ActionRow, MemberList, TopologyResult
 
 BAD, WARN, NOTICE, GOOD = "bad", "warn", "notice", "good"
-_MAX_CAUSES = 3
+MAX_CAUSES = 3
 
 
 class Status(NamedTuple):
@@ -66,7 +67,9 @@ def summarize_cluster(result: TopologyResult, with_causes: bool = True) -> str:
     ):
         return f"The cluster's state is unknown: {result.failure or '; '.join(result.data['reasons'])}"
     if status == STATUSES[Verdict.NO_NODE_ANSWERS]:
-        return f"No node answers ({len(result.desired)} desired). {_describe_unreachable(result, with_causes)}".rstrip()
+        is_silent = all(one.code in NO_ANSWER_CODES for one in result.unreachable_findings)
+        fact = f"No node {'answers' if is_silent else 'can be queried'} ({len(result.desired)} desired)."
+        return f"{fact} {_describe_unreachable(result, with_causes)}".rstrip()
     if status == STATUSES[Verdict.EMPTY]:
         known = f"{format_count(result.members, 'member')} known" if result.members else "no member could be queried"
         return f"The source lists no nodes; {known}."
@@ -75,27 +78,46 @@ def summarize_cluster(result: TopologyResult, with_causes: bool = True) -> str:
         f"{label}: {result.abbreviate_display_names(names)}." for label, names in _describe_faults(result) if names
     )
     text = " ".join(filter(None, (f"{shape}.", *faults, _describe_unreachable(result, with_causes))))
-    return f"{text} The run failed: {result.failure}" if result.failure and not result.data["failed_on"] else text
+    if not result.failure or result.data["failed_on"]:
+        return text
+    if any(one.is_fatal for one in result.unreachable_findings):
+        return f"{text} The run failed because of the unreachable nodes."
+    return f"{text} The run failed: {result.failure}"
 
 
 def describe_quorum(result: TopologyResult, table: MemberList) -> Status:
     """Return a status line on the cluster's quorum: the running voters, the leader and the failures it can tolerate."""
-    has_leader = not table.display.summary and all(member["role"] != Role.MEMBER for member in table.members)
     running = table.display.summary or (
-        f"{table.running_voter_count} of {format_count(table.voters, 'voter' if has_leader else 'member')} running"
+        f"{table.running_voter_count} of {format_count(table.voters, 'voter' if _has_leader(table) else 'member')} "
+        "running"
     )
-    if table.display.outage:
-        level, outlook = BAD, table.display.outage
-    elif table.data["tolerance"] < 0:
-        level, outlook = BAD, "the quorum is lost"
-    elif has_leader and not table.data["leader"]:
-        level, outlook = BAD, "no leader can commit a write"
-    elif table.data["tolerance"] == 0:
-        level, outlook = WARN, "no further failure is tolerated"
-    else:
-        level, outlook = GOOD, f"{format_count(table.data['tolerance'], 'failure')} tolerated"
     leader = f", leader {result.display_name(table.data['leader'])}" if table.data["leader"] else ""
-    return Status(0, level, f"{running}{leader}, quorum {table.data['quorum']}: {outlook}")
+    outlook = describe_outlook(table)
+    return outlook._replace(label=f"{running}{leader}, quorum {table.data['quorum']}: {outlook.label}")
+
+
+def describe_outlook(table: MemberList) -> Status:
+    """Return how many failures the cluster tolerates, or which outage it has."""
+    if table.display.outage:
+        return Status(0, BAD, table.display.outage)
+    if table.data["tolerance"] < 0:
+        return Status(0, BAD, "the quorum is lost")
+    if _has_leader(table) and not table.data["leader"]:
+        return Status(0, BAD, "no leader can commit a write")
+    if table.data["tolerance"] == 0:
+        return Status(0, WARN, "no further failure is tolerated")
+    return Status(0, GOOD, f"{format_count(table.data['tolerance'], 'failure')} tolerated")
+
+
+def describe_stop_reason(reason: str, table: MemberList | None) -> str:
+    """Return why a member may not stop. In a cluster that has its quorum, ``no_quorum`` would read as an outage."""
+    if reason != Reason.NO_QUORUM or not table or describe_outlook(table).level == BAD:
+        return reason
+    return "needed for quorum" if table.data["tolerance"] == 0 else "quorum at risk"
+
+
+def _has_leader(table: MemberList) -> bool:
+    return not table.display.summary and all(member["role"] != Role.MEMBER for member in table.members)
 
 
 def _describe_faults(result: TopologyResult) -> Iterator[tuple[str, Iterable[str]]]:
@@ -130,7 +152,7 @@ def _describe_unreachable(result: TopologyResult, with_causes: bool) -> str:
     if not problems:
         return ""
     causes = sorted(result.unreachable_findings, key=lambda one: -len(one.nodes))
-    if not with_causes or len(causes) > _MAX_CAUSES:
+    if not with_causes or len(causes) > MAX_CAUSES:
         return f"Unreachable: {result.abbreviate_display_names(problems)}."
     texts = (f"{result.abbreviate_display_names(one.nodes)} ({one.reason})" for one in causes)
     return f"Unreachable: {'; '.join(texts)}."

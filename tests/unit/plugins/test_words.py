@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The troubleshooting page explains every verdict, discovery status and reason code, and quotes only real messages."""
+"""The troubleshooting page explains every verdict, discovery status and code, and quotes only real messages."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ import re
 from pathlib import Path
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, PARTIAL
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason, Verdict
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import REASONS
@@ -32,11 +33,12 @@ def codes_under(heading: str) -> set[str]:
     ("headings", "codes"),
     [
         (["Verdicts"], set(Verdict)),
+        (["Findings"], set(Code)),
         (["Discovery status"], {COMPLETE, PARTIAL, FAILED}),
         (["Refused", "Kept, planned or done"], set(Reason)),
     ],
 )
-def test_guide_lists_exactly_the_existing_verdicts_statuses_and_reasons(headings: list[str], codes: set[str]) -> None:
+def test_guide_lists_exactly_the_existing_verdicts_statuses_and_codes(headings: list[str], codes: set[str]) -> None:
     assert set().union(*map(codes_under, headings)) == codes
 
 

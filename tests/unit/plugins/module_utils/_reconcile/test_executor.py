@@ -175,7 +175,7 @@ def test_driver_that_observes_the_cluster_again_during_a_plan_can_cancel_remaini
     connected = {link["node"] for link in result["connected"]} | {link["observer"] for link in result["connected"]}
     assert (name(4) in connected) == (not rules.guarded)
     assert result["converged"] == (not rules.guarded)
-    assert ("connect of app@10.0.0.4 was cancelled (busy): 4 members" in warnings_of(run)) == rules.guarded
+    assert ("app@10.0.0.4 was cancelled: 4 members (busy)" in warnings_of(run)) == rules.guarded
 
 
 SEVEN = (3, 4, 5, 6, 7, 8, 9)

@@ -1,0 +1,47 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The reports name the real problem, and none that merely follows from it."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import format_check_line
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import failed_task_result
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import detail_lines, format_report_table
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
+
+from tests.harness.report.results import finding, member, result, table_result
+
+REJECTED = {"kv1": "kv1 rejected the password"}
+FATAL = [finding("login_failed", REJECTED, fatal=True)]
+
+
+def test_rejected_password_is_neither_a_missing_answer_nor_a_refused_learner() -> None:
+    refused = [{"action": "connect", "operation": "add_learner", "node": "kv1", "reason": "no_quorum"}]
+    given = result([], desired=["kv1"], unreachable=REJECTED, verdict="no_node_answers", refused=refused)
+    kv = parse_result("kv", {**given, "findings": FATAL, "failed": True, "msg": "none answered"})
+    assert detail_lines(kv) == ["kv: cannot query kv1: kv1 rejected the password"]
+    assert "No node can be queried" in format_check_line(kv)
+    assert failed_task_result(kv, None)["msg"].endswith("the run failed: the node rejected the login (login_failed)")
+
+
+def test_cause_with_which_the_run_failed_is_shown_once() -> None:
+    given = result([["kv1", "kv2"]], unreachable=REJECTED, findings=FATAL)
+    kv = parse_result("kv", {**given, "failed": True, "msg": f"policy.on_unreachable is 'fail': {REJECTED['kv1']}"})
+    assert " ".join(detail_lines(kv)).count("password") == format_check_line(kv).count("password") == 1
+
+
+def test_fatal_line_of_a_whole_cluster_has_the_cause() -> None:
+    chat = parse_result("chat", {**result([["a"]]), "failed": True, "msg": "remove: no member is named b"})
+    assert failed_task_result(chat, None)["msg"] == "topology 'chat': the run failed: remove: no member is named b"
+
+
+@pytest.mark.parametrize(
+    ("second", "third", "expected"),
+    [("runs", "runs", "quorum at risk"), ("runs", "dead", "needed for quorum"), ("silent", "silent", "no_quorum")],
+)
+def test_may_stop_reports_no_quorum_only_if_the_quorum_is_lost(second: str, third: str, expected: str) -> None:
+    stops = {"kv1": {"ok": False, "reasons": [{"reason": "no_quorum"}]}}
+    kv = parse_result("kv", table_result([member(1), member(2, second), member(3, third)], ok_to_stop=stops))
+    assert format_report_table([kv])[2].text.endswith(f"no: {expected}")
