@@ -22,7 +22,6 @@ class Problem(NamedTuple):
 
     text: str
     nodes: Collection[str] = ()
-    fact: str = ""
 
 
 def unreachable_problems(result: TopologyResult, with_fatal: bool = True) -> Iterator[Problem]:
@@ -35,9 +34,7 @@ def unreachable_problems(result: TopologyResult, with_fatal: bool = True) -> Ite
         if with_fatal or not one.is_fatal:
             tried = "" if failed.isdisjoint(one.nodes) else " (a member also failed to connect)"
             subject = "no answer from" if one.code in NO_ANSWER_CODES else "cannot query"
-            yield Problem(
-                f"{subject} {result.abbreviate_display_names(one.nodes)}: {one.reason}{tried}", one.nodes, one.reason
-            )
+            yield Problem(f"{subject} {result.abbreviate_display_names(one.nodes)}: {one.reason}{tried}", one.nodes)
 
 
 def refusal_problems(result: TopologyResult) -> Iterator[Problem]:
@@ -54,7 +51,7 @@ def refusal_problems(result: TopologyResult) -> Iterator[Problem]:
     for (row, is_again), names in sorted(groups.items(), key=lambda group: group[0]):
         why = explain_action(row, result)
         if row.reason == Reason.AWAITING_START:
-            yield Problem(f"waiting for {result.abbreviate_display_names(names)} to start: {why}", names, why)
+            yield Problem(f"waiting for {result.abbreviate_display_names(names)} to start: {why}", names)
             continue
         since = min((time for name, time in result.memory["missing"].items() if name in names), default="")
         is_dated = row.action == "prune" and not (row.reason == Reason.NOT_YET and row.detail)  # that has the time
@@ -62,7 +59,7 @@ def refusal_problems(result: TopologyResult) -> Iterator[Problem]:
         subject = f"further changes to {result.abbreviate_display_names(names)} are held back"
         if not is_again:
             subject = f"refused to {row.verb.infinitive} {result.abbreviate_display_names(names)}"
-        yield Problem(f"{subject}: {why}{missing}", names, why)
+        yield Problem(f"{subject}: {why}{missing}", names)
 
 
 def describe_holds(result: TopologyResult) -> Iterator[str]:
@@ -86,14 +83,7 @@ def reason_problems(result: TopologyResult) -> Iterator[Problem]:
     """Yield a message for each problem of the source or the whole cluster, unless the run failed with it."""
     for number, reason in enumerate(result.reasons_beside_failure):
         is_first_of_partial = result.data["status"] == "partial" and not number
-        yield Problem(f"the discovery is partial: {reason}" if is_first_of_partial else reason, (), reason)
-
-
-def omitted_findings(result: TopologyResult, shown: str) -> list[str]:
-    """Return a warning for each problem that the printed output omits or truncates."""
-    words = " ".join(shown.split())
-    problems = (*reason_problems(result), *refusal_problems(result), *unreachable_problems(result))
-    return format_omitted(result, *(one for one in problems if " ".join(make_printable(one.fact).split()) not in words))
+        yield Problem(f"the discovery is partial: {reason}" if is_first_of_partial else reason)
 
 
 def format_omitted(result: TopologyResult, *problems: Problem) -> list[str]:

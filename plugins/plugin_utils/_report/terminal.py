@@ -16,12 +16,11 @@ from ansible.utils.color import ANSIBLE_COLOR, stringc
 from ansible.utils.display import Display
 
 from ...module_utils._results.events import utc_now
-from .check import format_check_json, format_check_line, format_check_lines
+from .check import format_check_json, format_check_lines, omitted_from_check_line
 from .files import ReportFile
-from .findings import omitted_findings
 from .footer import removal_lines, state_lines
-from .node_explanation import node_explanations
-from .table import TableLine, detail_lines, diagram_lines, format_report_table
+from .node_explanation import node_explanations, omitted_from_explanation
+from .table import TableLine, diagram_lines, format_report_table, omitted_from_table
 from .topology_result import TopologyResult
 from .trial import TRIAL_VARIABLE, format_trial_line
 from .words import BAD, GOOD, NOTICE, WARN
@@ -46,16 +45,14 @@ def show_table(
     node, width = options["node"], _terminal_width()
     if node:
         lines = node_explanations(node, topology_results, width)
-        _warn_of_omitted_findings(
-            topology_results, lambda one: " ".join(line.text for line in node_explanations(node, [one]))
-        )
+        _warn_of_omitted_findings(topology_results, omitted_from_explanation)
     else:
         lines = format_report_table(
             topology_results, check_mode, width, is_limited=bool(variables.get("ansible_limit"))
         )
         lines += removal_lines(topology_results, variables)
         lines += state_lines(topology_results)
-        _warn_of_omitted_findings(topology_results, lambda one: " ".join(detail_lines(one)))
+        _warn_of_omitted_findings(topology_results, omitted_from_table)
     print_lines([*diagram_lines(topology_results), *lines] if Display().verbosity else lines)
     if TRIAL_VARIABLE in variables:
         Display().display(format_trial_line(topology_results, [line.text for line in lines]))
@@ -65,7 +62,7 @@ def show_table(
 
 def show_check(topology_results: Sequence[TopologyResult], allow: Sequence[str], output: str | None) -> None:
     """Print one health check line per topology, and write the same data as JSON to the file ``output``."""
-    _warn_of_omitted_findings(topology_results, format_check_line)
+    _warn_of_omitted_findings(topology_results, omitted_from_check_line)
     print_lines(format_check_lines(topology_results, allow))
     if output:
         path = absolute_path(output)
@@ -92,7 +89,7 @@ def show_diffs(results: Mapping[str, Mapping[str, Any]]) -> None:
 
 
 def _warn_of_omitted_findings(
-    topology_results: Sequence[TopologyResult], shown: Callable[[TopologyResult], str]
+    topology_results: Sequence[TopologyResult], omitted: Callable[[TopologyResult], list[str]]
 ) -> None:
     """Print a warning for each problem in a topology's result that the report left out.
 
@@ -101,7 +98,7 @@ def _warn_of_omitted_findings(
     hide.
     """
     for topology_result in topology_results:
-        for warning in omitted_findings(topology_result, shown(topology_result)):
+        for warning in omitted(topology_result):
             Display().display(f"[WARNING]: {warning}", color=C.config.get_config_value("COLOR_WARN"), stderr=True)
 
 

@@ -13,9 +13,9 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check imp
     format_check_json,
     format_check_line,
     format_check_lines,
+    omitted_from_check_line,
     topology_exit_code,
 )
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.findings import omitted_findings
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
 from tests.harness.report.results import TIME, names, result
@@ -73,7 +73,7 @@ def test_health_check_line_is_printable_and_limited_in_length() -> None:
 def test_health_check_line_names_the_nodes_that_have_problems(given, expected) -> None:
     found = with_verdict("not_whole", **given)
     assert format_check_line(found).endswith(expected)
-    assert not list(omitted_findings(found, format_check_line(found)))
+    assert not omitted_from_check_line(found)
 
 
 def test_details_omitted_from_the_health_check_line_become_warnings() -> None:
@@ -86,7 +86,7 @@ def test_details_omitted_from_the_health_check_line_become_warnings() -> None:
         refusal_causes=[{**refusal, "nodes": ["old"], "detail": "it is off"}],
     )
     assert format_check_line(found).endswith(f"Unreachable: {NAMES[2]}.")
-    assert list(omitted_findings(found, format_check_line(found))) == [
+    assert omitted_from_check_line(found) == [
         "topology 'chat': refused to prune old: prune_off: it is off",
         f"topology 'chat': no answer from {NAMES[2]}: {cause}",
     ]

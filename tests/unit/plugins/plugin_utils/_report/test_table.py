@@ -7,8 +7,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.findings import omitted_findings
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import format_report_table
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import (
+    format_report_table,
+    omitted_from_table,
+)
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import describe_reason
 from hypothesis import given
@@ -102,6 +104,7 @@ def test_status_table_shows_unknown_counts_as_dashes() -> None:
     failed = result(
         [], verdict="discovery_failed", status="failed", failed=True, msg="topology 'chat': 403", reasons=["403"]
     )
+    failed["findings"] = [finding("discovery_failed", {}, fatal=True)]
     assert lines(parse_result("chat", failed))[1:] == [
         "chat      discovery failed      -        -            -        -  -",
         "  chat: 403",
@@ -127,7 +130,7 @@ def test_status_table_shows_three_reasons_and_moves_the_rest_to_a_warning() -> N
         *(f"  chat: pod {n} has no address" for n in (1, 2)),
         "  chat: and 6 more reasons",
     ]
-    (warning,) = omitted_findings(parse_result("chat", partial), " ".join(below))
+    (warning,) = omitted_from_table(parse_result("chat", partial))
     assert warning == f"topology 'chat': {'; '.join(partial['reasons'][3:])}"
 
 
