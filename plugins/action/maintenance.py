@@ -141,7 +141,8 @@ class ActionModule(ModuleAction):
             options = [option for option in TOPOLOGY_SPEC if option not in given]
             arguments = {**arguments_from_host_variables(host.name, host.variables, options, host.resolve), **given}
         except AnsibleError as error:
-            raise AnsibleActionFail(f"topology {host.name!r}: {error}") from None
+            subject = f"topology {str(host.name)!r}: "
+            raise AnsibleActionFail(subject + str(error).removeprefix(subject)) from None
         if host.resolve("ansible_connection") != "local":
             return arguments
         return with_controller_paths(arguments, host.resolve("topology_directory") or self._loader.get_basedir())

@@ -65,10 +65,12 @@ options:
             it makes the discovery partial.
           - In all options that name a variable, dots select keys of a dictionary, as in V(tags.Name). The value must
             not be a template or an inline Vault value, because C(ansible-inventory) resolves neither. Only these
-            variables and C(inventory_hostname) become attributes of the node. The attribute C(other_addresses) lists
-            the IP addresses and host names in the host's other variables.
+            variables, C(inventory_hostname) and C(etcd_member_name) become attributes of the node. The attribute
+            C(other_addresses) lists the IP addresses and host names in the host's other variables. Without this option,
+            C(address_candidates) has those of well-known variables such as C(ip), by variable.
           - The default is C(ansible_host), or else the host's name. If other hosts have C(ansible_host), that name must
-            be an IP address or contain a dot.
+            be an IP address or contain a dot. A host with only C(ansible_ssh_host) is contacted at that address if its
+            name does not resolve.
         type: str
       ansible_directory:
         description:

@@ -34,6 +34,7 @@ _list:
   description: The value, or no element if the value is C(omit).
   type: list
   elements: raw
+  sample: [4371]
 """
 
 from typing import Any

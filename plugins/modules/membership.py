@@ -26,6 +26,12 @@ extends_documentation_fragment:
   - selfheal.cluster.attributes.action_group
   - selfheal.cluster.attributes.in_process
 options:
+  cluster_file:
+    description:
+      - The path of the cluster file that defines the topology. The collection sets it from C(topology_file).
+      - If a topology has only ever read its cluster, its stored state stops protecting nodes from other topologies as
+        soon as this file no longer defines it with the same source, driver and scope.
+    type: path
   clear_holds:
     description:
       - Ends all holds (RV(memory.holds)) before the run, so that it may repeat the steps that did harm.
@@ -706,7 +712,12 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
         raise OptionError("remove", "cannot be combined with duration, because it approves the removals of one run")
     lock_timeout = parse_duration("lock_timeout", params["lock_timeout"])
     state = open_state(
-        topology, params["memory"], lock_timeout, converges=not request.check_mode, loops=bool(timing.duration)
+        topology,
+        params["memory"],
+        lock_timeout,
+        converges=not request.check_mode,
+        loops=bool(timing.duration),
+        cluster_file=params["cluster_file"],
     )
     if params["memory_settle"]:
         state.table.override_pending_change(for_later_runs=not request.check_mode)
@@ -727,6 +738,7 @@ COMMAND = Command(
     {
         **TOPOLOGY_SPEC,
         "clear_holds": {"type": "bool", "default": False},
+        "cluster_file": {"type": "path"},
         "fail_on": {"type": "list", "elements": "str", "default": []},
         "full": {"type": "bool", "default": False},
         "lock_timeout": {"type": "str", "default": "30"},

@@ -26,6 +26,12 @@ extends_documentation_fragment:
   - selfheal.cluster.attributes.in_process
   - selfheal.cluster.attributes.read_only
 options:
+  cluster_file:
+    description:
+      - The path of the cluster file that defines the topology. The collection sets it from C(topology_file).
+      - If a topology has only ever read its cluster, its stored state stops protecting nodes from other topologies as
+        soon as this file no longer defines it with the same source, driver and scope.
+    type: path
   node:
     description:
       - A node to explain in detail, in RV(story). Give its name, its host, its address, or its name in the source, such
@@ -274,7 +280,8 @@ def run_module(request: CommandRequest) -> ModuleResult:
 
     def inspect_topology() -> ModuleResult:
         topology = parse_topology(params)
-        return inspect_cluster(topology, params["full"], open_state(topology, params["memory"]), params["node"])
+        state = open_state(topology, params["memory"], cluster_file=params["cluster_file"])
+        return inspect_cluster(topology, params["full"], state, params["node"])
 
     return run_with_fail_on_check(params["fail_on"], inspect_topology)
 
@@ -282,6 +289,7 @@ def run_module(request: CommandRequest) -> ModuleResult:
 COMMAND = Command(
     {
         **TOPOLOGY_SPEC,
+        "cluster_file": {"type": "path"},
         "fail_on": {"type": "list", "elements": "str", "default": []},
         "full": {"type": "bool", "default": False},
         "node": {"type": "str"},

@@ -27,6 +27,7 @@ ROWS = (
     "pods",
     "inventory",
     "inventory_poll",
+    "vars_from",
     "dns",
     "plan",
     "fleet",

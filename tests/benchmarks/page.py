@@ -38,6 +38,8 @@ _BASELINES = {
     "Discover pods through Ansible: peak memory": "kubernetes.core.k8s_info",
     "Inventory": "the same hosts in static YAML",
     "Poll an inventory": "ansible-inventory --list",
+    "Read with vars_from": "the secret in the cluster file",
+    "Read a fleet with vars_from": "the secret in the cluster file",
     "Discover SRV records": "dig +tcp",
     "Plan: a healthy mesh": None,
     "Converge one topology": "ping",

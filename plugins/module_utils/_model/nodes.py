@@ -21,6 +21,12 @@ ADDRESSES = "addresses"
 OTHER_ADDRESSES = "other_addresses"
 """The node attribute that lists further addresses and host names, which identify the node but are never contacted."""
 
+ADDRESS_CANDIDATES = "address_candidates"
+"""The node attribute that maps inventory variables to further addresses, one of which the cluster may use."""
+
+ETCD_MEMBER_NAME = "etcd_member_name"
+"""The node attribute, and the inventory variable, with the name for a new etcd member."""
+
 PORT_DETAILS = ("port_is_hint", "scheme", "peer_port", "peer_address")
 
 COMPLETE = "complete"

@@ -34,6 +34,7 @@ from .._planner.gates import ChangeBlockers
 from .._planner.named_removals import describe_bad_name, explain_kept_members, find_members, find_removable_members
 from .._planner.plan import plan
 from .._planner.prune import prune_candidates
+from .._results.address_advice import with_address_advice
 from .._results.record import RunRecord
 from .._rules.stopping import StopRules
 from .._state.backend import StateError
@@ -260,6 +261,7 @@ class Reconciler:
         self.driver.listed_as = self._state.table.source_names_by_member_id
         with self.record.measure_phase_duration("observe"), log_duration("observe"):
             observation = await self.driver.observe(discovery.nodes or self._nodes, in_scope)
+        observation = with_address_advice(observation, discovery.nodes)
         log_observation(observation)
         if observation.member_table:
             self._state.table.record_member_names(observation.member_table, discovery.names)

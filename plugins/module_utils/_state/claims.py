@@ -9,9 +9,10 @@ Each topology stores the nodes that its discovery source lists. These are the no
 from __future__ import annotations
 
 import json
+import shlex
 import threading
 import time
-from typing import AbstractSet, Callable, Hashable, Iterator, Mapping, NamedTuple, Optional
+from typing import AbstractSet, Callable, Hashable, Iterator, Mapping, NamedTuple, Optional, Sequence
 
 from .._io.sharing import get_shared_instance
 from .._model.addresses import canonical_ip
@@ -20,6 +21,7 @@ from .._model.policy import Policy
 from .._planner.absence import seconds_counted_as_absent
 from .backend import StateBackend, StateError, StoredState
 from .clock import ClockReading, format_utc
+from .definitions import is_withdrawn
 from .schema import AbsenceCount, State, decode_state
 from .store import StateStore
 
@@ -46,6 +48,14 @@ class NodeListedByOtherTopology(NamedTuple):
     node: str
     detail: str
     problem: str = ""
+
+
+class _Claimant(NamedTuple):
+    """Another topology's state that lists some of the nodes, and the time at which its claims end."""
+
+    state: State
+    stored: StoredState
+    expiry: float
 
 
 class OtherTopologyNodeFinder:
@@ -135,6 +145,7 @@ def _find_claims(
         detail = f"{_UNKNOWN_CLAIM}. The next run checks again"
         yield from (NodeListedByOtherTopology(name, detail, str(error)) for name in names)
         return
+    claimants = []
     for other in others:
         content = other.content or b""
         # Parsing thousands of states takes seconds, so skip those that mention none of the nodes. A truncated state may
@@ -158,12 +169,33 @@ def _find_claims(
             _ADDRESS_COMPARISON_WINDOW, state.polls.last, now
         ) and _have_different_addresses(own.nodes, state.nodes)
         expiry = state.ran + (_HOUR if _is_own_earlier_state(own, state) else _DAY)
-        if now.seconds < expiry and not is_other_cluster:
-            detail = _describe_claim(own, state, other, format_utc(now.to_unix_time(expiry)))
-            yield from (NodeListedByOtherTopology(name, detail) for name in names & state.nodes.keys())
+        if now.seconds < expiry and not is_other_cluster and names & state.nodes.keys() and not _is_abandoned(state):
+            claimants.append(_Claimant(state, other, expiry))
+    if claimants:
+        detail = _describe_claims(own, claimants, format_utc(now.to_unix_time(max(one.expiry for one in claimants))))
+        claimed = {name for one in claimants for name in names & one.state.nodes.keys()}
+        yield from (NodeListedByOtherTopology(name, detail) for name in sorted(claimed))
 
 
-def _describe_claim(own: State, other: State, stored: StoredState, expiry: str) -> str:
+def _is_abandoned(state: State) -> bool:
+    """Return True if the topology has only ever read the cluster, and its cluster file no longer defines it so."""
+    return bool(state.only_read and is_withdrawn(state.only_read, state.topology))
+
+
+def _describe_claims(own: State, claimants: Sequence[_Claimant], expiry: str) -> str:
+    """Name all topologies that claim any of the nodes, with one command that ends all their claims."""
+    if len(claimants) > 1:
+        names = sorted({one.state.topology for one in claimants})
+        labels = [f"{name!r} before an edit" if name == own.topology else repr(name) for name in names]
+        # The commands of one back end differ only in their last word.
+        commands = sorted(shlex.split(one.stored.delete_command) for one in claimants)
+        command = shlex.join([*commands[0][:-1], *(words[-1] for words in commands)])
+        return (
+            f"{len(claimants)} stored states ({', '.join(labels)}) still list members of this cluster. If one of these "
+            "topologies still runs, give each its own policy.scope, or merge them. If all were renamed, edited or no "
+            f"longer run, the wait ends at {expiry}. To end it now, run: {command}"
+        )
+    ((other, stored, _expiry),) = claimants
     if own.topology != other.topology:
         return (
             f"topology {other.topology!r} manages the same cluster and still lists the member. Give each topology its "

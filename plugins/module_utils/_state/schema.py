@@ -99,6 +99,14 @@ class KnownCluster(NamedTuple):
     members: Mapping[str, str]
 
 
+class Definition(NamedTuple):
+    """The cluster file that defines a topology: its ``machine`` and ``path``, and a ``digest`` of the definition."""
+
+    machine: str
+    path: str
+    digest: str
+
+
 @dataclass
 class State:
     """Everything that is stored about a topology between runs. Times are monotonic seconds, except in ``pause``.
@@ -128,6 +136,7 @@ class State:
     ``ran_on``: maps member IDs to the listed nodes on which the members ran.
     ``fork_peer``: the listed node that has shown the members to be a fork, until it has stopped or agrees with them.
     ``copied``: a digest of the state file that was last copied into this state.
+    ``only_read``: the topology's definition, as long as all runs came from that file and only read the cluster.
     ``container``: the identity of the file or object to which the state was written. Earlier versions stored none.
     ``saved``: when the document was written that this state was read from.
     """
@@ -161,6 +170,7 @@ class State:
     container: Dict[str, str] = field(default_factory=dict, compare=False)
     saved: Optional[ClockReading] = field(default=None, compare=False)
     ran_on: Dict[str, str] = field(default_factory=dict)
+    only_read: Optional[Definition] = None
 
     @property
     def has_running_timers(self) -> bool:
@@ -189,6 +199,7 @@ class State:
         self.holds = list(dict.fromkeys([*self.holds, *own.holds]))
         self.fork_peer = own.fork_peer or self.fork_peer
         self.baseline = own.baseline or self.baseline
+        self.only_read = own.only_read and self.only_read
 
 
 def encode_state(state: State, now: ClockReading) -> bytes:
@@ -251,6 +262,7 @@ def encode_state(state: State, now: ClockReading) -> bytes:
         "baseline": state.baseline,
         "fork_peer": state.fork_peer,
         "container": state.container,
+        **({"only_read": state.only_read} if state.only_read else {}),
     }
     return json.dumps(content, separators=(",", ":")).encode()
 
@@ -322,6 +334,7 @@ def _decode_state(stored: Mapping[str, Any], now: ClockReading) -> State:
         container={str(key): str(value) for key, value in stored.get("container", {}).items()},
         saved=saved,
         ran_on={str(number): str(place) for number, place in stored.get("ran_on", {}).items()},
+        only_read=Definition._make(map(str, stored["only_read"])) if stored.get("only_read") else None,
     )
 
 

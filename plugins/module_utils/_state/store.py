@@ -9,7 +9,7 @@ from typing import Callable, Optional
 
 from .backend import Change, StateBackend, StateError
 from .clock import ClockReading
-from .schema import State
+from .schema import Definition, State
 
 _LOCAL_CONSEQUENCE = (
     "Until this is fixed, this run's state is not shared with other runs, and the absence timers of missing members "
@@ -27,6 +27,7 @@ class StateStore:
     ``problem``: the last error that made the back end unusable.
     ``has_missed_updates``: whether the last :meth:`read_latest_state` failed, while other controllers share the state.
     ``is_remote``: see :class:`StateBackend`.
+    ``only_reads``: the topology's definition, if this run comes from a cluster file and only reads the cluster.
     """
 
     def __init__(
@@ -41,6 +42,7 @@ class StateStore:
         self.problem = ""
         self.is_remote = bool(backend and backend.is_remote)
         self.has_missed_updates = False
+        self.only_reads: Optional[Definition] = None
         self.state = State(topology)
         self._topology = topology
         self._configured = backend
@@ -91,6 +93,7 @@ class StateStore:
                 stored.reset_polls()  # the rest is older than what other controllers have stored meanwhile
             elif self._has_unwritten:
                 stored.merge_unsaved_state(self.state)
+            self._record_kind_of_run(stored)
             change(stored)
 
         if self.backend:
@@ -102,6 +105,11 @@ class StateStore:
                 self.stop_using_backend(error)
         change(self.state)
         self._has_unwritten = True
+
+    def _record_kind_of_run(self, stored: State) -> None:
+        own, earlier = self.only_reads, stored.only_read
+        is_same_file = own and earlier and (own.machine, own.path) == (earlier.machine, earlier.path)
+        stored.only_read = own if stored.saved is None or is_same_file else None
 
     def stop_using_backend(self, error: StateError) -> None:
         """Warn that the back end is unusable, and keep the state in memory from now on.

@@ -15,6 +15,7 @@ from .absence_tracker import AbsenceTracker
 from .backend import Lock, StateBackend, StateError
 from .claims import OtherTopologyNodeFinder
 from .clock import ClockReading, iso_time, now
+from .definitions import read_definition
 from .holds import Holds
 from .intents import MembershipChangeState
 from .jobs import RunContext, detect_run_context, ends_with_container
@@ -120,6 +121,7 @@ def open_state(
     *,
     converges: bool = False,
     loops: bool = False,
+    cluster_file: Optional[str] = None,
     clock: Callable[[], ClockReading] = now,
     wrap: Callable[[StateBackend], StateBackend] = lambda backend: backend,
 ) -> TopologyState:
@@ -127,6 +129,7 @@ def open_state(
 
     :param converges: whether the run may change the cluster. Only such a run counts as a run of a schedule.
     :param loops: whether the run is a loop, whose timers need no later job.
+    :param cluster_file: the path of the file that defines the topology.
     :raises OptionError: the option is an invalid URL.
     """
     try:
@@ -136,6 +139,8 @@ def open_state(
     job, is_scheduled = detect_run_context()
     context = RunContext("" if loops else job, converges and is_scheduled)
     state = TopologyState(topology, backend and wrap(backend), lock_timeout, context, clock)
+    if backend and not converges:
+        state.store.only_reads = read_definition(cluster_file, topology.name)
     for warning in warnings:
         state.warn(warning)
     log.debug("state is %s", f"in {state.location}" if state.location else "not stored")

@@ -7,17 +7,17 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import suppress
 from datetime import date
 from typing import Any
 
-from ansible.errors import AnsibleValueOmittedError
+from ansible.errors import AnsibleError, AnsibleValueOmittedError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.module_utils.datatag import native_type_name
 from ansible.utils.display import Display
 
 from ...module_utils._module import CommandRequest, unknown_option_hints
 from .._inventory.source_options import find_secret_options
+from .._inventory.template_errors import explain_template_error
 from .run_variables import (
     DEFAULT_MEMORY,
     RUN_VARIABLES,
@@ -26,6 +26,7 @@ from .run_variables import (
     parse_survey_answer,
 )
 
+_VARIABLES = {**RUN_VARIABLES, "cluster_file": "topology_file"}
 _SHORTEST_SECRET = 6
 """A shorter secret often occurs inside other words, which are then masked too."""
 
@@ -38,12 +39,19 @@ def arguments_from_host_variables(
     :param options: the names of the arguments to look for.
     :param resolve: returns the templated value of a variable.
     """
-    names = [(option, RUN_VARIABLES.get(option, f"topology_{option}")) for option in options]
+    names = [(option, _VARIABLES.get(option, f"topology_{option}")) for option in options]
     arguments: dict[str, Any] = {}
     for option, name in (("topology", "topology_name"), *names):
-        with suppress(AnsibleValueOmittedError):
+        try:
             if name in variables:
                 arguments[option] = resolve(name)
+        except AnsibleValueOmittedError:
+            pass
+        except (AnsibleError, ValueError) as error:
+            explanation = explain_template_error(error, host, option, variables.get("topology_file"), variables[name])
+            if explanation:
+                raise AnsibleError(explanation) from None
+            raise
     arguments["topology"] = arguments.get("topology") or host
     if "memory" in dict(names) and arguments.get("memory") is None and DEFAULT_MEMORY in variables:
         arguments["memory"] = resolve(DEFAULT_MEMORY)

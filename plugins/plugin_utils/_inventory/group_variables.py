@@ -28,6 +28,7 @@ from ansible.vars.manager import VariableManager
 from ansible.vars.plugins import get_vars_from_inventory_sources
 
 from ...module_utils._model.suggestions import did_you_mean
+from ...module_utils._strategies.inventory.settings import NO_SOURCE_FILE
 from .source_options import PluginError
 from .vault import CANNOT_DECRYPT, is_vault_error
 
@@ -107,7 +108,8 @@ def _parse_sources(loader: DataLoader, sources: tuple[str, ...], directory: str)
             stack.callback(IS_READING_GROUPS.reset, IS_READING_GROUPS.set(True))
             errors = stack.enter_context(_hide_messages())
             try:
-                manager.parse_source(source, cache=True)
+                if not manager.parse_source(source, cache=True) and not errors and os.path.isdir(source):
+                    raise PluginError(f"the directory {source} {NO_SOURCE_FILE}")
             except AnsibleError as error:
                 errors.append(error)
         if errors:  # one file of a directory is enough, since it may set a variable or a parent group

@@ -27,6 +27,7 @@ from .cluster_file import TOPOLOGY_KEYS, VARS_FROM
 from .controller_paths import with_controller_paths
 from .group_variables import GroupVariables, forget_inventories, read_group_variables
 from .source_options import PluginError
+from .template_errors import UNDEFINED, describe_undefined_variable
 from .vault import CANNOT_DECRYPT, is_vault_error
 
 # The keys are option names, which have been checked.
@@ -34,7 +35,6 @@ _LOOKUP = "{{ query('selfheal.cluster.topology_value', %s) | first | default(omi
 _GROUP = "__vars_from"
 _OF_TOPOLOGY_HOST = re.compile(r"ansible_|inventory_|hostvars$|vars$")
 """The variables that describe the topology's host. In a group's template they would stand for one of the servers."""
-_UNDEFINED = re.compile(r"'(\w+)' is undefined")
 _FAILED_PLUGIN = re.compile(r"[Tt]he (?:lookup|filter|test) plugin '[\w.]+' (?:failed|was not found)")
 _TOPOLOGIES_BY_FILE: dict[str, Mapping[str, Any]] = {}
 
@@ -96,13 +96,16 @@ class TopologyTemplates:
         values = {key: self._options[key] for key in ("strategy", "config") if self._options.get(key) is not None}
         try:
             return dict(self.evaluate(values))
+        except AnsibleUndefinedVariable as error:
+            if not (problem := describe_undefined_variable(error, values)):
+                raise
         except PluginError as error:
             problem = error
-        try:
-            for keys in _find_templates(values, self._templar.is_template):
-                self.resolve(keys)  # finds the option to name
-        except PluginError as error:
-            problem = error
+            try:
+                for keys in _find_templates(values, self._templar.is_template):
+                    self.resolve(keys)
+            except PluginError as with_option:
+                problem = with_option
         raise PluginError(f"topology {topology!r}: {problem}", problem.option)
 
     def resolve(self, keys: Sequence[str]) -> list[Any]:
@@ -181,7 +184,7 @@ def _describe_error(error: AnsibleError, name: str, group: GroupVariables, templ
     """Describe why a template failed. Ansible's own message may quote a value."""
     if is_vault_error(error):
         return CANNOT_DECRYPT[0].lower() + CANNOT_DECRYPT[1:]
-    if isinstance(error, AnsibleUndefinedVariable) and (undefined := _UNDEFINED.search(str(error))):
+    if isinstance(error, AnsibleUndefinedVariable) and (undefined := UNDEFINED.search(str(error))):
         variable = undefined[1]
         is_direct = variable in re.findall(r"\w+", template)
         subject = repr(variable) if is_direct else f"the template depends on {variable!r}, which"

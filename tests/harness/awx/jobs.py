@@ -58,6 +58,9 @@ class Job:
 
 
 class Jobs:
+    vault_password = ""
+    """The password of a Vault credential. AWX types it at a job's prompt, and does not give it to an update."""
+
     def __init__(self, controller: Awx, directory: Path) -> None:
         self._controller = controller
         self._directory = directory / "awx"
@@ -147,6 +150,9 @@ class Jobs:
         shared = json.loads(self._controller.get("inventories", template["inventory"])["variables"] or "{}")
         inventory = self._inventory_script(root, hosts, shared)
         options = f"--forks {template['forks']}" + (f" --limit {template['limit']}" if template["limit"] else "")
+        if self.vault_password:
+            options += " --ask-vault-pass"
+            (root / "env" / "passwords").write_text(json.dumps({r"Vault password:\s*?$": self.vault_password}))
         (root / "env" / "cmdline").write_text(options + (" --check" if template.get("job_type") == "check" else ""))
         questions = template.get("survey_spec", {}).get("spec", []) if template["survey_enabled"] else []
         defaults = {one["variable"]: one["default"] for one in questions if "default" in one}

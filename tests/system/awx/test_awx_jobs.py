@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible.parsing.vault import VaultLib, VaultSecret
 from jinja2 import StrictUndefined
 from jinja2.sandbox import SandboxedEnvironment
 
@@ -111,6 +112,31 @@ def test_example_schedule_heals_clusters_with_sliced_jobs(
     # AWX's own environment for an inventory update sets no usable collections path
     with pytest.raises(UpdateFailed, match=r"unknown plugin 'selfheal\.cluster\.nodes'"):
         jobs.update_inventory("chat.cluster.yml", ANSIBLE_COLLECTIONS_PATH="")
+
+
+@pytest.mark.long
+def test_job_reads_the_cookie_from_encrypted_group_vars_of_the_project(tmp_path: Path, controller: Awx) -> None:
+    with beams(2, basename="chat") as chat:
+        repository = controller.repositories[_URL] = _repository(tmp_path, chat)
+        _schedule(tmp_path, controller, {"schedule_awx_operations": []})
+        topology = {
+            "strategy": "inventory",
+            "config": {"sources": ["inventory"], "node_basename": "chat"},
+            "vars_from": "servers",
+            "driver_config": {"cookie": "{{ chat_cookie }}", "port": chat[0].port},
+        }
+        file = {"plugin": "selfheal.cluster.nodes", "topologies": {"chat": topology}}
+        (repository / "chat.cluster.yml").write_text(json.dumps(file))
+        (repository / "inventory" / "group_vars").mkdir(parents=True)
+        hosts = [node.name.partition("@")[2] for node in chat]
+        (repository / "inventory" / "hosts").write_text("\n".join(["[servers]", *hosts]))
+        secret = VaultLib().encrypt(f"chat_cookie: {COOKIE}", VaultSecret(b"typed by AWX"))
+        (repository / "inventory" / "group_vars" / "servers.yml").write_bytes(secret)
+        jobs = Jobs(controller, tmp_path)
+        jobs.vault_password = "typed by AWX"
+        (job,) = jobs.launch("selfheal")
+        _check(job, "chat", changed=True)
+        assert COOKIE not in json.dumps(jobs.hosts())
 
 
 @pytest.mark.long

@@ -46,6 +46,22 @@ def test_event_source_reads_a_vault_encrypted_inventory_file(tmp_path: Path, mon
     assert '"desired": ["a@127.0.0.1"]' in result.stdout, result.stdout + result.stderr
 
 
+def test_event_source_uses_the_variables_of_a_group(tmp_path: Path) -> None:
+    (tmp_path / "password").write_text("a password of the tests")
+    (tmp_path / "inventory" / "group_vars").mkdir(parents=True)
+    (tmp_path / "inventory" / "hosts").write_text("[chat]\n127.0.0.1\n")
+    encrypt = [str(BIN / "ansible-vault"), "encrypt_string", "--vault-password-file=password", "--name=base", "app"]
+    done = subprocess.run(encrypt, check=True, capture_output=True, stdin=subprocess.DEVNULL, cwd=tmp_path)
+    (tmp_path / "inventory" / "group_vars" / "chat.yml").write_bytes(done.stdout)
+    chat = {"strategy": "inventory", "config": {"sources": ["inventory"], "node_basename": "{{ base }}"}}
+    file = tmp_path / "app.cluster.yml"
+    file.write_text(
+        json.dumps({"plugin": "selfheal.cluster.nodes", "topologies": {"talk": {**chat, "vars_from": "chat"}}})
+    )
+    result = _in_a_process(tmp_path, {"inventory": str(file)}, ANSIBLE_VAULT_PASSWORD_FILE=str(tmp_path / "password"))
+    assert '"desired": ["app@127.0.0.1"]' in result.stdout, result.stdout + result.stderr
+
+
 @pytest.mark.parametrize(
     ("args", "message"),
     [

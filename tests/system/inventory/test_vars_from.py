@@ -10,6 +10,7 @@ import sys
 import textwrap
 from collections.abc import Iterator, Mapping
 from pathlib import Path
+from typing import Any
 
 import pexpect
 import pytest
@@ -189,6 +190,7 @@ def test_each_mistake_is_reported_with_its_line_and_without_values(ansible: Ansi
         "whole": ("inventory", "vaulted", "cookie", ("Vault password", "--ask-vault-pass")),
         "yaml": ("inventory", "broken", "cookie", ("cannot be read", "ansible-inventory --list")),
         "source": ("invalid", "chat", "cookie", ("cannot be parsed", "ansible-inventory --list")),
+        "skipped": ("ignored", "chat", "cookie", ("no file", "name that file")),
         "missing": ("absent", "chat", "cookie", ("does not exist",)),
     }
     lines = [
@@ -203,6 +205,7 @@ def test_each_mistake_is_reported_with_its_line_and_without_values(ansible: Ansi
         "borrowed: '{{ hostvars[groups.chat[0]].only_of_host }}'\n" + inline("locked", "x"),
         "inventory/group_vars/vaulted.yml": encrypt("cookie: x"),
         "inventory/group_vars/broken.yml": f"cookie: {COOKIE}: [",
+        "ignored/hosts.bak": "[chat]\nlocalhost",
         "invalid/good": "[chat]\nlocalhost",
         "invalid/hosts": f"[chat:vars]\ncookie {COOKIE}",
     }
@@ -213,3 +216,72 @@ def test_each_mistake_is_reported_with_its_line_and_without_values(ansible: Ansi
     for line, (name, (*_given, words)) in enumerate(mistakes.items(), 4):
         message = run.of(f"t_{name}", "")["msg"]
         assert mentions(message, *words, f"prod.cluster.yml:{line})"), message
+        assert "topology_value" not in message
+
+
+@pytest.mark.parametrize("together", [True, False])
+def test_undefined_variable_is_reported_with_its_line_and_suggests_vars_from(
+    ansible: Ansible, project: Path, together: bool
+) -> None:
+    text = CLUSTER_FILE.replace("vars_from: chat", "full: true").replace("{{ chat_port }}", "4371")
+    text += "  early:\n    strategy: dns\n    config:\n      query: '{{ domain }}'\n"
+    write(project, {"prod.cluster.yml": text})
+    arguments = ("-i", "prod.cluster.yml", "--vault-password-file=password", "-e", f"converge_together={together}")
+    run = ansible.playbook("selfheal.cluster.converge", *arguments)
+    assert run.code == 2, run.output
+    advice = "is undefined. If it is a variable of a group in your inventory, add vars_from: GROUP to the topology"
+    assert f"driver_config.cookie: 'chat_cookie' {advice} ({project}/prod.cluster.yml:9)" in " ".join(
+        run.stdout.split()
+    )
+    assert f"config.query: 'domain' {advice} ({project}/prod.cluster.yml:13)" in " ".join(run.stderr.split())
+
+
+def test_maintenance_pause_and_lookup_use_the_variables(ansible: Ansible, project: Path) -> None:
+    text = CLUSTER_FILE.replace("name_variable: node", "name_variable: '{{ by }}'")
+    write(project, {"prod.cluster.yml": text, "group_vars/all.yml": "by: node"})
+    nodes = (
+        "query('selfheal.cluster.nodes', topology='talk', strategy='inventory', config=hostvars.talk.topology_config)"
+    )
+    tasks = [
+        {"ansible.builtin.assert": {"that": f"{nodes} | length == 2"}},
+        {"selfheal.cluster.maintenance": {"topology": "talk", "node": "n0"}, "check_mode": True},
+    ]
+    plays = [
+        {"hosts": "n0", "gather_facts": False, "connection": "local", "tasks": tasks},
+        {"hosts": "talk", "gather_facts": False, "tasks": [{"selfheal.cluster.membership_pause": {"for": "1m"}}]},
+    ]
+    ansible.playbook(plays, "-i", "inventory", "-i", "prod.cluster.yml", "--vault-password-file=password").ok()
+
+
+def test_second_address_of_hosts_that_do_not_answer_is_suggested(
+    ansible: Ansible, project: Path, nodes: list[Beam]
+) -> None:
+    with beams(2) as stopped:
+        unused = [one.name.partition("@")[2] for one in stopped]
+    hosts = [f"n{n} ansible_host={unused[n]} ip={one.name.partition('@')[2]}" for n, one in enumerate(nodes)]
+    text = CLUSTER_FILE.replace("name_variable: node", "node_basename: app")
+    inventory = "\n".join(["[chat]", *hosts, "[chat:vars]", f"chat_port={nodes[0].port}"])
+    write(project, {"prod.cluster.yml": text, "inventory/hosts.ini": inventory})
+    arguments = (*STATUS, "--vault-password-file=password")
+    assert "set config.address_variable: ip" in ansible.playbook(*arguments, SELFHEAL_CLUSTER_DISCOVER="false").text
+    write(project, {"prod.cluster.yml": text.replace("hosts: chat", "hosts: chat, address_variable: ip")})
+    assert ansible.playbook(*arguments, SELFHEAL_CLUSTER_DISCOVER="false").ok().of("talk", "")["converged"]
+
+
+def test_renamed_experiment_does_not_delay_the_first_removal(ansible: Ansible, tmp_path: Path) -> None:
+    with beams(4) as four:
+        join(four)
+
+        def run(playbook: str, name: str, listed: list[Beam]) -> Mapping[str, Any]:
+            topology = {
+                "strategy": "static",
+                "config": {"nodes": [node.name for node in listed]},
+                "driver_config": {"cookie": COOKIE, "port": four[0].port},
+                "policy": {"scope": ["app@*"], "confirmation_interval": 0},
+            }
+            file = {"plugin": "selfheal.cluster.nodes", "topologies": {name: topology}}
+            write(tmp_path, {"prod.cluster.yml": json.dumps(file)})
+            return ansible.playbook(f"selfheal.cluster.{playbook}", "-i", "prod.cluster.yml").ok().of(name, "")
+
+        run("status", "experiment", four)
+        assert [entry["node"] for entry in run("converge", "talk", four[:3])["pruned"]] == [four[3].name]

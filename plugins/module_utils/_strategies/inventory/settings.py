@@ -46,6 +46,10 @@ IGNORED_BY_DEFAULT = re.compile(
     r"\..*|host_vars|group_vars|vars_plugins|.*(?:~|\.(?:pyc|pyo|swp|bak|rpm|md|txt|rst|orig|cfg|retry))", re.DOTALL
 )
 """The names that Ansible skips in a directory of sources, unless it is configured to skip others."""
+NO_SOURCE_FILE = (
+    "has no file that Ansible reads as an inventory. If inventory_ignore_extensions in ansible.cfg skips the hosts "
+    "file, name that file instead of the directory"
+)
 _CONFIG_FILE = re.compile(r"^Using (.+) as config file$", re.MULTILINE)
 
 

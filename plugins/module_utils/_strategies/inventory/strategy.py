@@ -6,22 +6,40 @@
 from __future__ import annotations
 
 import re
+import socket
 from collections import Counter
-from typing import Any, Mapping, Optional
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from typing import Any, Mapping, Optional, Union
 
 from ..._model.addresses import canonical_ip, normalize_address
 from ..._model.aliases import host_of, nested_strings
-from ..._model.endpoints import parse_endpoint, parse_port, try_parse_endpoint
+from ..._model.endpoints import Endpoint, parse_endpoint, parse_port, try_parse_endpoint
 from ..._model.errors import DiscoveryError, OptionError
-from ..._model.nodes import NODE_STATES, NOT_READY, OTHER_ADDRESSES, Discovery, Node
+from ..._model.nodes import (
+    ADDRESS_CANDIDATES,
+    ETCD_MEMBER_NAME,
+    NODE_STATES,
+    NOT_READY,
+    OTHER_ADDRESSES,
+    Discovery,
+    Node,
+)
 from ..._model.options import BASENAME_OPTIONS, Option, StrategyOptions, duration_option
 from ..common.listed_nodes import discovery_from_node_entries
 from .listing import list_hosts
 
 _DEFAULT_ADDRESS = "ansible_host"
+_OLD_ADDRESS = "ansible_ssh_host"
+_CLUSTER_ADDRESSES = (
+    *("ip", "access_ip", "node_ip", "private_ip", "private_ip_address", "ec2_private_ip_address", "private_ipv4"),
+    *("api_interface_address", "bind_address", "ip6", "access_ip6"),
+)
+"""The variables in which common inventories keep the address that a host's services use, the likeliest first."""
+_MAX_CONCURRENT_LOOKUPS = 32
 _HOST_NAME = "inventory_hostname"
 _TEMPLATE = re.compile(r"\{[{%#]")
-_HOST_NAME_VARIABLE = re.compile(r"^ansible_host$|(?:dns_?name|host_?name|fqdn)$", re.IGNORECASE)
+_HOST_NAME_VARIABLE = re.compile(r"^ansible_(?:ssh_)?host$|(?:dns_?name|host_?name|fqdn)$", re.IGNORECASE)
 _MAY_HAVE_IP = re.compile(r"\d\.\d+\.\d|:[0-9A-Fa-f]*:").search
 _VARIABLE_OPTIONS = ("name_variable", "address_variable", "port_variable", "state_variable")
 
@@ -99,11 +117,12 @@ def discovery_from_hosts(
     any_has_address = any(_DEFAULT_ADDRESS in variables for variables in hosts.values())
     entries, reasons = [], list(doubts)
     other_addresses = _find_addresses_by_host(hosts)
+    without_own_address = set() if config["address_variable"] else _find_aliases_of_ssh_hosts(hosts)
     for number, (name, variables) in enumerate(hosts.items(), 1):
         # A typing error can turn a variable and its secret value into a host's name.
         is_plain = not re.search(r"[\s:=]", name) or try_parse_endpoint(name)
         label = f"host {name[:100]!r}" if is_plain else f"host number {number}, whose name is not a host name,"
-        host = _Host(name, variables)
+        host = _Host(name, variables, name in without_own_address)
         try:
             entry = host.to_node_entry(config, any_has_address)
         except ValueError as error:
@@ -116,8 +135,24 @@ def discovery_from_hosts(
             entry["state"] = NOT_READY
         if others := other_addresses[name].difference(entry["attributes"].values()):
             entry["attributes"][OTHER_ADDRESSES] = sorted(others)
+        entry["attributes"].update(host.read_optional_attributes(set() if config["address_variable"] else others))
         entries.append((label, entry))
     return discovery_from_node_entries(entries, config, reasons)
+
+
+def _find_aliases_of_ssh_hosts(hosts: Mapping[str, Mapping[str, Any]]) -> set[str]:
+    """Return the hosts that have only ``ansible_ssh_host``, and whose own name does not resolve."""
+
+    def resolves(name: str) -> bool:
+        endpoint = try_parse_endpoint(name)
+        try:
+            return bool(endpoint and socket.getaddrinfo(endpoint.host, None))
+        except (OSError, UnicodeError):
+            return False
+
+    names = [name for name, values in hosts.items() if _OLD_ADDRESS in values and _DEFAULT_ADDRESS not in values]
+    with ThreadPoolExecutor(_MAX_CONCURRENT_LOOKUPS) as pool:
+        return {name for name, found in zip(names, pool.map(resolves, names)) if not found}
 
 
 def _find_addresses_by_host(hosts: Mapping[str, Mapping[str, Any]]) -> dict[str, set[str]]:
@@ -150,9 +185,12 @@ class _Host:
     """An inventory host that is being converted to a node.
 
     Only the host variables that the conversion reads are copied to the node, since the others may be secrets.
+
+    :param is_alias: whether the host's name only stands for its ``ansible_ssh_host``.
     """
 
-    def __init__(self, name: str, variables: Mapping[str, Any]) -> None:
+    def __init__(self, name: str, variables: Mapping[str, Any], is_alias: bool) -> None:
+        self._is_alias = is_alias
         self._name = name
         self._variables = {**variables, _HOST_NAME: name}
         self._attributes: dict[str, Any] = {} if "=" in name else {_HOST_NAME: name}
@@ -167,19 +205,39 @@ class _Host:
         address = self._variable_as_text(variable)
         port = self._read_port(config["port_variable"])
         name = self._variable_as_text(config["name_variable"]) if config["name_variable"] else None
+        if variable == _OLD_ADDRESS and not (name or config["address_variable"]):
+            # The name must not depend on the resolver, whose failure would then make a member look unlisted.
+            name = self._name if config["verbatim"] else self._parse_endpoint(_HOST_NAME, port).host_and_port
         if config["verbatim"]:
             return {"name": name or address, "address": address, "port": port, "attributes": self._attributes}
-        try:
-            endpoint = parse_endpoint(address)
-        except ValueError as error:
-            raise ValueError(f"{variable} {error}") from None
-        endpoint = endpoint._replace(host=normalize_address(endpoint.host), port=endpoint.port or port)
+        endpoint = self._parse_endpoint(variable, port)
         address = f"{endpoint.scheme}://{endpoint.host_and_port}" if endpoint.scheme else endpoint.host_and_port
         return {
             "name": name or endpoint.host_and_port,
             "address": address,
             "port": port,
             "attributes": self._attributes,
+        }
+
+    def _parse_endpoint(self, variable: str, port: Optional[int]) -> Endpoint:
+        text = self._variable_as_text(variable)
+        try:
+            endpoint = parse_endpoint(text)
+        except ValueError as error:
+            raise ValueError(f"{variable} {error}") from None
+        return endpoint._replace(host=normalize_address(endpoint.host), port=endpoint.port or port)
+
+    def read_optional_attributes(self, other_addresses: set[str]) -> dict[str, Any]:
+        """Return the name for a new etcd member, and the well-known variables that hold one of these addresses."""
+        values = {}
+        for variable in (ETCD_MEMBER_NAME, *_CLUSTER_ADDRESSES):
+            with suppress(ValueError):
+                values[variable] = str(self._read_value(variable))
+        name = values.pop(ETCD_MEMBER_NAME, "")
+        candidates = {key: text for key, text in values.items() if canonical_ip(text) in other_addresses}
+        return {
+            **({ETCD_MEMBER_NAME: name} if re.fullmatch(r"[\w.-]+", name) else {}),
+            **({ADDRESS_CANDIDATES: candidates} if candidates else {}),
         }
 
     def read_node_state(self, variable: Optional[str]) -> Optional[str]:
@@ -198,6 +256,8 @@ class _Host:
     def _default_address_variable(self, any_has_address: bool) -> str:
         if _DEFAULT_ADDRESS in self._variables:
             return _DEFAULT_ADDRESS
+        if _OLD_ADDRESS in self._variables:
+            return _OLD_ADDRESS if self._is_alias else _HOST_NAME
         # Ansible ignores an error in ``compose``, which leaves a host such as i-0abc without its address.
         if any_has_address and not re.search(r"[.:]|^localhost$", self._name):
             raise ValueError(
@@ -213,10 +273,12 @@ class _Host:
         return port
 
     def _variable_as_text(self, variable: str) -> str:
-        """Return the value of a host variable as a string, and also save it as an attribute of the node.
+        """Return the value of a host variable as a string, and also save it as an attribute of the node."""
+        self._attributes[variable] = self._read_value(variable)
+        return str(self._attributes[variable])
 
-        A dotted name such as ``tags.Name`` selects a key of a dictionary variable.
-        """
+    def _read_value(self, variable: str) -> Union[str, int]:
+        """Return the value of a host variable. A dotted name such as ``tags.Name`` selects a key of a dictionary."""
         value: Any = self._variables
         for key in [variable] if variable in self._variables else variable.split("."):
             value = value.get(key) if isinstance(value, Mapping) else None
@@ -238,5 +300,4 @@ class _Host:
                 f"{variable} is a template, which ansible-inventory does not resolve. Choose the variable that has the "
                 "value, or compute it with the inventory plugin ansible.builtin.constructed"
             )
-        self._attributes[variable] = value
-        return str(value)
+        return value

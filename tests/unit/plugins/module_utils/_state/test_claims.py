@@ -5,10 +5,15 @@
 
 from __future__ import annotations
 
+import json
 import os
+import socket
+import subprocess
 
+import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import share_instances
 from ansible_collections.selfheal.cluster.plugins.module_utils._state import claims, files
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Runs, pruned, refusals
@@ -53,3 +58,83 @@ def test_state_file_that_another_topology_is_still_creating_does_not_block_a_pru
     monkeypatch.setattr(files, "read_state", raise_not_found)
     assert pruned(chat.converge(FOUR)) == [name(5)]
     assert chat.warnings == []
+
+
+class RunsOfFile(Runs):
+    """Runs of a topology from a cluster file, which count as reading until ``converges`` is set."""
+
+    converges = False
+
+    def __init__(self, place, cluster, **options):
+        super().__init__(place, cluster, **options)
+        self.memory, self.file = str(place / "memory"), place / "project" / "prod.cluster.yml"
+
+    def open_state(self):
+        return open_state(
+            self.topology, self.memory, converges=self.converges, cluster_file=str(self.file), clock=self.clock
+        )
+
+
+DNS = {"strategy": "dns", "config": {"query": "a.example.net"}}
+
+
+def define(file, **topologies):
+    file.parent.mkdir(exist_ok=True)
+    file.write_text(f"topologies: {json.dumps(topologies)}\nx-secret: !vault abc\n")
+
+
+@pytest.fixture
+def experiment(tmp_path):
+    runs = RunsOfFile(tmp_path, Cluster(FIVE), topology="old")
+    define(runs.file, old=DNS)
+    runs.inspect(FIVE)
+    return runs
+
+
+@pytest.mark.parametrize(
+    ("edit", "lapses"),
+    [
+        (lambda file: define(file, new=DNS), True),
+        (lambda file: define(file, old={**DNS, "config": {"query": "b.example.net"}}), True),
+        (lambda file: define(file, old={**DNS, "driver": "etcd"}), True),
+        (lambda file: define(file, old={**DNS, "policy": {"scope": ["a@*"]}}), True),
+        (lambda file: file.unlink(), True),
+        (lambda file: define(file, old=DNS, new=DNS), False),
+        (lambda file: define(file, old={**DNS, "config": {"query": "a.example.net", "timeout": 1}}), False),
+        (lambda file: file.write_text(""), False),
+        (lambda file: file.write_text("topologies: ["), False),
+        (lambda file: file.write_text("$ANSIBLE_VAULT;1.1;AES256\n3132"), False),
+        (lambda file: file.parent.rename(file.parent.with_name("hidden")), False),
+    ],
+)
+def test_claim_of_a_reader_lapses_only_if_its_file_is_known_to_have_dropped_it(tmp_path, experiment, edit, lapses):
+    edit(experiment.file)
+    result = Runs(tmp_path, experiment.cluster, experiment.clock).converge(FOUR)
+    assert (pruned(result), refusals(result)) == (([name(5)], {}) if lapses else ([], {name(5): "claimed"}))
+
+
+@pytest.mark.parametrize("reason", ["converged", "other file", "other machine"])
+def test_claim_stays_unless_all_runs_only_read_from_one_local_file(tmp_path, experiment, monkeypatch, reason):
+    first = experiment.file
+    if reason == "other machine":
+        monkeypatch.setattr(socket, "gethostname", lambda: "another")
+    else:
+        experiment.converges = reason == "converged"
+        experiment.file = first if experiment.converges else first.with_name("copy.cluster.yml")
+        define(experiment.file, old=DNS)
+        experiment.inspect(FIVE)
+        experiment.converges, experiment.file = False, first
+        experiment.inspect(FIVE)
+    define(first, new=DNS)
+    assert refusals(Runs(tmp_path, experiment.cluster, experiment.clock).converge(FOUR)) == {name(5): "claimed"}
+
+
+def test_one_command_ends_the_claims_of_all_topologies(tmp_path):
+    place = tmp_path / "a place"
+    chat = Runs(place, Cluster(FIVE))
+    for topology in ("one", "two"):
+        Runs(place, chat.cluster, chat.clock, topology=topology).converge(FIVE)
+    (refusal,) = chat.converge(FOUR)["refusal_causes"]
+    assert "2 stored states ('one', 'two')" in refusal["detail"]
+    subprocess.run(["sh", "-c", refusal["detail"].partition("run: ")[2]], check=True)
+    assert pruned(chat.converge(FOUR)) == [name(5)]

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import socket
 from typing import Any
 
 import pytest
@@ -143,3 +144,34 @@ def test_erlang_driver_needs_a_basename_or_a_name_variable() -> None:
     with pytest.raises(OptionError, match=r"^config\.node_basename"):
         parse_topology({"strategy": "inventory", "config": {"sources": ["hosts.yml"]}})
     assert parse_topology({"strategy": "inventory", "config": {"sources": ["hosts.yml"], "name_variable": "node"}})
+
+
+def test_older_ssh_host_is_the_address_only_if_the_name_does_not_resolve(monkeypatch: pytest.MonkeyPatch) -> None:
+    def resolve(host: str, _port: None) -> list[str]:
+        if host != "known":
+            raise socket.gaierror
+        return ["an address"]
+
+    monkeypatch.setattr(socket, "getaddrinfo", resolve)
+    hosts = {
+        name: {"ansible_ssh_host": f"10.0.0.{n}", "dist": 7000} for n, name in enumerate(("alias", "known", "both"))
+    }
+    hosts["both"]["ansible_host"] = "10.0.0.9"
+    found = discovered(hosts, port_variable="dist")
+    assert found.status == "complete"
+    assert {node.name: node.address for node in found.nodes} == {
+        "alias:7000": "10.0.0.0",
+        "known:7000": "known",
+        "10.0.0.9:7000": "10.0.0.9",
+    }
+
+
+def test_etcd_name_and_second_addresses_become_attributes_without_renaming_the_node() -> None:
+    hosts = {
+        "one": {"ansible_host": "203.0.113.1", "ip": "10.0.0.1", "etcd_member_name": "etcd1", "node_ip": "10.0.0.9"},
+        "two": {"ansible_host": "10.0.0.2", "ip": "10.0.0.2", "etcd_member_name": "{{ name }}", "node_ip": "10.0.0.9"},
+    }
+    assert {
+        node.name: (node.attributes.get("etcd_member_name"), node.attributes.get("address_candidates"))
+        for node in discovered(hosts).nodes
+    } == {"203.0.113.1": ("etcd1", {"ip": "10.0.0.1"}), "10.0.0.2": (None, None)}

@@ -1,0 +1,36 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Suggests another host variable for the address of inventory hosts that do not answer."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Iterable, Mapping
+
+from .._model.findings import Code
+from .._model.nodes import ADDRESS_CANDIDATES, Node
+from .._model.observation import Observation
+
+_NOT_AT_THIS_ADDRESS = (
+    *(Code.UNREACHABLE, Code.NAME_NOT_RESOLVED, Code.NO_ROUTE),
+    *(Code.CONNECT_TIMEOUT, Code.PORT_CLOSED, Code.NOT_RUNNING),
+)
+
+
+def with_address_advice(observation: Observation, nodes: Iterable[Node]) -> Observation:
+    """Add the advice to set ``address_variable`` to each unreachable node whose host has a second address.
+
+    There is no advice if another such node has answered, because the default address is then the right one.
+    """
+    candidates = {node.name: node.attributes.get(ADDRESS_CANDIDATES) for node in nodes}
+    variables = {name: next(iter(found)) for name, found in candidates.items() if found and isinstance(found, Mapping)}
+    unreachable = dict(observation.unreachable)
+    if not variables or any(name not in unreachable for name in variables):
+        return observation
+    for name, variable in variables.items():
+        why = unreachable[name]
+        if why.code in _NOT_AT_THIS_ADDRESS:
+            advice = f"If the cluster uses the host variable {variable}, set config.address_variable: {variable}"
+            unreachable[name] = replace(why, remedy=". ".join(filter(None, (why.remedy, advice))))
+    return replace(observation, unreachable=unreachable)
