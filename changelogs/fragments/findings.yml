@@ -6,6 +6,8 @@ minor_changes:
   - membership, membership_info - the new result key ``findings`` lists each problem as data, with a stable code, the
     nodes, the evidence, the cause and the remedy. The troubleshooting guide explains each code.
 bugfixes:
+  - converge - the playbook writes the events of a loop to the file in ``events_file`` (``topology_events_file``), which
+    it used to ignore.
   - status, converge - if no node can be queried, the report no longer says that adding the members was refused, and it
     no longer says "no answer" of a node that rejected the login.
   - status - MAY STOP says ``needed for quorum`` instead of ``no_quorum`` in a cluster that has its quorum.

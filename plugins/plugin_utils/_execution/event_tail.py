@@ -9,7 +9,8 @@ import io
 import json
 import os
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -97,6 +98,16 @@ class EventTailer:
         if self._file:
             self._file.close()
         self._file, self._partial_line = None, b""
+
+
+@contextmanager
+def follow_event_files(paths: Iterable[str]) -> Iterator[None]:
+    """Print the events that are appended to these files. The run itself reports a file that cannot be opened."""
+    with ExitStack() as stack:
+        for path in {Path(os.path.expandvars(one)).expanduser().absolute() for one in paths}:
+            with suppress(OSError):
+                stack.enter_context(EventTailer(path, print_to_stderr))
+        yield
 
 
 def print_to_stderr(line: str) -> None:

@@ -9,11 +9,11 @@ process.
 
 from __future__ import annotations
 
+import os
 import tempfile
 from collections.abc import Iterator, Mapping
 from contextlib import nullcontext
 from dataclasses import dataclass, replace
-from pathlib import Path
 from typing import Any
 
 from ansible import constants as C
@@ -27,7 +27,7 @@ from .._inventory.controller_paths import with_controller_paths
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
 from .._report.trial import TRIAL_VARIABLE
 from .arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
-from .event_tail import EventTailer, print_to_stderr
+from .event_tail import follow_event_files
 from .in_process import can_share_process
 from .loop_supervisor import report_failure
 from .role_options import RoleOptions
@@ -107,20 +107,24 @@ class PlayRunner:
         if self._converges and len(hosts) > 1 and not self.pending:
             hosts = self._assign_names_to_remove(hosts, directory)
         with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as scratch:
-            path = Path(scratch, "events")
-            events = EventTailer(path, print_to_stderr)
-            added = {"events_file": str(path)} if self._converges else {"node": node}
+            path = os.path.join(scratch, "events")
+            added = {} if self._converges else {"node": node}
             requests = {}
             for host, _options in hosts:
                 try:
-                    requests[host.name] = host.build_request(self._command, added, self._task.check_mode, directory)
+                    request = host.build_request(self._command, added, self._task.check_mode, directory)
+                    if self._converges and not request.params["events_file"]:
+                        request = request._replace(params={**request.params, "events_file": path})
+                    requests[host.name] = request
                 except _INVALID_VARIABLE_ERRORS as error:
                     self._mark_host_failed(host, error)
             if not requests:
                 return
             if any(options.loops for _host, options in hosts) and self._converges:
                 for name, result in self.results.items():  # the final table may be hours away
-                    report_failure(str(path), name, result["msg"], is_final=True)
+                    report_failure(path, name, result["msg"], is_final=True)
+            files = [path, *(one.params["events_file"] for one in requests.values() if self._converges)]
+            events = follow_event_files(files)
             self.results.update(run_topologies(self._command, requests, directory, events, restart_loops=True))
         for host, options in hosts:
             result = self.results[host.name]

@@ -9,12 +9,10 @@ directly. This saves about a second of packing and starting the module. Otherwis
 
 from __future__ import annotations
 
-import os
 import tempfile
 from collections.abc import Mapping
-from contextlib import AbstractContextManager, nullcontext, suppress
+from contextlib import AbstractContextManager, nullcontext
 from functools import partial
-from pathlib import Path
 from typing import Any
 
 from ansible import constants as C
@@ -27,7 +25,7 @@ from ...module_utils._results.findings import REPORTED_VARIABLE, warnings_beside
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
 from .arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
-from .event_tail import EventTailer, print_to_stderr
+from .event_tail import follow_event_files
 from .in_process import becomes_on_controller, can_run_in_process
 from .interruption import is_interrupted, stop_module_on_interrupt
 from .runner import print_debug_log, run_topologies
@@ -62,8 +60,7 @@ class ModuleAction(ActionBase):
             events: AbstractContextManager[Any] = nullcontext()
             if "events_file" in self.command.spec and self._runs_on_controller and not self._task.no_log:
                 path = arguments["events_file"] = arguments.get("events_file") or f"{directory}/events"
-                with suppress(OSError):  # the run reports what is wrong with the path
-                    events = EventTailer(Path(os.path.expandvars(path)).expanduser(), print_to_stderr)
+                events = follow_event_files([path])
             result = self._run_module(arguments, variables, events)
         if not self._task.no_log:
             print_debug_log(result)

@@ -82,6 +82,8 @@ class RoleOptions:
             yield f"{' and '.join(missing)}: is required together with {' and '.join(task_options)}"
         if driver_options := [option for option in _DRIVER_OPTIONS if f"topology_{option}" in self._variables]:
             yield f"{', '.join(driver_options)}: cannot be combined with {_TASK_FILE_OPTIONS}, which replace the driver"
+        if "topology_events_file" in self._variables:
+            yield f"events_file: cannot be combined with {_TASK_FILE_OPTIONS}, which cannot run as a loop"
         if "topology_lock_timeout" in self._variables:
             yield (
                 f"lock_timeout: cannot be combined with {_TASK_FILE_OPTIONS}. A run with task files does not wait"

@@ -316,7 +316,7 @@ def test_missing_custom_function_is_reported_with_name_and_arity() -> None:
         observers = "|".join(re.escape(node.name) for node in nodes)
         expected = rf"({observers}) has no function chat:join/2 \(topology option `connect`\)"
         assert any(re.search(expected, warning) for warning in result["warnings"])
-        expected = f"{nodes[0].name}, {nodes[1].name}: has no function chat:members/0 (topology option `list_nodes`)"
+        expected = f"{nodes[0].name} has no function chat:members/0 (topology option `list_nodes`)"
         with pytest.raises(RoundError, match=re.escape(expected)):
             heal(nodes, list_nodes=["chat", "members", []])
 

@@ -35,9 +35,9 @@ def discovery_from_node_entries(
         try:
             node = _parse_listed_node(label, entry, config["node_basename"], bool(config["verbatim"]))
         except OptionError as error:
-            reasons.append(
-                f"{label} is skipped: {sanitize_program_message(str(error).replace(label, '', 1).lstrip('.: '))}"
-            )
+            key = error.option[len(label) :].lstrip(".") if error.option.startswith(label) else error.option
+            problem = f"{key}: {error.problem}" if key else error.problem
+            reasons.append(f"{label} is skipped: {sanitize_program_message(problem)}")
             continue
         first, first_label = seen.setdefault(name_comparison_key(node.name), (node, label))
         if first is not node:
