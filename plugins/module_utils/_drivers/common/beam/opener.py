@@ -6,11 +6,12 @@
 from __future__ import annotations
 
 import contextlib
+from dataclasses import replace
 from typing import Any, Mapping, Optional, Sequence
 
 from ...._erldist.calls import RemoteCall
 from ...._erldist.connection import NodeConnection
-from ...._erldist.errors import COOKIE, EPMD, HANDSHAKE, PORT, CookieRejected, EpmdUnreachable, WrongNode
+from ...._erldist.errors import COOKIE, EPMD, HANDSHAKE, PORT, CookieRejected, EpmdUnreachable, NotRegistered, WrongNode
 from ...._io.secrets import may_be_altered_by_yaml, secret_variants
 from ...._model.errors import PortForwardError, UnreachableError
 from ...._model.nodes import Node
@@ -116,12 +117,19 @@ class ConnectionOpener:
                 tls=self._tls,
                 timeout=self._config["timeout"],
             )
-        except WrongNode as error:
+        except (WrongNode, NotRegistered) as error:
             # Only the listed nodes have an address.
-            advice = node.address and self._source.advise_on_name(node, error.answers_as or "")
-            if not advice:
-                raise
-            raise WrongNode(f"{error.reason}. If it is the right node, {advice}", answers_as=error.answers_as) from None
+            if node.address and (remedy := self._advise_on_name(node, error)):
+                error.finding = replace(error.finding, remedy=remedy)
+            raise
+
+    def _advise_on_name(self, node: Node, error: UnreachableError) -> str:
+        """Return the remedy for a listed node that may have another name, or an empty string."""
+        if error.answers_as:
+            advice = self._source.advise_on_name(node, error.answers_as)
+            return advice and f"If it is the right node, {advice}"
+        has_basename = self._source.config.get("node_basename")
+        return f"{error.finding.remedy}, and that epmd lists the name in config.node_basename" if has_basename else ""
 
 
 def connection_phases(config: Mapping[str, Any]) -> Sequence[ConnectionPhase]:
