@@ -15,13 +15,14 @@ import re
 import shutil
 import sys
 import tempfile
-from typing import Any, Collection, Iterator, Mapping, NamedTuple, Sequence
+from typing import Any, Collection, Iterator, Mapping, NamedTuple, Optional, Sequence
 
 from ..._io.process import FinishedCommand
 from ..._model.errors import DiscoveryError
 from ..common.programs import resolve_config_path, run_program
-from .messages import ENCRYPTED, PROGRAM, YAML_SUFFIXES, Messages, read_source
+from .messages import ENCRYPTED, MAX_SCANNED_BYTES, PROGRAM, YAML_SUFFIXES, Messages, read_source
 from .settings import IGNORED_BY_DEFAULT, PINNED, read_user_settings
+from .slips import find_slips
 
 _MAX_OUTPUT_BYTES = 256 << 20
 """The limit on the output, which has all variables of the selected hosts."""
@@ -59,20 +60,23 @@ def list_hosts(config: Mapping[str, Any], with_cached_facts: bool = False) -> Ho
         logged = log_file.read().decode(errors="replace")
     messages = Messages(done.stderr.decode(errors="replace"), sources, config["ansible_directory"] or os.getcwd())
     if done.failure:
+        if messages.unparsed_path and (slips := _describe_slips(config, messages.unparsed_path, None)):
+            raise DiscoveryError(f"{PROGRAM} cannot parse a source: {'; '.join(slips)}")
         raise DiscoveryError(messages.describe_failure(done.failure, lambda path: _decrypt(config, path)))
     # The verbose log precedes the JSON document, in which only the outer braces are not indented.
     log, brace, rest = done.stdout.decode(errors="replace").rpartition("\n{\n")
     document, end, _later_log = rest.partition("\n}")
     hosts = _parse_hosts(brace + document + end)
-    doubts = messages.describe_warnings(logged)
+    parsed = {path: plugin.rpartition(".")[2] for path, plugin in _PARSED.findall(log)}
+    slips = [slip for path, plugin in parsed.items() for slip in _describe_slips(config, path, plugin)]
+    doubts = [*slips, *messages.describe_warnings(logged, bool(slips))]
     if done.is_stderr_cut:
         doubts.append(f"{PROGRAM} printed too many warnings to check. Run it by hand, and fix them")
     settings = read_user_settings(log)
-    parsed = dict(_PARSED.findall(log))
     if not parsed:
         doubts.append(f"{PROGRAM} did not report which sources it parsed. Use a supported version of ansible-core")
     for path, plugin in parsed.items():
-        doubts += _source_file_problems(config, path, plugin.rpartition(".")[2], settings.uses_extra_vars)
+        doubts += _source_file_problems(config, path, plugin, settings.uses_extra_vars)
     doubts += [
         f"Ansible's inventory_ignore_extensions or inventory_ignore_patterns skips {path}, so hosts may be missing. "
         "Move it out of the directory, or list the other files in config.sources"
@@ -100,6 +104,23 @@ def _decrypt(config: Mapping[str, Any], path: str) -> bytes:
         return _run_ansible(config, "ansible-vault", ["view", path]).stdout
     except DiscoveryError:
         return b""
+
+
+def _describe_slips(config: Mapping[str, Any], path: str, plugin: Optional[str]) -> list[str]:
+    """Return a reason for each mistake in a static hosts file. ``plugin`` is None if Ansible could not parse it."""
+    if plugin not in ("ini", "yaml", None):
+        return []
+    try:
+        content = read_source(path)
+    except OSError:
+        return []  # reported elsewhere
+    if content.startswith(b"#!"):
+        return []
+    if len(content) >= MAX_SCANNED_BYTES:
+        content = content.rpartition(b"\n")[0]
+    if content.startswith(ENCRYPTED) and plugin != "ini":
+        content = _decrypt(config, path)
+    return [finding.reason for finding in find_slips(path, content, plugin)]
 
 
 def _find_program(program: str) -> str:

@@ -35,6 +35,7 @@ _LOGGED_WARNING = re.compile(r" p=\d+ u=.*? n=(.+?) (?:WARNING|ERROR|CRITICAL)\|
 _PREFIX = re.compile(r"^(?:\[(?:WARNING|ERROR)\]:|ERROR:) ?", re.MULTILINE)
 _ORIGIN = re.compile(r"^Origin: (/.*?)(?::(\d+))?(?::\d+)?$", re.MULTILINE)
 _UNPARSED = re.compile(r"^\[ERROR\]: Completely failed to parse inventory source (.+)", re.MULTILINE)
+_SKIPPED_KEY = re.compile(r"Skipping (?:(?:unexpected )?key \(|.* as this is not a valid group definition)")
 _UNMATCHED = re.compile(r"Could not match supplied host pattern, ignoring: (.*)")
 _NO_VAULT_PASSWORD = re.compile(r"no vault secrets|vault password (?:must be specified|prompt)")
 _PLUGIN_FAILURE = re.compile(r"Failed to parse inventory with '(?:ansible\.builtin\.)?(\S+)' plugin: ")
@@ -78,8 +79,18 @@ class Messages:
         """The command that shows the messages in full."""
         return shlex.join([PROGRAM, "--list", *(word for path in self._sources for word in ("-i", path))])
 
-    def describe_warnings(self, log: str) -> list[str]:
-        """Return a reason for each warning on standard error or in Ansible's log."""
+    @property
+    def unparsed_path(self) -> Optional[str]:
+        """The source that no plugin could parse, if any."""
+        unparsed = _UNPARSED.search(self._text)
+        return unparsed[1] if unparsed else None
+
+    def describe_warnings(self, log: str, has_slips: bool = False) -> list[str]:
+        """Return a reason for each warning on standard error or in Ansible's log.
+
+        :param has_slips: whether the caller reports the misplaced keys of a YAML file, with their lines.
+        """
+        printed = [message for message in self._split() if not (has_slips and _SKIPPED_KEY.match(message))]
         # The log repeats Ansible's own messages. urllib3 logs its retries, and raises an error if the last one fails.
         logged = [
             text
@@ -89,7 +100,7 @@ class Messages:
         return [
             f"{PROGRAM} printed a warning, so hosts may be missing: {text}. To see the warning, run: {prefix}"
             f"{self.command}"
-            for prefix, messages in (("", self._split()), ("ANSIBLE_LOG_PATH=/dev/stderr ", logged))
+            for prefix, messages in (("", printed), ("ANSIBLE_LOG_PATH=/dev/stderr ", logged))
             for text in dict.fromkeys(map(self._describe, messages))
         ]
 
@@ -106,8 +117,7 @@ class Messages:
                 f"config.hosts: {sanitize_program_message(unmatched[1])!r} matches no group or host in the sources. "
                 f"Groups that are built from cached facts do not count. To list the groups, run {PROGRAM} --graph"
             )
-        unparsed = _UNPARSED.search(self._text)
-        path = unparsed[1] if unparsed else None
+        path = self.unparsed_path
         if _NO_VAULT_PASSWORD.search(self._text):
             return (
                 f"{PROGRAM} has no Vault password that decrypts {path or 'the inventory'}. Name a password file or "
