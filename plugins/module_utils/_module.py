@@ -10,11 +10,11 @@ from typing import AbstractSet, Any, Callable, Mapping, NamedTuple, NoReturn, Op
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ._config.argument_errors import describe_argument_errors
 from ._io.secrets import MASK, mask
 from ._model.endpoints import has_credentials, rejoin_split_passwords
 from ._model.errors import ClusterError, ErrorWithModuleResult, MissingLibraryError
 from ._model.results import ModuleResult
-from ._model.suggestions import unknown_options
 from ._private_api import module_verbosity
 from ._reconcile.debug_log import capture_log
 from ._results.findings import REPORTED_VARIABLE, warnings_beside_report
@@ -90,8 +90,9 @@ def _run_catching_errors(command: Command, request: CommandRequest) -> CommandRe
 
 
 def unknown_option_hints(spec: Mapping[str, Any], arguments: Mapping[str, Any]) -> str:
-    """Return "did you mean" hints for all unknown options, as text to append to an error message."""
-    return "".join(hint for _option, hint in unknown_options(spec, arguments))
+    """Return the problem of each unknown option, as text to append to an error message."""
+    problems = describe_argument_errors(spec, arguments, ())
+    return problems and f"; {problems}"
 
 
 def _without_credentials(value: Any) -> Any:
@@ -118,9 +119,8 @@ class ClusterModule(AnsibleModule):
         # Ansible may return the arguments with the failure.
         self.params = _without_credentials(self.params)
         # Unknown options fail the module in Ansible's own checks, so this is the only place that can add hints.
-        super().fail_json(
-            self.request.format_failure(f"{msg}{unknown_option_hints(self.argument_spec, self.params)}"), **kwargs
-        )
+        problem = describe_argument_errors(self.argument_spec, self.params, [msg])
+        super().fail_json(self.request.format_failure(problem), **kwargs)
 
 
 def run_as_module(command: Command) -> NoReturn:

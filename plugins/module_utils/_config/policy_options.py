@@ -16,7 +16,7 @@ from .._model.errors import OptionError
 from .._model.names import spelling_insensitive_key, why_host_is_invalid
 from .._model.options import SECONDS_PER_DAY, Spec
 from .._model.policy import Policy
-from .._model.suggestions import unknown_options
+from .argument_errors import describe_argument_errors
 from .values import parse_duration, split_list_items
 
 POLICY_SPEC: Spec = {
@@ -118,8 +118,9 @@ def parse_policy_of_run(
     if override:
         validated = ArgumentSpecValidator(POLICY_SPEC).validate(override)
         if validated.error_messages:
-            hints = "".join(hint for _option, hint in unknown_options(POLICY_SPEC, override))
-            raise OptionError("policy_override", "; ".join(validated.error_messages) + hints)
+            raise OptionError(
+                "policy_override", describe_argument_errors(POLICY_SPEC, override, validated.error_messages)
+            )
         changed = {key: validated.validated_parameters[key] for key, value in override.items() if value is not None}
         merged = parse_policy({**options, **changed}, config, may_omit_live_members, keeps_table)
         policy = replace(merged, written_scope=policy.written_scope)  # the run keeps the topology's state

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import Any, Callable, Collection, Iterable, Mapping, Optional, Sequence
+from typing import Any, Callable, Collection, Iterable, Iterator, Mapping, Optional, Sequence
 
 from .display import Column, TableDisplay
 from .errors import OptionError
@@ -15,7 +15,7 @@ from .nodes import Node
 from .policy import Policy
 from .reasons import BaseOperation
 from .results import MemberTableResult
-from .suggestions import did_you_mean
+from .suggestions import did_you_mean, join_problems, suggest_option
 
 Spec = Mapping[str, Mapping[str, Any]]
 """An Ansible argument spec."""
@@ -222,17 +222,24 @@ def check_known_choice(option: str, value: Any, known: Collection[str]) -> None:
         raise OptionError(option, f"{value!r} is unknown, choose one of {', '.join(sorted(known))}{hint}")
 
 
-def check_option_names(option: str, chosen: str, options: Options, supplied: Iterable[str]) -> None:
-    """Raise :class:`OptionError` if a given key is not an option of the chosen strategy or driver.
+def foreign_options(option: str, chosen: str, options: Options, supplied: Iterable[str]) -> Iterator[tuple[str, str]]:
+    """Yield the path of each given key that is not an option of the chosen strategy or driver, with its problem.
 
     :param option: the name of the dictionary being checked, ``config`` or ``driver_config``.
     """
-    for key in sorted(supplied):
-        if key not in options.names:
-            choices = ", ".join(sorted(options.names)) or "none"
-            problem = f"is not an option of {chosen!r} (its options: {choices})"
-            hint = did_you_mean(key, options.names, f"{option}.")
-            raise OptionError(f"{option}.{key}", problem + hint)
+    choices = f" (its options: {', '.join(sorted(options.names)) or 'none'})"
+    for key in sorted(set(supplied) - options.names):
+        hint = suggest_option(key, options.spec, f"{option}.")
+        yield f"{option}.{key}", f"is not an option of {chosen!r}{choices}{hint}"
+        choices = ""
+
+
+def check_option_names(option: str, chosen: str, options: Options, supplied: Iterable[str]) -> None:
+    """Raise an :class:`OptionError` that names all of the :func:`foreign_options`, if there are any."""
+    foreign = list(foreign_options(option, chosen, options, supplied))
+    if foreign:
+        (first, problem), *others = foreign
+        raise OptionError(first, join_problems([problem, *map(": ".join, others)]))
 
 
 @dataclass(frozen=True)

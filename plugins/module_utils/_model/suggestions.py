@@ -5,14 +5,30 @@
 
 from __future__ import annotations
 
+import re
 from difflib import SequenceMatcher
 from itertools import zip_longest
-from typing import Any, Iterable, Iterator, Mapping, Optional
+from typing import Any, Collection, Iterable, Iterator, Mapping, Optional
+
+Spec = Mapping[str, Mapping[str, Any]]
 
 MAX_TYPO_EDITS = 2
 """The maximum number of edits at which a name counts as a typo of another."""
 _SHORT_NAME_LENGTH = 4
 """Names up to this length may differ by only one edit. Two edits would give wrong, possibly harmful, suggestions."""
+_OTHER_SPELLINGS = {
+    "ca_cert": "ca cafile capath cacertfile cacerts cacertificate certificateauthority trustedcafile",
+    "client_cert": "cert certfile certificate clientcertfile clientcertificate",
+    "client_key": "key keyfile privatekey clientkeyfile",
+    "validate_certs": "verify verifyssl sslverify verifycerts",
+    "check_hostname": "verifyhostname",
+    "tls": "ssl",
+    "username": "user login",
+    "password": "pass passwd requirepass",
+    "cookie": "erlangcookie setcookie",
+    "node_basename": "basename nodename",
+}
+"""The names that other tools give our options, without separators."""
 
 
 def edit_distance(one: str, other: str) -> int:
@@ -42,21 +58,49 @@ def closest_name(name: str, known: Iterable[str], most: Optional[int] = None) ->
     return best if distance <= most else None
 
 
+def _likely_names(name: str, known: Collection[str]) -> list[str]:
+    """Return the known name that is meant, or all that are equally likely."""
+    bare = re.sub(r"[-_.]", "", name.lower())
+    same = [one for one in known if bare in (one.replace("_", ""), *_OTHER_SPELLINGS.get(one, "").split())]
+    closest = closest_name(name, known)
+    if same or not closest:
+        return same
+    with_word = [one for one in sorted(known) if name.lower() in one.lower().split("_")]
+    return with_word if closest in with_word else [closest]
+
+
 def did_you_mean(name: str, known: Iterable[str], prefix: str = "") -> str:
     """Return a "did you mean" suffix for a message about an unknown name, or "" if no known name is close.
 
     :param prefix: the text to put before the suggested name.
     """
-    suggestion = closest_name(name, known)
-    return f"; did you mean {prefix}{suggestion}?" if suggestion else ""
+    return _format_suggestions(prefix + one for one in _likely_names(name, list(known)))
 
 
-def unknown_options(
-    spec: Mapping[str, Mapping[str, Any]], supplied: Mapping[str, Any], prefix: str = ""
-) -> Iterator[tuple[str, str]]:
-    """Yield each supplied option that is not in the argument spec, with a "did you mean" hint."""
+def _format_suggestions(names: Iterable[str]) -> str:
+    text = " or ".join(names)
+    return text and f"; did you mean {text}?"
+
+
+def suggest_option(key: str, spec: Spec, prefix: str = "") -> str:
+    """Return a "did you mean" suffix for an unknown key, which may also belong in a nested mapping."""
+    nested = [f"{prefix}{name}.{key}" for name, option in spec.items() if key in option.get("options", ())]
+    return _format_suggestions(nested) or did_you_mean(key, spec, prefix)
+
+
+def unknown_options(spec: Spec, supplied: Mapping[Any, Any], prefix: str = "") -> Iterator[tuple[str, str]]:
+    """Yield the path of each supplied option that is not in the argument spec, at any depth, with its problem."""
     for key, value in supplied.items():
         if key not in spec:
-            yield f"{prefix}{key}", did_you_mean(str(key), spec, prefix)
+            hint = suggest_option(str(key), spec, prefix) or f" (the options: {', '.join(sorted(spec))})"
+            yield f"{prefix}{key}", f"is not an option{hint}"
         elif "options" in spec[key] and isinstance(value, Mapping):
             yield from unknown_options(spec[key]["options"], value, f"{prefix}{key}.")
+
+
+def join_problems(problems: Iterable[str]) -> str:
+    """Join messages that may end with a question."""
+    text = ""
+    for problem in problems:
+        text += f"{' ' if text.endswith('?') else '; '}{problem}" if text else problem
+    return text

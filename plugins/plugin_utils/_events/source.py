@@ -15,6 +15,7 @@ from typing import Any, Protocol
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
+from ...module_utils._config.argument_errors import describe_argument_errors
 from ...module_utils._config.topology import AUTO
 from ...module_utils._config.values import parse_duration
 from ...module_utils._io.threads import to_thread
@@ -88,7 +89,7 @@ def _validate_arguments(args: Mapping[str, Any]) -> dict[str, Any]:
     )
     result = validator.validate(strip_ansible_tags(args))
     if result.error_messages:
-        raise PluginError("; ".join(result.error_messages))
+        raise PluginError(describe_argument_errors(SPEC, args, result.error_messages))
     options: dict[str, Any] = result.validated_parameters
     for key in _TOPOLOGY_ARGUMENTS:
         if options[key] is not None and not options[key]:

@@ -22,10 +22,10 @@ from ...module_utils._config.topology import check_driver_supports_options, pars
 from ...module_utils._drivers import registry as drivers
 from ...module_utils._drivers import tasks
 from ...module_utils._model.errors import OptionError
-from ...module_utils._model.options import CALLS, check_known_choice, check_option_names
-from ...module_utils._model.suggestions import did_you_mean
+from ...module_utils._model.options import CALLS, check_known_choice, foreign_options
+from ...module_utils._model.suggestions import unknown_options
 from ...module_utils._strategies import registry as strategies
-from .source_options import PluginError, find_secret_options
+from .source_options import PluginError, UnknownOptionsError, find_secret_options
 
 FACTS_SPEC: dict[str, dict[str, Any]] = {
     key: {"type": "bool", "default": False} for key in ("reversible", "transitive")
@@ -102,7 +102,8 @@ def check_keys(topology: str, options: Any) -> None:
     """
     if not isinstance(options, Mapping):
         raise PluginError(f"topology {topology!r}: is of type {native_type_name(options)}, not a dictionary of options")
-    _check_keys(topology, "", options, TOPOLOGY_KEYS)
+    if unknown := _find_unknown_keys(options):
+        raise UnknownOptionsError(f"topology {topology!r}: ", unknown)
     for key, option in TOPOLOGY_KEYS.items():
         if option["type"] == "dict" and not _may_be_dictionary(options.get(key)):
             # Omit the value, which may be a secret.
@@ -117,9 +118,18 @@ def check_keys(topology: str, options: Any) -> None:
         _check_strategy_and_driver(options, _blank_unresolved_values(options))
     except OptionError as error:
         raise PluginError(f"topology {topology!r}: {error}", error.option) from None
-    for key, option in TOPOLOGY_KEYS.items():
-        if "options" in option and isinstance(options.get(key), Mapping):
-            _check_keys(topology, f"{key}.", options[key], option["options"])
+
+
+def _find_unknown_keys(options: Mapping[str, Any]) -> dict[str, str]:
+    """Return the problem of each key, at any depth, that is not an option or not one of the strategy or the driver."""
+    unknown = dict(unknown_options(TOPOLOGY_KEYS, options))
+    strategy, driver = options.get("strategy"), options.get("driver") or DEFAULT_DRIVER
+    has_driver = not any(options.get(key) for key in _TASK_FILE_OPTIONS)
+    for section, chosen, registry in (("config", strategy, strategies), ("driver_config", driver, drivers)):
+        if isinstance(chosen, str) and chosen in registry.NAMES and (has_driver or section == "config"):
+            given = _keys_that_are_set(options.get(section))
+            unknown.update(foreign_options(section, chosen, registry.get_declared_options(chosen), given))
+    return unknown
 
 
 def _may_be_dictionary(value: Any) -> bool:
@@ -136,9 +146,6 @@ def _check_strategy_and_driver(options: Mapping[str, Any], known: Mapping[str, A
     strategy = known["strategy"]
     if strategy is not None:
         check_known_choice("strategy", strategy, strategies.NAMES)
-        check_option_names(
-            "config", strategy, strategies.get_declared_options(strategy), _keys_that_are_set(options.get("config"))
-        )
     if known.get("watch") is not None:
         parse_watch_option(known["watch"])
     fail_on = known.get("fail_on") or ()
@@ -154,7 +161,6 @@ def _check_driver(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
     if driver is not None:
         check_known_choice("driver", driver, drivers.NAMES)
         chosen = drivers.get_declared_options(driver)
-        check_option_names("driver_config", driver, chosen, _keys_that_are_set(options.get("driver_config")))
         check_driver_supports_options(f"driver {driver!r}", chosen, known)
 
 
@@ -173,20 +179,6 @@ def _blank_unresolved_values(value: Any, key: str = "") -> Any:
     return None
 
 
-def _check_keys(topology: str, prefix: str, supplied: Mapping[str, Any], known: Mapping[str, Any]) -> None:
-    for key in supplied:
-        if key not in known:
-            raise PluginError(
-                f"topology {topology!r}: {prefix}{unknown_option_message(key, known, prefix)}", f"{prefix}{key}"
-            )
-
-
-def unknown_option_message(key: Any, known: Collection[str], prefix: str = "") -> str:
-    """Return the error message for an unknown option, with a suggestion or the list of valid options."""
-    hint = did_you_mean(str(key), known, prefix)
-    return f"{key}: is not an option" + (hint or f" (the options: {', '.join(sorted(known))})")
-
-
 def check_defined_in_one_file(topology: str, files: Sequence[str]) -> None:
     """Check that only one file defines the topology.
 
@@ -203,10 +195,10 @@ def check_top_level_keys(document: Mapping[str, Any], known: Collection[str]) ->
 
     :raises PluginError: the file has an unknown option or defines no topologies.
     """
-    for key in document:
-        # As in a Compose file, a key that begins with x- holds YAML anchors.
-        if key not in known and not str(key).startswith("x-"):
-            raise PluginError(unknown_option_message(key, known), str(key))
+    # As in a Compose file, a key that begins with x- holds YAML anchors.
+    keys = dict.fromkeys(key for key in document if not str(key).startswith("x-"))
+    if unknown := dict(unknown_options({key: {} for key in known}, keys)):
+        raise UnknownOptionsError("", unknown)
     topologies = document.get("topologies")
     if not isinstance(topologies, Mapping):
         raise PluginError("topologies: is required and must map each topology name to its options", "topologies")

@@ -15,6 +15,7 @@ from typing import Any, Callable, Collection, Iterator, Mapping, TypeVar
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.utils.display import Display
 
+from ...module_utils._config.argument_errors import describe_argument_errors
 from ...module_utils._config.argument_spec import DISCOVERY_SPEC, TOPOLOGY_SPEC
 from ...module_utils._config.topology import parse_source
 from ...module_utils._io.secrets import mask
@@ -22,7 +23,7 @@ from ...module_utils._kubernetes.auth import api_server_key
 from ...module_utils._model.errors import ClusterError, OptionError
 from ...module_utils._model.nodes import COMPLETE, FAILED, Discovery
 from ...module_utils._model.options import Source
-from ...module_utils._model.suggestions import unknown_options
+from ...module_utils._model.suggestions import join_problems, unknown_options
 from ...module_utils._strategies.registry import discover
 
 Spec = Mapping[str, Mapping[str, Any]]
@@ -40,6 +41,16 @@ class PluginError(Exception):
         self.option = option
 
 
+class UnknownOptionsError(PluginError):
+    """The unknown keys of a cluster file. ``parts`` has an error for each, so that each gets its own line number."""
+
+    def __init__(self, subject: str, problems: Mapping[str, str]) -> None:
+        texts = [f"{option}: {problem}" for option, problem in problems.items()]
+        texts[0] = subject + texts[0]
+        self.parts = [PluginError(text, option) for text, option in zip(texts, problems)]
+        super().__init__(join_problems(texts), self.parts[0].option)
+
+
 def validate_options(topology: str, spec: Spec, params: Mapping[str, Any]) -> dict[str, Any]:
     """Validate options as a module's argument spec does: types, choices, required and unknown options.
 
@@ -48,9 +59,9 @@ def validate_options(topology: str, spec: Spec, params: Mapping[str, Any]) -> di
     untagged = strip_ansible_tags(params)
     result = ArgumentSpecValidator(spec).validate(untagged)
     if result.error_messages:
-        unknown = list(unknown_options(spec, untagged))
-        hints = "".join(hint for _option, hint in unknown)
-        raise masked_error(topology, "; ".join(result.error_messages) + hints, params, unknown[0][0] if unknown else "")
+        first_unknown, _problem = next(unknown_options(spec, untagged), ("", ""))
+        problem = describe_argument_errors(spec, untagged, result.error_messages)
+        raise masked_error(topology, problem, params, first_unknown)
     valid: dict[str, Any] = result.validated_parameters
     return valid
 

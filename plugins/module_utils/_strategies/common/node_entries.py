@@ -12,6 +12,7 @@ from ..._model.endpoints import Endpoint, has_credentials, parse_endpoint, parse
 from ..._model.errors import OptionError
 from ..._model.names import check_name, check_node_name, has_port
 from ..._model.nodes import NODE_STATES, READY, Node
+from ..._model.suggestions import did_you_mean, join_problems
 
 _KEYS = ("name", "address", "port", "peer_port", "peer_address", "state", "attributes")
 _FORMAT_ADVICE = "write it as 10.0.0.1:2379, [fd00::1]:2379, https://kv1.example.net:2379 or app@10.0.0.1:4371"
@@ -51,9 +52,12 @@ def _parse_node_from_name(option: str, text: Any, verbatim: bool) -> Node:
 
 
 def _parse_node_from_mapping(option: str, entry: Mapping[str, Any], verbatim: bool) -> Node:
-    for key in entry:
-        if key not in _KEYS:
-            raise OptionError(f"{option}.{key}", f"is not a valid key in a node entry (valid keys: {', '.join(_KEYS)})")
+    unknown = [str(key) for key in entry if key not in _KEYS]
+    if unknown:
+        first, *others = unknown
+        problem = f"is not a valid key in a node entry (valid keys: {', '.join(_KEYS)}){did_you_mean(first, _KEYS)}"
+        more = (f"{option}.{key}: is not valid either{did_you_mean(key, _KEYS)}" for key in others)
+        raise OptionError(f"{option}.{first}", join_problems([problem, *more]))
     given = {key: value for key, value in entry.items() if value is not None}
     if "name" not in given:
         raise OptionError(f"{option}.name", "is required")

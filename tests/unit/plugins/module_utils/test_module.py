@@ -86,8 +86,7 @@ def test_failed_module_run_returns_its_partial_result_and_warnings(capsys: pytes
 
 def test_argument_errors_name_the_topology(capsys: pytest.CaptureFixture[str]) -> None:
     result, text = outcome(capsys, lambda request: ModuleResult({}), secrt=1)
-    assert result["msg"].startswith("topology 'chat': Unsupported parameters")
-    assert result["msg"].endswith("; did you mean secret?")
+    assert result["msg"] == "topology 'chat': secrt: is not an option; did you mean secret?"
     assert SECRET not in text
 
 

@@ -65,7 +65,33 @@ def test_unknown_options_are_found_at_any_depth() -> None:
     policy, driver_config = {"prun": True, "min_nodes": 1}, {"tls": {"x": 1}}
     params = {"strategy": "dns", "polcy": {}, "policy": policy, "driver_config": driver_config}
     assert dict(unknown_options(TOPOLOGY_SPEC, params)) == {
-        "polcy": "; did you mean policy?",
-        "policy.prun": "; did you mean policy.prune?",
-        "driver_config.tls.x": "",
+        "polcy": "is not an option; did you mean policy?",
+        "policy.prun": "is not an option; did you mean policy.prune?",
+        "driver_config.tls.x": (
+            "is not an option (the options: ca_cert, check_hostname, client_cert, client_key, validate_certs)"
+        ),
     }
+
+
+@pytest.mark.parametrize(
+    ("wrong", "right"),
+    [
+        ("driver_config.tls.cacert", "driver_config.tls.ca_cert"),
+        ("driver_config.tls.cert", "driver_config.tls.client_cert"),
+        ("driver_config.tls.key", "driver_config.tls.client_key"),
+        ("driver_config.tls.cacertfile", "driver_config.tls.ca_cert"),
+        ("driver_config.tls.trusted-ca-file", "driver_config.tls.ca_cert"),
+        ("driver_config.tls.keyFile", "driver_config.tls.client_key"),
+        ("driver_config.tls.client", "driver_config.tls.client_cert or driver_config.tls.client_key"),
+        ("driver_config.ssl", "driver_config.tls"),
+        ("driver_config.client_cert", "driver_config.tls.client_cert"),
+        ("config.serviceName", "config.service_name"),
+        ("max_prune", "policy.max_prune"),
+    ],
+)
+def test_name_from_another_tool_or_another_mapping_leads_to_the_right_option(wrong: str, right: str) -> None:
+    params: object = "x"
+    for key in reversed(wrong.split(".")):
+        params = {key: params}
+    assert isinstance(params, dict)
+    assert dict(unknown_options(TOPOLOGY_SPEC, params)) == {wrong: f"is not an option; did you mean {right}?"}
