@@ -9,7 +9,6 @@ If a task gives only the name of a topology, the other options are read from the
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Mapping
 from contextlib import AbstractContextManager
 from functools import cached_property
@@ -53,11 +52,7 @@ class ActionModule(ModuleAction):
         if self._task.check_mode and result.get("reasons"):
             # Check mode restarts no member that is down, so the others would wait for it. The table shows that.
             return {**result, "failed": False}
-        return (
-            {**result, "msg": re.sub(r"\b(force|take_over): true", r"rolling_\g<0>", result["msg"])}
-            if "msg" in result
-            else result
-        )
+        return result
 
     def _describe_play(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         """Return the module's arguments that come from the play: its process, its machines and its current batch."""

@@ -59,7 +59,7 @@ options:
       - The options of each topology, keyed by topology name.
       - The options of M(selfheal.cluster.membership) that can be set here are C(strategy), C(config), C(driver),
         C(driver_config), C(connect), C(disconnect), C(list_nodes), C(policy), C(max_rounds), C(fail_on), C(full),
-        C(duration), C(interval), C(watch), C(memory), C(paused_until) and C(lock_timeout).
+        C(duration), C(interval), C(watch), C(events_file), C(memory), C(paused_until) and C(lock_timeout).
       - The role P(selfheal.cluster.converge#role) adds C(on_join), C(on_leave), C(on_verdict), C(on_awaiting_start),
         C(list_nodes_tasks), C(connect_tasks), C(disconnect_tasks), C(facts) and C(own_variables), and documents them
         with the prefix C(topology_).

@@ -201,6 +201,11 @@ operations:
   type: list
   elements: str
   sample: [record, hand_over]
+findings:
+  description: The warnings of the task as data, with the keys of RV(selfheal.cluster.membership#module:findings).
+  returned: always
+  type: list
+  elements: dict
 reasons:
   description: What still blocked the module when it failed. It is empty on success.
   returned: unless an option is invalid

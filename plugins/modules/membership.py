@@ -279,6 +279,51 @@ unreachable_nodes:
   type: dict
   sample:
     chat@10.0.0.9: "cannot connect to epmd for chat@10.0.0.9 on 10.0.0.9:4369: Connection refused"
+findings:
+  description:
+    - The problems that the run found, as data. Nodes that have the same problem share one entry.
+    - Test the code and the nodes. The wording of the other keys may change in any release.
+    - The R(troubleshooting guide,ansible_collections.selfheal.cluster.docsite.troubleshooting) explains each code.
+  returned: always
+  type: list
+  elements: dict
+  contains:
+    code:
+      description: The kind of problem. For a refused step, it is the reason in RV(refused).
+      type: str
+      sample: login_failed
+    nodes:
+      description: The nodes that have the problem. Empty if it concerns the whole topology.
+      type: list
+      elements: str
+      sample: [chat@10.0.0.9]
+    observer:
+      description: The member that saw the problem or made the step, or null for the host that runs the module.
+      type: str
+    action:
+      description: V(connect) or V(prune) if the finding is about a step, or else null.
+      type: str
+    operation:
+      description: The operation on the member table of a step that did not finish, such as V(promote), or else null.
+      type: str
+    evidence:
+      description: What was observed.
+      type: list
+      elements: str
+      sample: ["cookie rejected by chat@10.0.0.9 (10.0.0.9:4370)"]
+    cause:
+      description: What is wrong. Empty if the code and the evidence say it all.
+      type: str
+    remedy:
+      description: What to do. Empty if nothing is known, or if the cause includes the advice.
+      type: str
+      sample: check that driver_config.cookie or cookie_file matches the node's cookie
+    fatal:
+      description: Whether the run failed with this finding. The task's error message then has it, and no warning does.
+      type: bool
+    message:
+      description: The finding in one line, as in the module's warnings.
+      type: str
 verdict:
   description:
     - The state of the topology in one word. It is the first of the following values that applies.
@@ -729,9 +774,9 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
     try:
         looped = run_loop(topology, params["max_rounds"], params["full"], timing, events.append, state)
     except RoundError as error:
-        error.warnings = [*error.warnings, *events.problems]
+        error.result, error.warnings = events.add_findings(ModuleResult(error.result, error.warnings))
         raise
-    return looped._replace(warnings=[*looped.warnings, *events.problems])
+    return events.add_findings(looped)
 
 
 COMMAND = Command(

@@ -125,6 +125,11 @@ unreachable_nodes:
   description: See RV(selfheal.cluster.membership#module:unreachable_nodes).
   returned: always
   type: dict
+findings:
+  description: See RV(selfheal.cluster.membership#module:findings).
+  returned: always
+  type: list
+  elements: dict
 verdict:
   description: See RV(selfheal.cluster.membership#module:verdict).
   returned: always

@@ -8,6 +8,7 @@ from __future__ import annotations
 from functools import partial
 
 from .._model.errors import RoundAborted
+from .._model.findings import Code, Finding, findings_with_code
 from .._model.names import abbreviate_names
 from .._model.reasons import Reason
 from .._rules.base import ReasonToRefuse
@@ -41,12 +42,12 @@ class Beginning:
                 poll, members, obstacles = await self._acquire_lock(poll, members)
             if not (obstacles or is_recorded):
                 self._store_records(poll, members)
-                outcome.warnings += warnings
+                outcome.findings += findings_with_code(Code.STOP_RISK, *warnings)
                 is_recorded = True
             session.state.lock.release()
             active = [name for name in members.names if name in poll.readiness.active]
             if not obstacles:  # before a hand-over, which can remove the cause of a warning
-                outcome.warnings += poll.rules.may_stop(*members.names).warnings
+                outcome.findings += findings_with_code(Code.STOP_RISK, *poll.rules.may_stop(*members.names).warnings)
             if active and not obstacles:
                 is_first = not self._handed_over.issuperset(active)
                 problems = {name: await self._hand_over(name, members) for name in active}
@@ -96,8 +97,9 @@ class Beginning:
         if not self._session.request.force:
             return obstacles
         waived = [one for one in obstacles if one.reason != Reason.MAINTENANCE]
-        self._session.outcome.warnings += [
-            f"force: allowing the member to stop although that is not safe: {one.detail}" for one in waived
+        self._session.outcome.findings += [
+            Finding(f"force: allowing the member to stop although that is not safe: {one.detail}", Code.FORCED)
+            for one in waived
         ]
         return [one for one in obstacles if one not in waived]
 

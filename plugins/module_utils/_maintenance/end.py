@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 
+from .._model.findings import Code, Finding
 from .._model.plan import CONNECT
 from .._model.reasons import Reason
 from .._rules.base import ReasonToRefuse
@@ -47,7 +48,8 @@ async def end_maintenance(session: Session, reconnector: Reconnector, poll: Clus
         if not obstacles:
             await asyncio.sleep(POLL_SECONDS)
         elif request.force and not (outcome.operations and waiter.elapsed < _FORCED_WAIT):
-            outcome.warnings.append(f"force: the maintenance ends although {subject}: {format_obstacles(obstacles)}")
+            cause = f"force: the maintenance ends although {subject}: {format_obstacles(obstacles)}"
+            outcome.findings.append(Finding(cause, Code.FORCED))
             outcome.obstacles = ()
             break
         elif not await waiter.wait_for_next_poll(f"{subject} yet", obstacles):

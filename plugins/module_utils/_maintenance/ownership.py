@@ -37,7 +37,8 @@ def refuse_if_other_play_holds(
         if is_elsewhere and state.store.is_remote and not request.take_over:
             detail = (
                 f"a run on another controller ({record.holder}) has {record.name} in maintenance until "
-                f"{format_utc(record.until)} at the latest. If that run has ended, continue with take_over: true"
+                f"{format_utc(record.until)} at the latest. If that run has ended, continue with take_over: true "
+                "(or rolling_take_over)"
             )
             return [ReasonToRefuse(Reason.MAINTENANCE, detail)]
     return []

@@ -9,6 +9,7 @@ from typing import Iterable, Sequence
 
 from .._drivers.base import Driver
 from .._model.errors import RoundAborted
+from .._model.findings import Code, Finding
 from .._model.harm import BrokenPath
 from .._model.nodes import Discovery
 from .._model.observation import Observation
@@ -99,7 +100,8 @@ class Reconnector:
         if self._record.harm:
             raise RoundAborted(f"{'; '.join(self._record.harm)}. A converge run reconnects the other members")
         if harm:
-            self._state.warn(f"{harm.loss}, but the cause is unclear, because {harm.doubt}")
+            cause = f"{harm.loss}, but the cause is unclear, because {harm.doubt}"
+            self._state.warn(Finding(cause, Code.HARM_SUSPECTED))
 
     def _plan_without_prunes(
         self, discovery: Discovery, observation: Observation, gates: ChangeBlockers

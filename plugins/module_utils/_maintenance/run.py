@@ -15,6 +15,7 @@ from typing import Any, Awaitable, Callable
 from .._drivers.base import Driver
 from .._drivers.registry import create_driver
 from .._io.threads import to_thread
+from .._model.findings import Code, Finding, findings_with_code
 from .._model.machines import identify_members
 from .._model.names import abbreviate_names
 from .._model.nodes import Discovery
@@ -25,6 +26,7 @@ from .._reconcile.machines import find_machines
 from .._reconcile.runs import run_in_new_event_loop
 from .._reconcile.signals import cancel_on_signal
 from .._results.events import Emit
+from .._results.findings import finding_to_result, format_warnings, group_findings
 from .._state.clock import iso_time
 from .._state.topology_state import TopologyState
 from .._strategies.registry import discover
@@ -82,18 +84,18 @@ class MaintenanceRun:
         self._state = state
         self._reader = ClusterReader(topology.policy, driver, state, poll_source)
         self._emit = emit
-        self._outcome = Outcome(warnings=list(topology.warnings))
+        self._outcome = Outcome(findings=list(findings_with_code(Code.OPTION_IGNORED, *topology.warnings)))
 
     async def run(self) -> None:
         request, driver, state, outcome = self._request, self._driver, self._state, self._outcome
         session = Session(request, driver, state, self._reader, Waiter(request, self._emit), outcome)
         if state.why_temporary:
-            outcome.warnings.append(f"other runs do not see this maintenance: {state.why_temporary}")
+            cause = f"other runs do not see this maintenance: {state.why_temporary}"
+            outcome.findings.append(Finding(cause, Code.STATE_NOT_SHARED))
         elif not state.location:
-            outcome.warnings.append(
-                "there is no state directory, so other runs do not see this maintenance. Name the topology, or set "
-                "the option memory to a directory"
-            )
+            cause = "there is no state directory, so other runs do not see this maintenance"
+            remedy = "Name the topology, or set the option memory to a directory"
+            outcome.findings.append(Finding(cause, Code.STATE_NOT_SHARED, remedy))
         try:
             poll = await self._reader.read(observe_twice=driver.needs_second_read and request.is_present)
             members = await self._select_members(poll)
@@ -131,8 +133,9 @@ class MaintenanceRun:
             "until": iso_time(record.until) if record else None,
             "reasons": [{"reason": one.reason.value, "detail": one.detail} for one in outcome.obstacles],
         }
-        warnings = dict.fromkeys((*outcome.warnings, *self._state.problems))
-        return ModuleResult(values, [f"topology {self._topology.name!r}: {text}" for text in warnings])
+        findings = group_findings((*outcome.findings, *self._state.findings))
+        values["findings"] = [finding_to_result(one) for one in findings]
+        return ModuleResult(values, format_warnings(self._topology.name, findings))
 
     async def _select_members(self, poll: ClusterPoll) -> Selection:
         identities = identify_members(poll.rules.members, poll.discovery.nodes, poll.observation)
@@ -140,8 +143,10 @@ class MaintenanceRun:
         members = select_members(self._request, poll, placement)
         unresolved = placement.unresolved.intersection(table.running_member_names if table else ())
         if unresolved and self._request.is_present:
-            self._outcome.warnings.append(
+            cause = (
                 f"the host names of {abbreviate_names(unresolved)} do not resolve, so members that share a machine "
-                "under different names are not counted. Give each node the attribute host with the name of its machine"
+                "under different names are not counted"
             )
+            remedy = "Give each node the attribute host with the name of its machine"
+            self._outcome.findings.append(Finding(cause, Code.STOP_RISK, remedy))
         return members

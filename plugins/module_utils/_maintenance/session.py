@@ -12,6 +12,7 @@ from typing import Awaitable, Callable, Mapping, Optional, Sequence
 from .._drivers.base import Driver
 from .._drivers.common.atomic import run_uninterrupted
 from .._model.errors import ClusterError
+from .._model.findings import Finding
 from .._model.readiness import ServerProcess
 from .._rules.base import ReasonToRefuse
 from .._rules.tables.replaceable import ReplaceableMemberRules
@@ -32,7 +33,7 @@ class Outcome:
     members: Selection = field(default_factory=Selection)
     obstacles: Sequence[ReasonToRefuse] = ()
     operations: list[str] = field(default_factory=list)
-    warnings: list[str] = field(default_factory=list)
+    findings: list[Finding] = field(default_factory=list)
     processes: Mapping[str, ServerProcess] = field(default_factory=dict)
     waited: float = 0.0
 

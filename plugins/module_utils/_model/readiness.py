@@ -10,6 +10,9 @@ from typing import AbstractSet, Callable, Iterable, Mapping, NamedTuple, Optiona
 
 from .reasons import Reason
 
+FORCE = "force: true (or rolling_force)"
+"""The option that accepts the risk of a stop, and its name in the playbook ``rolling``."""
+
 
 class ReplicaGroup(NamedTuple):
     """The replicas of one piece of data, such as a queue or a shard.

@@ -16,6 +16,7 @@ from typing import Awaitable, Callable, NamedTuple, Optional, Sequence
 
 from .._drivers.base import Driver
 from .._model.errors import RoundAborted
+from .._model.findings import Code, Finding, findings_with_code
 from .._model.harm import BrokenPath, Harm
 from .._model.machines import identify_members
 from .._model.nodes import COMPLETE, FAILED, READY, Discovery, Node
@@ -125,7 +126,7 @@ class Reconciler:
                     self._state.lock.release()
         except BaseException:
             for text in self.record.harm:  # the run fails with another message
-                self.record.warn(text)
+                self.record.add_finding(Finding(text, Code.STEP_DID_HARM))
             raise
         finally:
             if not check_mode:
@@ -379,10 +380,9 @@ class Reconciler:
             while len(counted) < self._policy.confirmations:
                 latest = await self._query_source(len(discoveries), delay)
                 if latest.status != COMPLETE:
-                    self.record.warn(
-                        "nothing is pruned, because the confirming discovery was not complete: "
-                        f"{'; '.join(latest.reasons)}"
-                    )
+                    why = "; ".join(latest.reasons)
+                    cause = f"nothing is pruned, because the confirming discovery was not complete: {why}"
+                    self.record.add_finding(Finding(cause, Code.PRUNE_UNCONFIRMED))
                     return first, ()
                 discoveries.append(latest)
                 self.record.confirmation_notes.update(latest.notes)
@@ -397,9 +397,8 @@ class Reconciler:
                     # A loop that follows the TTL starts its next run in time to wait for the cached answer to expire.
                     self.ttl = max(delay, MAX_FRESH_ANSWER_WAIT) - MAX_FRESH_ANSWER_WAIT / 2
                     why = caches.explain_why_answers_may_be_cached(latest.answers)
-                    self.record.warn(
-                        f"nothing is pruned, because repeating the discovery did not confirm the node list: {why}"
-                    )
+                    cause = f"nothing is pruned, because repeating the discovery did not confirm the node list: {why}"
+                    self.record.add_finding(Finding(cause, Code.PRUNE_UNCONFIRMED))
                     return first, ()
         union = merge_partial_discoveries(discoveries)
         return (union, ()) if union else (discoveries[-1], tuple(discoveries[:-1]))
@@ -430,7 +429,8 @@ class Reconciler:
             if self._state.store.is_remote:
                 self._state.store.stop_using_backend(error)
             else:
-                self._state.warn(f"{error}. Without the lock, two runs may change this cluster at the same time")
+                cause = f"{error}. Without the lock, two runs may change this cluster at the same time"
+                self._state.warn(Finding(cause, Code.STATE_UNUSABLE))
         if holder:
             log.debug("decision: change nothing, the lock is held by %s", holder)
             self.record.lock_holder = holder
@@ -500,9 +500,10 @@ class Reconciler:
 
     def _record_state_summary(self) -> None:
         self.record.state_summary = self._state.build_state_summary(self.record.observation)
-        self.state_problems = self._state.pop_warnings()
-        for warning in (*self._warnings, *self.state_problems):
-            self.record.warn(warning)
+        about_state = self._state.pop_findings()
+        self.state_problems = [one.reason for one in about_state]
+        for finding in (*findings_with_code(Code.OPTION_IGNORED, *self._warnings), *about_state):
+            self.record.add_finding(finding)
         if log.isEnabledFor(logging.DEBUG):
             log.debug("verdict: %s", self.record.verdict or "none")
 

@@ -11,12 +11,15 @@ import os
 from typing import Any, Callable, Mapping, Optional
 
 from .._model.errors import OptionError
+from .._model.findings import Code, Finding
+from .._model.results import ModuleResult
+from .findings import finding_to_result, format_warnings
 
 
 class EventsFile:
     """Appends events to a file, which is created with mode 0600 and reopened each time to allow log rotation.
 
-    ``problems``: the warnings for the user. A full disk does not end a loop.
+    ``findings``: why events were not written. A full disk does not end a loop.
 
     :param path: the file's path, or None to write no file.
     :param mask: masks the secrets in an event.
@@ -24,7 +27,7 @@ class EventsFile:
     """
 
     def __init__(self, topology: str, path: Optional[str], mask: Callable[[Any], Any]) -> None:
-        self.problems: list[str] = []
+        self.findings: list[Finding] = []
         self._topology = topology
         self._path = path
         self._mask = mask
@@ -41,7 +44,14 @@ class EventsFile:
         try:
             self._append((prefix + line).encode())
         except OSError as error:
-            self.problems = [f"some events could not be written to events_file: {error.strerror}"]
+            cause = f"some events could not be written to events_file: {error.strerror}"
+            self.findings = [Finding(cause, Code.LOG_NOT_WRITTEN)]
+
+    def add_findings(self, returned: ModuleResult) -> ModuleResult:
+        """Add this file's findings to a loop's result and to its warnings."""
+        entries = [*returned.values["findings"], *map(finding_to_result, self.findings)]
+        warnings = [*returned.warnings, *format_warnings(self._topology, self.findings)]
+        return ModuleResult({**returned.values, "findings": entries}, warnings)
 
     def _append(self, data: bytes) -> None:
         if self._path is None:

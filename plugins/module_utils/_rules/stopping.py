@@ -17,12 +17,12 @@ from .._model.member_table import DEAD, RUNS, UNSTARTED, MemberTable, quorum_siz
 from .._model.names import abbreviate_names, natural_sorted
 from .._model.observation import Observation
 from .._model.policy import Policy
-from .._model.readiness import ReplicaGroup, ReplicationState, StopRisk
+from .._model.readiness import FORCE, ReplicaGroup, ReplicationState, StopRisk
 from .._model.reasons import Reason
 from .base import ReasonToRefuse, is_data_loss_accepted
 
 _NEVER_SAFE = (
-    "With so few members or replicas, every stop causes an outage. Add members or replicas, or set force: true to "
+    f"With so few members or replicas, every stop causes an outage. Add members or replicas, or set {FORCE} to "
     "accept the outage"
 )
 
@@ -332,7 +332,7 @@ def _advise_on_too_few_voters(table: MemberTable, stopping: AbstractSet[str]) ->
     if len(voters - stopping) >= quorum_size(len(voters)):
         return f"This needs the promotion of {abbreviate_names(joining)}. If the cluster does not do that, run converge"
     if len(table.voters) > table.quorum:
-        return "Spread the voters over more machines, or set force: true to accept the outage"
+        return f"Spread the voters over more machines, or set {FORCE} to accept the outage"
     return _NEVER_SAFE
 
 

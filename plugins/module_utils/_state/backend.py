@@ -13,6 +13,7 @@ from abc import ABC, abstractmethod
 from typing import Callable, Hashable, Iterator, NamedTuple, Optional, TypeVar
 
 from .._model.errors import ClusterError
+from .._model.findings import Finding
 from .clock import ClockReading
 from .schema import State
 
@@ -83,7 +84,7 @@ class StateBackend(ABC):
     location: str
     group: Hashable
     is_remote = False
-    warn: Callable[[str], None]
+    warn: Callable[[Finding], None]
 
     @abstractmethod
     def clock(self) -> ClockReading:

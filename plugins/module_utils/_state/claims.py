@@ -16,6 +16,7 @@ from typing import AbstractSet, Callable, Hashable, Iterator, Mapping, NamedTupl
 
 from .._io.sharing import get_shared_instance
 from .._model.addresses import canonical_ip
+from .._model.findings import Code, Finding
 from .._model.nodes import Discovery
 from .._model.policy import Policy
 from .._planner.absence import seconds_counted_as_absent
@@ -64,7 +65,7 @@ class OtherTopologyNodeFinder:
     ``found``: the result of the last check. It maps each such node to the explanation for users.
     """
 
-    def __init__(self, backend: Optional[StateBackend], store: StateStore, warn: Callable[[str], None]) -> None:
+    def __init__(self, backend: Optional[StateBackend], store: StateStore, warn: Callable[[Finding], None]) -> None:
         self.found: dict[str, str] = {}
         self._backend = backend
         self._store = store
@@ -90,7 +91,7 @@ class OtherTopologyNodeFinder:
         for claim in map(NodeListedByOtherTopology._make, backend.run_once(read_claims)):
             self.found[claim.node] = claim.detail
             if claim.problem:
-                self._warn(claim.problem)
+                self._warn(Finding(claim.problem, Code.STATE_UNUSABLE))
 
 
 def record_listed_nodes(

@@ -13,6 +13,7 @@ from functools import partial
 from typing import Any, Iterator, Optional
 
 from .._kubernetes.config_maps import ConfigMap
+from .._model.findings import Code, Finding
 from .backend import Change, Lock, StateBackend, StateError, StoredState
 from .clock import ClockReading
 from .lease import Lease
@@ -100,7 +101,7 @@ class StateConfigMap(StateBackend):
         try:
             self._object.modify(add_lines)
         except StateError as error:
-            self.warn(f"the change history was not written: {error}")
+            self.warn(Finding(f"the change history was not written: {error}", Code.LOG_NOT_WRITTEN))
 
     def list_states(self, exact: bool) -> Iterator[StoredState]:
         namespace = self._object.namespace
@@ -115,7 +116,7 @@ class StateConfigMap(StateBackend):
         if not is_restored_object(state, metadata, STATE_KEY, _parse_time(metadata["creationTimestamp"]), now):
             return False
         if state.has_running_timers:
-            self.warn(describe_restore(self.location))
+            self.warn(Finding(describe_restore(self.location), Code.STATE_RESET))
         state.reset_polls()
         return True
 

@@ -10,6 +10,7 @@ import os
 from contextlib import suppress
 from typing import Optional
 
+from .._model.findings import Finding
 from .._model.options import Topology
 from .backend import StateBackend, StateError
 from .clock import ClockReading
@@ -43,7 +44,7 @@ def copy_state(source: StateFiles, target: StateBackend, topology: Topology, che
 
     :raises StateError: either side is unusable or is being changed.
     """
-    warnings: list[str] = []
+    warnings: list[Finding] = []
     source.warn = target.warn = warnings.append
     for backend in (source, target):
         holder = backend.create_lock().describe_current_holder()
@@ -77,7 +78,7 @@ def copy_state(source: StateFiles, target: StateBackend, topology: Topology, che
     if lines:
         target.append_history(lines)
     if warnings:
-        raise StateError("; ".join(warnings))
+        raise StateError("; ".join(one.reason for one in warnings))
     target.update(lambda state: setattr(state, "copied", digest), now, synced=True)
     return True
 

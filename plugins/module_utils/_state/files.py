@@ -13,6 +13,7 @@ import shlex
 from functools import partial
 from typing import Callable, ContextManager, Iterator, Optional
 
+from .._model.findings import Code, Finding
 from .backend import Change, Lock, StateBackend, StateError, StoredState
 from .clock import ClockReading, format_utc
 from .clock import now as local_time
@@ -77,8 +78,11 @@ class StateFiles(StateBackend):
             return decode_state(content, now) if content else None
         except DamagedStateError:
             self.warn(
-                f"state file {self._path} (option memory) is damaged. Its content is discarded, and the absence "
-                "timers of missing members restart from zero"
+                Finding(
+                    f"state file {self._path} (option memory) is damaged. Its content is discarded, and the absence "
+                    "timers of missing members restart from zero",
+                    Code.STATE_RESET,
+                )
             )
             return None
         except NewerVersionError as error:
@@ -93,7 +97,7 @@ class StateFiles(StateBackend):
             state.reset_polls()
         elif is_restored_file(state, file, now):
             if state.has_running_timers:
-                self.warn(describe_restore(self.location))
+                self.warn(Finding(describe_restore(self.location), Code.STATE_RESET))
             state.reset_polls()
 
     def update(self, change: Change, now: ClockReading, synced: bool) -> State:
@@ -132,7 +136,8 @@ class StateFiles(StateBackend):
             with self._hold_state_lock():
                 self._append_or_trim_history(lines)
         except OSError as error:
-            self.warn(f"the change history in {self.location} (option memory) cannot be written: {error.strerror}")
+            cause = f"the change history in {self.location} (option memory) cannot be written: {error.strerror}"
+            self.warn(Finding(cause, Code.LOG_NOT_WRITTEN))
 
     def list_states(self, exact: bool) -> Iterator[StoredState]:
         directory = os.path.dirname(self.location)

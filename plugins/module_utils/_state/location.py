@@ -112,7 +112,7 @@ def _find_folders_of_schedule(name: str, topology: Topology) -> Optional[list[st
 
 def _describe_unused_state(own: StateFiles) -> Iterator[str]:
     """Yield a warning if earlier runs by hand have left something that is still in force."""
-    own.warn, time = lambda _text: None, own.clock()
+    own.warn, time = lambda _finding: None, own.clock()
     try:
         state = own.read(time)
     except StateError:

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from typing import Any, Callable, Iterator, Optional, Sequence, TypeVar, cast
 
+from .._model.findings import Code, Finding
 from .._model.options import Topology
 from . import clock
 from .backend import Change, Lock, StateBackend, StateError, StoredState
@@ -60,8 +61,8 @@ class _ReplayedBackend(StateBackend):
         self.location, self.group, self.is_remote = backend.location, backend.group, backend.is_remote
         self._replay = replay
         self._backend = backend
-        self._warnings: list[str] = []
-        backend.warn = self._warnings.append
+        self._warnings: list[list[str]] = []
+        backend.warn = lambda finding: self._warnings.append([finding.reason, finding.code.value])
 
     def run_once(self, access: Callable[[], T]) -> T:
         def access_and_serialize() -> dict[str, Any]:
@@ -72,8 +73,8 @@ class _ReplayedBackend(StateBackend):
                 return {"problem": str(error), "warnings": [*self._warnings]}
 
         result = self._replay.run_once_and_cache(access_and_serialize)
-        for text in result["warnings"]:
-            self.warn(text)
+        for cause, code in result["warnings"]:
+            self.warn(Finding(cause, Code(code)))
         if "problem" in result:
             raise StateError(result["problem"])
         return cast(T, result["value"])

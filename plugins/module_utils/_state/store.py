@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import Callable, Optional
 
+from .._model.findings import Code, Finding
 from .backend import Change, StateBackend, StateError
 from .clock import ClockReading
 from .schema import Definition, State
@@ -35,7 +36,7 @@ class StateStore:
         topology: str,
         backend: Optional[StateBackend],
         clock: Callable[[], ClockReading],
-        warn: Callable[[str], None],
+        warn: Callable[[Finding], None],
     ) -> None:
         self.clock = backend.clock if backend else clock
         self.backend = backend
@@ -116,7 +117,8 @@ class StateStore:
 
         The state starts from the stored state if that is still readable, plus the updates that could not be written.
         """
-        self._warn(f"{error}. {_REMOTE_CONSEQUENCE if self.is_remote else _LOCAL_CONSEQUENCE}")
+        consequence = _REMOTE_CONSEQUENCE if self.is_remote else _LOCAL_CONSEQUENCE
+        self._warn(Finding(f"{error}. {consequence}", Code.STATE_UNUSABLE))
         self.backend, self.problem = None, str(error)
         stored = None if self.is_remote else self.read_latest_state()
         if not self._has_unwritten:

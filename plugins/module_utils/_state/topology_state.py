@@ -8,6 +8,7 @@ from __future__ import annotations
 import logging
 from typing import Callable, Optional, Sequence
 
+from .._model.findings import Code, Finding, findings_with_code
 from .._model.observation import Observation
 from .._model.options import Topology
 from .._model.results import StateSummary
@@ -37,7 +38,7 @@ log = logging.getLogger(__name__)
 class TopologyState:
     """All state that is kept between the runs of a topology.
 
-    ``problems``: the warnings about the state, for users.
+    ``findings``: the problems with the state.
     ``why_temporary``: in a one-off job whose state ends with its container, a message that has the fix.
 
     :param backend: without one, the state ends with the process.
@@ -53,7 +54,7 @@ class TopologyState:
         context: RunContext = _BY_HAND,
         clock: Callable[[], ClockReading] = now,
     ) -> None:
-        self.problems: list[str] = []
+        self.findings: list[Finding] = []
         self.lock_timeout = lock_timeout
         self.store = StateStore(topology.name, backend, clock, self.warn)
         self.why_temporary = self._describe_temporary_state(backend, context.job)
@@ -89,16 +90,21 @@ class TopologyState:
             "changed": self.run_log.last_change_time(),
         }
 
-    def warn(self, text: str) -> None:
-        if text not in self.problems:
-            self.problems.append(text)
+    @property
+    def problems(self) -> list[str]:
+        """The texts of the findings."""
+        return [one.reason for one in self.findings]
 
-    def pop_warnings(self) -> Sequence[str]:
-        """Return and clear the warnings about the state. The next run retries the back end and may warn again."""
-        problems = list(self.problems)
+    def warn(self, finding: Finding) -> None:
+        if finding not in self.findings:
+            self.findings.append(finding)
+
+    def pop_findings(self) -> Sequence[Finding]:
+        """Return and clear the findings about the state. The next run retries the back end and may warn again."""
+        findings = list(self.findings)
         if self._retries_backend:
-            self.problems.clear()
-        return problems
+            self.findings.clear()
+        return findings
 
     def _describe_temporary_state(self, backend: Optional[StateBackend], job: str) -> str:
         state = self.store.state
@@ -134,14 +140,15 @@ def open_state(
     """
     try:
         backend, warnings = locate_state(memory, topology, clock)
+        findings = findings_with_code(Code.STATE_NOT_SHARED, *warnings)
     except StateError as error:
-        backend, warnings = None, [f"{error}. {_NO_STATE}"]
+        backend, findings = None, (Finding(f"{error}. {_NO_STATE}", Code.STATE_UNUSABLE),)
     job, is_scheduled = detect_run_context()
     context = RunContext("" if loops else job, converges and is_scheduled)
     state = TopologyState(topology, backend and wrap(backend), lock_timeout, context, clock)
     if backend and not converges:
         state.store.only_reads = read_definition(cluster_file, topology.name)
-    for warning in warnings:
-        state.warn(warning)
+    for finding in findings:
+        state.warn(finding)
     log.debug("state is %s", f"in {state.location}" if state.location else "not stored")
     return state

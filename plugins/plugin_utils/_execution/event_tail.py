@@ -100,6 +100,15 @@ class EventTailer:
         self._file, self._partial_line = None, b""
 
 
+def with_absolute_events_file(arguments: dict[str, Any], directory: str) -> dict[str, Any]:
+    """Return a module's arguments, with a relative ``events_file`` resolved from ``directory``."""
+    given = arguments.get("events_file")
+    if not (given and isinstance(given, str)):
+        return arguments
+    path = os.path.expanduser(os.path.expandvars(given))
+    return {**arguments, "events_file": os.path.join(os.path.abspath(directory), path)}
+
+
 @contextmanager
 def follow_event_files(paths: Iterable[str]) -> Iterator[None]:
     """Print the events that are appended to these files. The run itself reports a file that cannot be opened."""

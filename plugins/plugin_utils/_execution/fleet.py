@@ -27,7 +27,7 @@ from .._inventory.controller_paths import with_controller_paths
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
 from .._report.trial import TRIAL_VARIABLE
 from .arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
-from .event_tail import follow_event_files
+from .event_tail import follow_event_files, with_absolute_events_file
 from .in_process import can_share_process
 from .loop_supervisor import report_failure
 from .role_options import RoleOptions
@@ -72,7 +72,8 @@ class TopologyHost:
                 raise ValueError(f"{variable.removeprefix('topology_')}: {error}") from error
 
         arguments = {**arguments_from_host_variables(self.name, self.variables, command.spec, resolve), **added}
-        arguments = with_controller_paths(arguments, self.resolve("topology_directory") or directory)
+        directory = self.resolve("topology_directory") or directory
+        arguments = with_absolute_events_file(with_controller_paths(arguments, directory), directory)
         request = build_validated_request(arguments, command.spec, check_mode)
         for warning in short_secret_warnings(command.spec, arguments):
             Display().warning(warning)

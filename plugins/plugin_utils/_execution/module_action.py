@@ -25,7 +25,7 @@ from ...module_utils._results.findings import REPORTED_VARIABLE, warnings_beside
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
 from .arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
-from .event_tail import follow_event_files
+from .event_tail import follow_event_files, with_absolute_events_file
 from .in_process import becomes_on_controller, can_run_in_process
 from .interruption import is_interrupted, stop_module_on_interrupt
 from .runner import print_debug_log, run_topologies
@@ -50,7 +50,7 @@ class ModuleAction(ActionBase):
         arguments = self._module_arguments(variables)
         if self._connection.transport == "local":
             directory = self._templar.template(variables.get("topology_directory")) or self._loader.get_basedir()
-            arguments = with_controller_paths(arguments, directory)
+            arguments = with_absolute_events_file(with_controller_paths(arguments, directory), directory)
         for warning in short_secret_warnings(self.command.spec, arguments):
             Display().warning(warning)
         if is_interrupted():

@@ -38,6 +38,7 @@ _ROLE_OPTIONS: dict[str, dict[str, Any]] = {
     "connect_tasks": {"type": "str"},
     "disconnect_tasks": {"type": "str"},
     "duration": {"type": "str"},
+    "events_file": {"type": "str"},
     "facts": {"type": "dict", "options": FACTS_SPEC},
     "fail_on": {"type": "list", "elements": "str"},
     "full": {"type": "bool"},

@@ -68,6 +68,13 @@ argument_specs:
       topology_interval:
         description: With O(topology_duration), the time from one run to the next, or V(ttl) for the time to live of the DNS records.
         type: str
+      topology_events_file:
+        description:
+          - With O(topology_duration), a file to which each event is appended as it happens, as a line of JSON. Several
+            topologies may share one file.
+          - The file is on the host that runs the module. On the controller, a relative path starts at the directory of
+            the cluster file.
+        type: str
       topology_lock_timeout:
         description: How long to wait for the lock while another run is changing the cluster.
         type: str

@@ -235,6 +235,21 @@ def test_loop_stops_when_its_parent_is_killed(ansible: Ansible, tmp_path: Path, 
 
 
 @pytest.mark.extended
+def test_playbook_writes_the_events_of_a_loop_to_its_events_file(ansible: Ansible, tmp_path: Path) -> None:
+    """Two topologies share a file beside the cluster file, and each event is still printed once."""
+    events = tmp_path / "events.jsonl"
+    with beams(2) as nodes:
+        loop = topology(nodes, duration=LONG, events_file=events.name)
+        file = inventory(tmp_path, chat=loop, web=loop)
+        with run_playbook(ansible, CONVERGE, "-i", str(file)) as running:
+            wait_until(lambda: events.exists() and events.read_text().count('"started"') == 2, 60, "both loops")
+            running.process.send_signal(signal.SIGINT)
+            output = running.ends()
+    written = [json.loads(line) for line in events.read_text().splitlines()]
+    assert sorted(one["topology"] for one in written if one["event"] == "ended") == ["chat", "web"]
+    assert output.count(" started: ") == 2, output
+
+
 def test_loop_that_cannot_start_is_reported_at_once(ansible: Ansible, tmp_path: Path) -> None:
     """A loop is retried if that can help. Invalid topologies do not keep the others out of the runner."""
     cookie = tmp_path / "cookie"

@@ -11,7 +11,7 @@ from typing import Iterator, Mapping, Optional
 
 from ..._model.member_table import MemberTable
 from ..._model.nodes import Node
-from ..._model.readiness import StopRisk
+from ..._model.readiness import FORCE, StopRisk
 from ..._model.reasons import Reason
 from .replies import Snapshot
 from .settings import FORCE_NEW_CLUSTER, NO_FSYNC, QUOTA, SHARED_FLAGS, find_service_flags, format_quota
@@ -182,8 +182,8 @@ class SettingsRisks:
 def _describe_forced_cluster(name: str) -> str:
     return (
         f"{name} runs with --{FORCE_NEW_CLUSTER}, so at its next start it drops all other members and accepts writes "
-        "on its own. Remove the flag from its service definition, and then restart it (in a rolling restart, with "
-        "force: true)"
+        "on its own. Remove the flag from its service definition, and then restart it. A rolling restart needs "
+        f"{FORCE}"
     )
 
 

@@ -13,7 +13,7 @@ from ..._model.names import abbreviate_names
 from ..._model.nodes import Discovery
 from ..._model.observation import Observation
 from ..._model.plan import CONNECT, Action
-from ..._model.readiness import ReplicationState, StopRisk
+from ..._model.readiness import FORCE, ReplicationState, StopRisk
 from ..._model.reasons import BaseOperation, Operation, Reason
 from ..._rules.base import ReasonToRefuse, refuse_connect
 from ..._rules.tables.voting import VotingRules
@@ -136,9 +136,7 @@ class ExternalRules(VotingRules):
         if running & names and not table.blocker and len(left) < needed <= len(running - names):
             stale = running - names - left
             is_lasting = len(left | (stale & facts_of(table).behind)) < needed
-            advice = (
-                "Add a voter that holds data, or set force: true" if is_lasting else "This clears when that changes"
-            )
+            advice = f"Add a voter that holds data, or set {FORCE}" if is_lasting else "This clears when that changes"
             yield StopRisk(
                 min(names),
                 f"without {abbreviate_names(names)}, {len(left)} of the voters would hold current data, and {needed} "

@@ -15,7 +15,7 @@ from ..._erldist.terms import Atom, Pid, parse_node_names
 from ..._model.errors import ClusterError, UnreachableError
 from ..._model.names import abbreviate_names
 from ..._model.observation import Observation
-from ..._model.readiness import ReplicaGroup, ReplicationState, StopRisk
+from ..._model.readiness import FORCE, ReplicaGroup, ReplicationState, StopRisk
 from ..._model.reasons import Reason
 from ..common.beam.members import BeamMembers
 from .generated_scripts import CURRENT_REPLICAS, DRAIN, REVIVE
@@ -90,7 +90,7 @@ def _find_joint_risks(
     if mirrored:
         detail = (
             f"{abbreviate_names(names)} have the only synchronised copies of {abbreviate_names(mirrored)}. "
-            "Synchronise a mirror on another machine, or set force: true"
+            f"Synchronise a mirror on another machine, or set {FORCE}"
         )
         yield StopRisk(min(names), detail, Reason.LAST_COPY)
 

@@ -12,7 +12,7 @@ from typing import Iterator, Optional
 
 from ..._model.member_table import quorum_size
 from ..._model.names import abbreviate_names
-from ..._model.readiness import StopRisk
+from ..._model.readiness import FORCE, StopRisk
 from ..._model.reasons import Reason
 from .layout import Views
 from .replies import RabbitNodeStatus
@@ -33,16 +33,16 @@ def find_stop_risks(name: str, running: Views) -> Iterator[StopRisk]:
     pausing = _members_that_pause_without(name, running)
     if pausing:
         detail = f"{_describe_pause(name, pausing)}. Start another node of that list, or extend the list"
-        yield StopRisk(name, f"{detail}. To accept the outage, set force: true", Reason.NO_QUORUM)
+        yield StopRisk(name, f"{detail}. To accept the outage, set {FORCE}", Reason.NO_QUORUM)
     if _is_last_running_disc_node(name, running):
         detail = f"{name} is the only running disc node, so the metadata would be only in memory while it is stopped"
-        yield StopRisk(name, f"{detail}. {_disc_node_advice(view, name)}, or set force: true", Reason.LAST_COPY)
+        yield StopRisk(name, f"{detail}. {_disc_node_advice(view, name)}, or set {FORCE}", Reason.LAST_COPY)
     forgetting = [one for one in others if one.settings.cleanup_backend and name not in one.settings.cleanup_keeps]
     if forgetting:
         detail = (
             f"peer discovery on {abbreviate_names(one.observer for one in forgetting)} forgets {name} and deletes its "
             f"classic queues if the backend drops the stopped node. Set {_CLEANUP} = true. The restart that applies "
-            "this setting needs force: true"
+            f"this setting needs {FORCE}"
         )
         is_likely = any(one.settings.cleanup_backend != _LISTS_STOPPED_NODES for one in forgetting)
         yield StopRisk(name, detail, Reason.LAST_COPY if is_likely else None)

@@ -38,8 +38,8 @@ def test_partly_written_event_does_not_corrupt_later_events(tmp_path: Path) -> N
     with file_size_limit(file.stat().st_size + 10):
         events.append({"event": "cut off"})
         events.append({"event": "not at all"})
-    assert len(events.problems) == 1
-    assert mentions(events.problems[0], "not be written", "events_file: ")
+    assert len(events.findings) == 1
+    assert mentions(events.findings[0].cause, "not be written", "events_file: ")
     events.append({"event": "second"})
     events.append({"event": "third"})
     first, _cut_off, *others = file.read_text(encoding="utf-8").splitlines()
@@ -57,5 +57,5 @@ def test_fifo_without_a_reader_does_not_block(tmp_path: Path) -> None:
     assert json.loads(os.read(reader, 1000)) == {"topology": "chat", "event": "joined"}
     os.close(reader)
     events.append({"event": "left"})
-    (message,) = events.problems
+    (message,) = (one.cause for one in events.findings)
     assert mentions(message, "events_file: ", "No such device")
