@@ -18,6 +18,7 @@ from typing import Callable, Iterator, Optional, Sequence
 from ..._io.programs import sanitize_program_message
 from ..._io.secrets import MASK
 from ..common.programs import NESTED_PROBLEM
+from .settings import NO_SOURCE_FILE
 
 PROGRAM = "ansible-inventory"
 MAX_SCANNED_BYTES = 1 << 20
@@ -126,6 +127,8 @@ class Messages:
             )
         # Ansible reports the error of each plugin that tried the file. The later plugins are for other formats.
         messages = [message for message in self._split() if not message.startswith("Completely failed to parse")]
+        if path and os.path.isdir(path) and not messages:
+            return f"the directory {path} {NO_SOURCE_FILE}"
         attempts = [one for one in messages if _PLUGIN_FAILURE.match(one) and "no root 'plugin' key" not in one]
         causes = [self._describe(cause) for cause in attempts[:1] or messages[-1:]]
         ini = next((one for one in attempts if one.startswith("Failed to parse inventory with 'ini'")), None)
