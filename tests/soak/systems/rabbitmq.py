@@ -162,6 +162,10 @@ class RabbitMQ(System):
         for emptied in (server for server in servers if advice and server.address in _addresses_in(advice[1])):
             _evaluate(emptied, "rabbit:stop()", 60)
             for member in (server for server in servers if server.address in _addresses_in(advice[2])):
+                if _evaluate(member, "rabbit:is_booting() orelse rabbit:is_running()") == "false" and (
+                    "error" in _evaluate(member, "try rabbit:start() catch _:_ -> error end", 60)
+                ):
+                    member.kill()  # as the run advises if start_app fails
                 _wait_for_boot(member)  # a boot that began before the stop may still fail
                 if not member.is_started:
                     self._start(member)
