@@ -9,3 +9,8 @@ minor_changes:
     ``schedule_kubernetes_sources_in_secret``, check whether the pod's volume lists new keys.
   - schedule role - the role runs ``status`` once as the schedule will, and fails if the project has a mistake. With
     systemd and cron, an earlier schedule then stays in place. ``schedule_trial=false`` skips this trial.
+  - schedule role - with AWX, the secret ``ANSIBLE_VAULT_PASSWORD`` becomes a Vault credential, and
+    ``schedule_awx_inventories`` accepts your own inventory beside the cluster files.
+bugfixes:
+  - schedule role - hooks could not copy files to a host as a user other than root, because Ansible's temporary directory
+    there was the schedule's own. It is now ``/tmp``.

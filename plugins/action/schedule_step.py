@@ -95,14 +95,16 @@ def _judge_trial(options: Mapping[str, Any]) -> list[str]:
         mistakes = {**outcome.mistakes, **dict.fromkeys(absent, "was not loaded, see the output above")}
         problem = "; ".join(f"topology {name!r}: {text.rstrip('.')}" for name, text in mistakes.items())
     else:
-        problem = "" if options["succeeded"] else "the run ended before its report, see the output above"
+        # An older release reports no outcome, and its exit code does not tell a mistake from a failing source.
+        has_report = options["succeeded"] or "PLAY [Report]" in options["output"]
+        problem = "" if has_report else "the run ended before its report, see the output above"
     if problem:
         raise PluginError(
             f"the trial run failed: {problem}. {options['consequence']} Correct the project and run the role again. "
             "If the role missed a file, list it in schedule_files."
         )
     if not outcome:
-        return ["the schedule has an older release of the collection, whose trial does not check hooks. Update it"]
+        return ["the schedule has an older release of the collection, so check the output above, and update it"]
     return [
         f"topology {name!r}: {text} in the trial run. Scheduled runs cannot heal it until that is resolved"
         for name, text in outcome.warnings.items()

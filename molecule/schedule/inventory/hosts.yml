@@ -16,6 +16,7 @@ all:
     schedule_backend: cron
     schedule_inventories: ["{{ lookup('ansible.builtin.env', 'MOLECULE_EPHEMERAL_DIRECTORY') }}/app.cluster.yml"]
     schedule_cron_user: nobody
+    schedule_trial: false
     schedule_secrets:
       CHAT_COOKIE: "{{ lookup('ansible.builtin.file', world.cookie_file) }}"
     schedule_ansible_playbook: "{{ world.machine.ansible_playbook }}"

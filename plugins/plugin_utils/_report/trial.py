@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Sequence
 from typing import NamedTuple
 
@@ -41,9 +42,9 @@ def format_trial_line(results: Sequence[TopologyResult], table: Sequence[str]) -
 
 def parse_trial_output(output: str) -> TrialOutcome | None:
     """Return the outcome in a trial's output, or None if the run ended before its report."""
-    _before, found, rest = output.rpartition(f"\n{_PREFIX}")
+    found = re.search(rf"^(?:\x1b\[[\d;]*\w)*{_PREFIX}", output, re.MULTILINE)
     try:
-        data = json.JSONDecoder().raw_decode(rest)[0] if found else None
+        data = json.JSONDecoder().raw_decode(output, found.end())[0] if found else None
         return TrialOutcome(*(data[field] for field in TrialOutcome._fields)) if data else None
     except (ValueError, LookupError, TypeError):
         return None

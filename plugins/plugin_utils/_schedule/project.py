@@ -157,8 +157,13 @@ class _Finder:
                 self._add_file(file, "variables")
 
     def add_topologies(self, path: str) -> None:
-        content = parse_inventory_text(self._read_text(path))
+        content = parse_inventory_text(text := self._read_text(path))
         topologies = content.get("topologies") if isinstance(content, Mapping) else None
+        # Without the Vault password, the text is unknown. Ansible would run the other cluster files without this one.
+        if not isinstance(topologies, Mapping) and (text or not self._files[path]):
+            raise PluginError(
+                f"{path}: is not valid YAML or has no topologies. To see why, run: ansible-inventory --list -i {path}"
+            )
         self._bases.add(directory := os.path.dirname(path))
         for name, options in topologies.items() if isinstance(topologies, Mapping) else ():
             self._topologies.append(str(name))
@@ -278,12 +283,11 @@ class _Finder:
                 self._follow_value(file, value)
                 is_secret = value.has_lookup or bool(_SECRET_NAME.search(value.key))
                 for word in value.paths():
-                    place = os.path.dirname(file), word
+                    place = file, word
                     mentions[place] = mentions.get(place, False) or is_secret
             known = len(self._bases)
-            for (directory, word), is_secret in mentions.items():
-                nearby = (os.path.join(directory, up, name) for up in ("", "..") for name in ("files", "templates"))
-                for base in {directory, *map(os.path.normpath, nearby), *self._bases}:
+            for (file, word), is_secret in mentions.items():
+                for base in {*_nearby(file), *self._bases}:
                     if (base, word) not in tried:
                         tried.add((base, word))
                         self._add_mention(base, word, is_secret)
@@ -298,10 +302,18 @@ class _Finder:
     def _follow_value(self, file: str, value: Value) -> None:
         """Add the variables and the role that a string uses."""
         self._use_variables(value.variable_names())
+        if (
+            value.key == "src"
+            and not _is_template(value.text)
+            and value.text.strip("./")
+            and not os.path.isabs(value.text)
+        ):
+            for folder in filter(os.path.isdir, (os.path.join(one, value.text) for one in _nearby(file))):
+                self.add_tree(os.path.normpath(folder))
         if role := value.role_name():
             folders = (os.path.normpath(os.path.join(directory, role)) for directory in self._role_directories)
-            if folder := next(filter(os.path.isdir, folders), None):
-                self.add_tree(folder)
+            if role_folder := next(filter(os.path.isdir, folders), None):
+                self.add_tree(role_folder)
         if self._has_tasks and _SSH_SETTING.search(value.key) and (found := re.search(r"~/[\w./-]+", value.text)):
             self._warnings.append(
                 f"{file}: {value.key}: {found[0]} is not installed, so a hook that needs it will fail. Put the file "
@@ -394,6 +406,13 @@ def read_files(project: Project, loops: bool) -> Iterator[tuple[str, bytes, bool
         if name == project.config:
             content = AnsibleConfig(content.decode(errors="replace")).to_text(loops).encode()
         yield name, content, bool(os.stat(path).st_mode & 0o100)
+
+
+def _nearby(file: str) -> list[str]:
+    """Return the directories in which a task in this file, or in its role, finds a file."""
+    directory = os.path.dirname(file)
+    parents = (directory, os.path.dirname(directory))
+    return [directory, *(os.path.join(parent, name) for parent in parents for name in ("files", "templates", "vars"))]
 
 
 def _variable_files(directory: str) -> Iterator[str]:

@@ -36,7 +36,7 @@ argument_specs:
           - A relative path starts at the directory in which C(ansible-playbook) was started.
           - They are copied to where the playbook runs, in the same layout, with their variables and with the files that they
             name by a relative path, such as sources, programs, hooks and certificates.
-          - The backend C(awx) reads them from a project instead, see O(schedule_awx_inventories).
+          - The backend C(awx) reads them from its repository instead, see O(schedule_awx_inventories).
         type: list
         elements: path
         default: []
@@ -288,7 +288,8 @@ argument_specs:
         description: The name of the AWX credential for the repository, if the repository requires one.
         type: str
       schedule_awx_inventories:
-        description: The inventory files, each a path in the repository that ends in C(cluster.yml). Required with the backend C(awx).
+        description: The inventory files and directories, as paths in the repository. At least one must end in
+          C(cluster.yml). If the list is empty, the paths in O(schedule_inventories) are used.
         type: list
         elements: str
         default: []

@@ -23,7 +23,13 @@ __schedule_awx_cache: "{{ __schedule_durations.schedule_awx_cache | round(0, 'ce
 __schedule_awx_update_timeout: "{{ __schedule_durations.schedule_awx_update_timeout | round(0, 'ceil') | int }}"
 __schedule_given_inventories: "{{ schedule_inventories.split(',') | map('trim') | select if schedule_inventories is string else schedule_inventories }}"
 __schedule_awx_inventories: >-
-  {{ schedule_awx_inventories.split(',') | map('trim') | select if schedule_awx_inventories is string else schedule_awx_inventories }}
+  {{ (schedule_awx_inventories.split(',') | map('trim') | select if schedule_awx_inventories is string else schedule_awx_inventories)
+     or __schedule_given_inventories }}
+__schedule_awx_cluster_files: "{{ __schedule_awx_inventories | select('search', '(?i:cluster)[.]ya?ml$') }}"
+# The Vault password becomes a credential of its own
+__schedule_awx_secrets: "{{ schedule_secrets | dict2items | rejectattr('key', 'eq', 'ANSIBLE_VAULT_PASSWORD') | items2dict }}"
+__schedule_awx_has_vault: "{{ 'ANSIBLE_VAULT_PASSWORD' in schedule_secrets }}"
+__schedule_awx_vault_name: "{{ schedule_name }} vault"
 __schedule_awx_credentials: >-
   {{ schedule_awx_credentials.split(',') | map('trim') | select if schedule_awx_credentials is string else schedule_awx_credentials }}
 __schedule_awx_galaxy_credentials: >-
@@ -54,12 +60,14 @@ __schedule_has_trial: "{{ schedule_trial | bool and not ansible_check_mode }}"
 __schedule_is_trial: false
 __schedule_trial_variables:
   topology_memory: "false"
-  topology_fail_on: []
   __schedule_trial:
     # A few are enough to tell whether the Vault password works
     encrypted: "{{ [] if schedule_backend == 'awx' else [__schedule_run_root] | product(__schedule_project.encrypted[:10]) | map('join', '/') }}"
 __schedule_playbook_arguments: >-
   {{ ['--extra-vars', __schedule_trial_variables | to_json, 'selfheal.cluster.status'] if __schedule_is_trial else [schedule_playbook] }}
+__schedule_vault_hint: >-
+  {{ ' The project has encrypted files, and schedule_secrets has no ANSIBLE_VAULT_PASSWORD.'
+     if __schedule_project.encrypted and 'ANSIBLE_VAULT_PASSWORD' not in schedule_secrets else '' }}
 # Where a run sees the top of the project, and the run's working directory
 __schedule_run_root: >-
   {{ '/run/selfheal/inventories' if schedule_backend == 'kubernetes'

@@ -15,6 +15,7 @@
         controller.queue("selfheal")                          # add a pending job for this template
         controller.lost_credential                            # job templates whose credential was deleted
         controller.no_container = "no such image"             # fail each update with this error and no output
+        controller.run_job = function                         # gives the status and the output of a launched template
         controller.root = "/api/controller/v2/"               # act as if behind the gateway of Red Hat's platform
         controller.fault = status(500)                        # see tests.harness.http_service
 
@@ -28,8 +29,9 @@ from __future__ import annotations
 import base64
 import json
 import re
+import threading
 import urllib.parse
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 from types import MappingProxyType
@@ -96,11 +98,14 @@ class Awx(HttpService):
         self.jobs_to_wait_for = 0
         self.events_to_wait_for = 0
         self.no_container = ""
+        self.run_job: Callable[[str], tuple[str, str]] = lambda _template: ("error", "")
         self.lost_credential: list[str] = []
         self._objects: dict[str, dict[int, dict[str, Any]]] = {kind: {} for kind in _TYPES}
         self._last = 0
         galaxy = self.add("credential_types", {"name": "Ansible Galaxy/Automation Hub API Token", "managed": True})
         self.add("credentials", {"name": "Ansible Galaxy", "credential_type": galaxy["id"], "managed": True})
+        password = {"id": "vault_password", "secret": True}
+        self.add("credential_types", {"name": "Vault", "managed": True, "inputs": {"fields": [password]}})
         self.made.clear()
 
     def all(self, kind: str) -> list[dict[str, Any]]:
@@ -123,7 +128,7 @@ class Awx(HttpService):
         self._last += 1
         url = f"{self.root}{kind}/{self._last}/"
         item = {"id": self._last, "type": _TYPES[kind], "url": url, **DEFAULTS.get(kind, {}), **data}
-        item["related"] = {part: f"{url}{part}/" for part in ("update", "cancel", "survey_spec")}
+        item["related"] = {part: f"{url}{part}/" for part in ("update", "launch", "cancel", "survey_spec")}
         self._objects[kind][self._last] = item
         self.made.append(kind)
         if item.get("scm_type"):
@@ -255,6 +260,13 @@ class Awx(HttpService):
         item = self.get(kind, number)
         if part == "update" and method == "POST":
             return 202, self._serialize(f"{item['type']}_updates", start_update(self, kind, item))
+        if part == "launch":
+            fields = {"name": item["name"], "job_template": number, "status": "running", "failed": False, "stdout": ""}
+            job = self.add(
+                "jobs", fields | dict.fromkeys(("started", "finished", "elapsed", "event_processing_finished"))
+            )
+            threading.Thread(target=self._finish_job, args=(job,), daemon=True).start()
+            return 201, self._serialize("jobs", job)
         if part == "stdout":
             return 200, item["stdout"]
         if part == "cancel":
@@ -268,8 +280,8 @@ class Awx(HttpService):
             item[part] = item.get(part, {}) if method == "GET" else data
             return 200, item[part]
         if part == "create_approval_template":
-            fields: dict[str, Any] = {key: data[key] for key in ("name", "timeout") if key in data}
-            approval = self.add("workflow_approval_templates", fields)
+            given: dict[str, Any] = {key: data[key] for key in ("name", "timeout") if key in data}
+            approval = self.add("workflow_approval_templates", given)
             item["unified_job_template"] = approval["id"]
             item["related"]["unified_job_template"] = approval["url"]
             return 201, approval
@@ -286,6 +298,14 @@ class Awx(HttpService):
                 self.remove(part, one["id"])
             return 204, None
         return 200, _list([self._serialize(part, one) for one in members], f"{item['url']}{part}/", query)
+
+    def _finish_job(self, job: dict[str, Any]) -> None:
+        status, output = "error", ""
+        try:
+            status, output = self.run_job(job["name"])
+        finally:
+            job |= {"status": status, "failed": status != "successful", "stdout": output}
+            job["event_processing_finished"] = True
 
     def _belongs_to(self, one: dict[str, Any], item: dict[str, Any]) -> bool:
         if item["type"] == "inventory_source":

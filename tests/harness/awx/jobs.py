@@ -217,6 +217,9 @@ class Jobs:
 
     def _inject(self, credential: Mapping[str, Any], root: Path) -> dict[str, str]:
         """Write a credential's files, and return the environment variables that point to them."""
+        if "vault_password" in credential["inputs"]:
+            self.vault_password = credential["inputs"]["vault_password"]
+            return {}
         injectors = self._controller.get("credential_types", credential["credential_type"])["injectors"]
         names: dict[str, str] = {}
         for template, text in injectors["file"].items():

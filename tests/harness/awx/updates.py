@@ -97,6 +97,11 @@ def _update_source(awx: Awx, source: dict[str, Any], update: dict[str, Any]) -> 
     path = awx.repositories[project["scm_url"]] / source["source_path"]
     environment = json.loads(source["source_vars"] or "{}")
     places = environment.get("ANSIBLE_COLLECTIONS_PATH", "").split(":")
+    if path.is_dir():  # of the user's own hosts, which the double does not store
+        is_encrypted = any(file.read_text().startswith("$ANSIBLE_VAULT") for file in path.rglob("*") if file.is_file())
+        problem = "[ERROR]: Attempting to decrypt but no vault secrets found.\n"
+        update |= {"status": "failed", "stdout": problem} if is_encrypted else {"status": "successful"}
+        return
     content = path.read_text() if path.exists() else ""
     problem = ""
     if content.startswith("$ANSIBLE_VAULT"):
@@ -132,5 +137,5 @@ def _update_source(awx: Awx, source: dict[str, Any], update: dict[str, Any]) -> 
 def _first_error(topologies: dict[str, dict[str, Any]]) -> str:
     """Return the error of the first invalid topology. In AWX it fails the file, even with discovery off."""
     wrong = ((name, options["strategy"]) for name, options in topologies.items())
-    name, strategy = next((one for one in wrong if one[1] not in ("dns", "static")), ("", ""))
+    name, strategy = next((one for one in wrong if one[1] not in ("dns", "static", "inventory", "command")), ("", ""))
     return f"topology {name!r}: strategy: {strategy!r} is wrong" if name else ""

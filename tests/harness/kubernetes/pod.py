@@ -45,6 +45,7 @@ _IMAGE = (
     "/dev",
     "/proc",
     sys.prefix,
+    os.path.realpath(sys.prefix),
     sys.base_prefix,
     str(ROOT),
 )

@@ -49,6 +49,7 @@ class Scheduler:
             "schedule_awx_project_url": URL,
             "schedule_awx_inventories": ["chat.cluster.yml"],
             "schedule_secrets": {"CHAT_COOKIE": SECRET},
+            "schedule_trial": False,
         }
 
     def run(self, *arguments: str, **options: Any) -> Run:

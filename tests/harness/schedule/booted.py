@@ -106,8 +106,9 @@ class Booted:
         libraries = Path(sysconfig.get_path("purelib"))
         self._bind(libraries, environment / libraries.relative_to(sys.prefix))
         self.write(environment / "pyvenv.cfg", f"home = {home}/bin\n")
-        program = f"#!{environment}/bin/python\nfrom ansible.cli.playbook import main\n\nmain()\n"
-        self.write(ANSIBLE_PLAYBOOK, program, 0o755)
+        for name in ("playbook", "inventory"):
+            program = f"#!{environment}/bin/python\nfrom ansible.cli.{name} import main\n\nmain()\n"
+            self.write(environment / "bin" / f"ansible-{name}", program, 0o755)
         self._inside(environment / "bin" / "python").symlink_to(
             f"{home}/bin/python{sys.version_info[0]}.{sys.version_info[1]}"
         )

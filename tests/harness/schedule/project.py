@@ -22,7 +22,7 @@ OPTIONS = {"inventories": ["inventory", "prod.cluster.yml"], "secrets": {"ANSIBL
 
 def project_files(nodes: Sequence[Beam], **chat: Any) -> dict[str, str]:
     """Return the text of each file. The topology ``chat`` has all nodes but the last, and ``web`` has the last."""
-    common = {"driver_config": {"cookie": "{{ cookie }}", "port": nodes[0].port}, "memory": chat.pop("memory", None)}
+    common = {"driver_config": {"cookie": "{{ cookie }}", "port": nodes[0].port}}
     config = {"sources": ["inventory"], "hosts": "chat_servers", "node_basename": BASENAME}
     topologies = {
         "chat": {**common, "strategy": "inventory", "config": config, "on_join": "hooks/joined.yml", **chat},

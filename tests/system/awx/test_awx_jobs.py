@@ -69,7 +69,7 @@ def _schedule(directory: Path, controller: Awx, options: Mapping[str, Any]) -> A
     _replace(playbook, "/etc/chat/cookie", str(cookie))
     _replace(playbook, "https://awx.example.net", controller.url)
     ansible = Ansible(directory, ANSIBLE_PIPELINING="1", CONTROLLER_OAUTH_TOKEN=TOKEN, **with_bundle())
-    run = ansible.playbook(str(playbook), "-e", json.dumps(options)).ok()
+    run = ansible.playbook(str(playbook), "-e", json.dumps({"schedule_trial": False, **options})).ok()
     assert TOKEN not in run.output + json.dumps(run.results)
     assert COOKIE not in run.output + json.dumps(run.results)
     return ansible

@@ -172,7 +172,7 @@ def test_options_that_awx_does_not_support_are_rejected_with_advice(schedule: Sc
     schedule.fails("schedule_loop", "systemd", loop=True)
     schedule.fails(
         "schedule_interval: 30: AWX starts jobs in whole minutes",
-        "schedule_awx_inventories: inventories, ../a.cluster.yml: must be a file in the project",
+        "schedule_awx_inventories: ../a.cluster.yml: must be a relative path inside the project",
         "schedule_playbook: AWX runs playbooks from the project",
         "schedule_awx_image: is required",
         "schedule_awx_project_url: is required",

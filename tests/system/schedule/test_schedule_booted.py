@@ -270,7 +270,8 @@ def test_trial_runs_the_project_in_the_sandbox_and_a_failed_one_changes_nothing(
     options |= {"schedule_trial": None, "schedule_interval": LONG}
     options["schedule_inventories"] = [str(place / name) for name in OPTIONS["inventories"]]
     schedule.ansible.environment["ANSIBLE_CONFIG"] = str(place / "ansible.cfg")
-    assert "chat split" in schedule.apply(**options).ok().text
+    run = schedule.apply(**options).ok()
+    assert "chat split" in run.text, run.output
     wait(host, lambda: HOOK_OUTPUT in service_log(host), "the hook")
     assert is_whole(nodes[:2])
     assert changed(schedule.apply(**options)) == 0

@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -20,7 +21,9 @@ from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole
 from tests.harness.kubernetes.double import KubeDouble, kube_api
 from tests.harness.kubernetes.kubelet import on_loopback
 from tests.harness.kubernetes.pod import container
+from tests.harness.loopback import loopback_addresses
 from tests.harness.schedule.kubernetes import NAMESPACE, Schedule
+from tests.harness.schedule.project import OPTIONS, project_files, write_project
 
 pytestmark = pytest.mark.double("the pods have loopback addresses, which a real cluster rejects in endpoints")
 
@@ -121,3 +124,17 @@ def test_kubernetes_job_heals_the_cluster_through_port_forwarding(ansible: Ansib
         output = output_of_a_job(schedule, api, tmp_path / "pod")
         assert is_whole(nodes), output
         assert any(request.path.endswith("/portforward") for request in api.requests), output
+
+
+@pytest.mark.long
+def test_pod_sees_the_project_in_its_layout(ansible: Ansible, tmp_path: Path) -> None:
+    nodes = [SimpleNamespace(address=one, name=f"app@{one}", port=1) for one in loopback_addresses(3)]  # none runs
+    write_project(ansible.home, project_files(nodes))
+    schedule = Schedule(ansible, **OPTIONS)
+    manifests = schedule.rendered()
+    pod = manifests["CronJob", NAMESPACE]["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+    pod["containers"][0]["command"] += ["-e", "topology_memory=false"]
+    with kube_api() as api, container(pod, schedule.mounted(manifests), api, NAMESPACE, tmp_path / "pod") as running:
+        running.process.wait(300)
+    for name in ("chat", "web"):  # so the inventory, its Vault file and the program were read
+        assert f"{name} no node answers" in " ".join(running.output.split()), running.output

@@ -8,6 +8,7 @@
 directory=$1 backend=$2 name=$3
 output=$directory/.trial.output
 
+# shellcheck disable=SC2329 # the trap calls it
 clean_up() {
     if [ "$backend" = systemd ]; then
         systemctl stop "$name"

@@ -14,14 +14,14 @@
         else: "schedule_awx_image: is required with the backend awx"
       - met: "{{ schedule_awx_project_url | length > 0 }}"
         else: "schedule_awx_project_url: is required with the backend awx. Set it to the git repository with the inventory files"
-      - met: "{{ __schedule_awx_inventories | length > 0 }}"
-        else: "schedule_awx_inventories: is empty. List at least one file in the project that ends in .cluster.yml"
-      - met: "{{ __schedule_awx_unusable | length == 0 }}"
+      - met: "{{ __schedule_awx_cluster_files | length > 0 }}"
         else: >-
-          schedule_awx_inventories: {{ __schedule_awx_unusable | join(', ') }}: must be a file in the project whose name ends in cluster.yml.
-          Directories are not accepted, because AWX would skip an unreadable file in one and remove its topologies
-      - met: "{{ schedule_inventories | length == 0 }}"
-        else: "schedule_inventories: AWX reads inventory files from the project. List their paths in schedule_awx_inventories"
+          schedule_awx_inventories: {{ 'has no cluster file' if __schedule_awx_inventories else 'is empty' }}.
+          List at least one file in the project that ends in .cluster.yml
+      - met: "{{ __schedule_awx_unusable | length == 0 }}"
+        else: "schedule_awx_inventories: {{ __schedule_awx_unusable | join(', ') }}: must be a relative path inside the project"
+      - met: "{{ schedule_awx_slices | int == 1 or __schedule_awx_cluster_files == __schedule_awx_inventories }}"
+        else: "schedule_awx_slices: AWX would divide your own hosts among the slices too. List only cluster files, or use one slice"
       - met: "{{ schedule_playbook == 'selfheal.cluster.converge' }}"
         else: "schedule_playbook: AWX runs playbooks from the project. Set the playbook's path in schedule_awx_playbook"
       - met: "{{ __schedule_interval >= 60 and __schedule_interval % 60 == 0 }}"
@@ -38,8 +38,8 @@
         else: "schedule_memory_path: {{ schedule_memory_path }}: is not an absolute path"
       - met: "{{ __schedule_awx_refused | length == 0 }}"
         else: "schedule_secrets: {{ __schedule_awx_refused | join(', ') }}: AWX reserves the name tower and names that start with ANSIBLE_. Rename the secret"
-    __schedule_awx_unusable: "{{ __schedule_awx_inventories | reject('match', '^(?!/)(?!(.*/)?\\.\\./).*(?i:cluster)\\.ya?ml$') }}"
-    __schedule_awx_refused: "{{ schedule_secrets.keys() | select('match', '^(ANSIBLE_.*|tower)$') }}"
+    __schedule_awx_unusable: "{{ __schedule_awx_inventories | select('search', '^[/~]|(^|/)[.][.](/|$)') }}"
+    __schedule_awx_refused: "{{ __schedule_awx_secrets.keys() | select('match', '^(ANSIBLE_.*|tower)$') }}"
     __schedule_awx_intervals:
       [60, 120, 180, 240, 300, 360, 480, 540, 600, 720, 900, 960,
        1080, 1200, 1440, 1800, 1920, 2160, 2400, 2700, 2880, 3600, 4320, 4800,

@@ -12,12 +12,12 @@
     injectors: "{{ __schedule_awx_injectors }}"
   register: __schedule_awx_applied_type
   when:
-    - schedule_secrets | length > 0
+    - __schedule_awx_secrets | length > 0
     - >-
       [__schedule_awx_found.credential_type.inputs | default, __schedule_awx_found.credential_type.injectors | default]
       != [__schedule_awx_inputs, __schedule_awx_injectors]
   vars:
-    __schedule_awx_names: "{{ schedule_secrets | sort }}"
+    __schedule_awx_names: "{{ __schedule_awx_secrets | sort }}"
     __schedule_awx_inputs:
       fields: >-
         {{ dict(__schedule_awx_names | zip(__schedule_awx_names)) | dict2items(key_name='id', value_name='label')
@@ -36,11 +36,27 @@
     description: "{{ __schedule_awx_mark }}"
     organization: "{{ __schedule_awx_organization_id }}"
     credential_type: "{{ __schedule_awx_credential_type.id | string }}"
-    inputs: "{{ schedule_secrets }}"
+    inputs: "{{ __schedule_awx_secrets }}"
     update_secrets: "{{ schedule_awx_update_secrets }}"
   register: __schedule_awx_applied_credential
   no_log: true
   when:
-    - schedule_secrets | length > 0
+    - __schedule_awx_secrets | length > 0
     - __schedule_awx_credential_type.id is defined
+    - __schedule_awx_organization_id != ''
+
+# AWX refuses to inject ANSIBLE_VAULT_PASSWORD_FILE, and has a credential type of its own instead
+- name: Create the Vault credential
+  awx.awx.credential:
+    name: "{{ __schedule_awx_vault_name }}"
+    description: "{{ __schedule_awx_mark }}"
+    organization: "{{ __schedule_awx_organization_id }}"
+    credential_type: Vault
+    inputs:
+      vault_password: "{{ schedule_secrets.ANSIBLE_VAULT_PASSWORD | trim }}"
+    update_secrets: "{{ schedule_awx_update_secrets }}"
+  register: __schedule_awx_applied_vault
+  no_log: true
+  when:
+    - __schedule_awx_has_vault
     - __schedule_awx_organization_id != ''

@@ -30,7 +30,8 @@
     - __schedule_awx_execution_environment.id is defined
     - __schedule_awx_inventory.id is defined
     - __schedule_awx_applied_project.id is defined
-    - __schedule_awx_applied_credential.id is defined or not schedule_secrets
+    - __schedule_awx_applied_credential.id is defined or not __schedule_awx_secrets
+    - __schedule_awx_applied_vault.id is defined or not __schedule_awx_has_vault
 
 - name: Find the schedule
   ansible.builtin.set_fact:

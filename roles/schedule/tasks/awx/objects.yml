@@ -12,9 +12,11 @@
       }}"). Choose another schedule_name.
   vars:
     __schedule_awx_foreign: >-
-      {{ (__schedule_awx_found | dict2items | rejectattr('key', 'eq', 'organization') | selectattr('value')
-          + __schedule_awx_found_operations | dict2items | selectattr('key', 'in', __schedule_awx_operations + __schedule_awx_wanted_templates))
+      {{ (__schedule_awx_found | dict2items | rejectattr('key', 'in', __schedule_awx_unchecked) | selectattr('value')
+          + __schedule_awx_found_operations | dict2items
+            | selectattr('key', 'in', __schedule_awx_operations + __schedule_awx_wanted_templates + (['trial'] if schedule_trial | bool else [])))
          | rejectattr('value.description', 'eq', __schedule_awx_mark) | map(attribute='key') }}
+    __schedule_awx_unchecked: "{{ ['organization'] + ([] if __schedule_awx_has_vault else ['vault_credential']) }}"
 
 - name: Create the organization
   ansible.builtin.import_tasks: organization.yml
@@ -67,7 +69,7 @@
 - name: Check the topologies that AWX has read
   ansible.builtin.import_tasks: topologies.yml
   vars:
-    __schedule_awx_read: "{{ __schedule_awx_sources | default([]) }}"
+    __schedule_awx_read: "{{ __schedule_awx_sources | default([]) | selectattr('source_path', 'in', __schedule_awx_cluster_files) }}"
     # The pages of hosts after the first page of each inventory source
     __schedule_awx_pages: "{{ (__schedule_awx_paths or '').split() }}"
     __schedule_awx_paths: >-
@@ -81,6 +83,7 @@
   ansible.builtin.include_tasks: awx/remove_credentials.yml
   vars:
     __schedule_awx_kept_type: "{{ __schedule_awx_credential_type.id | default(0) }}"
+    __schedule_awx_kept_name: "{{ __schedule_awx_vault_name if __schedule_awx_has_vault else '' }}"
 
 - name: List the other objects that a real run would create
   ansible.builtin.debug:
@@ -90,10 +93,14 @@
   vars:
     __schedule_awx_made:
       execution environment: "{{ __schedule_awx_execution_environment }}"
-      credential: "{{ __schedule_awx_applied_credential if schedule_secrets else {'id': 'none'} }}"
+      credential: "{{ __schedule_awx_applied_credential if __schedule_awx_secrets else {'id': 'none'} }}"
       project: "{{ __schedule_awx_applied_project }}"
       inventory: "{{ __schedule_awx_inventory }}"
       job template: "{{ __schedule_awx_applied_template }}"
       schedule: "{{ __schedule_awx_found_schedule or __schedule_awx_applied_schedule }}"
       operations: "{{ __schedule_awx_applied_template if __schedule_awx_operations else {'id': 'none'} }}"
     __schedule_awx_missing: "{{ __schedule_awx_made | dict2items | selectattr('value.id', 'undefined') | map(attribute='key') }}"
+
+- name: Try the project
+  ansible.builtin.include_tasks: awx/trial.yml
+  when: __schedule_has_trial

@@ -120,6 +120,7 @@
   ansible.builtin.include_tasks: awx/remove_credentials.yml
   vars:
     __schedule_awx_kept_type: 0
+    __schedule_awx_kept_name: ""
 
 - name: Remove the execution environment
   awx.awx.execution_environment:

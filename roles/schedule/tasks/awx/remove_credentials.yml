@@ -10,7 +10,7 @@
     state: absent
   loop: >-
     {{ (lookup('ansible.builtin.url', __schedule_awx_url ~ 'credentials/' ~ __schedule_awx_marked, **__schedule_awx_request) | from_json).results
-       | rejectattr('credential_type', 'eq', __schedule_awx_kept_type) }}
+       | rejectattr('credential_type', 'eq', __schedule_awx_kept_type) | rejectattr('name', 'eq', __schedule_awx_kept_name) }}
   loop_control:
     label: "{{ item.name }}"
 

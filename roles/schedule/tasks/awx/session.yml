@@ -32,7 +32,9 @@
     __schedule_awx_mark_prefix: "Made by the role selfheal.cluster.schedule for {{ schedule_name }}, organization "
     __schedule_awx_marked: "?page_size=200&description={{ __schedule_awx_mark | urlencode }}"
     __schedule_awx_own_operations: "{{ __schedule_awx_found_operations | dict2items | selectattr('value.description', 'eq', __schedule_awx_mark) }}"
-    __schedule_awx_job_credentials: "{{ ([__schedule_awx_applied_credential.id | string] if schedule_secrets else []) + __schedule_awx_credentials }}"
+    __schedule_awx_job_credentials: >-
+      {{ ([__schedule_awx_applied_credential.id | string] if __schedule_awx_secrets else [])
+         + ([__schedule_awx_applied_vault.id | string] if __schedule_awx_has_vault else []) + __schedule_awx_credentials }}
     __schedule_awx_job_variables: "{{ {'converge_default_memory': schedule_memory_path} if schedule_memory_path else {} }}"
     # For up to a minute after a job, while it stores the job's events, AWX refuses a removal with 403
     __schedule_awx_is_busy: >-
@@ -40,7 +42,7 @@
          and ('running jobs' in __schedule_awx_removed.msg
               or ('HTTP 403' in __schedule_awx_removed.msg and __schedule_awx_removed.attempts | default(0) < 15)) }}
     # AWX cannot modify a credential type that is in use, so each set of secret names gets its own type
-    __schedule_awx_type: "{{ schedule_name }} {{ (schedule_secrets | sort | join(' ') | hash('sha1'))[:8] }}"
+    __schedule_awx_type: "{{ schedule_name }} {{ (__schedule_awx_secrets | sort | join(' ') | hash('sha1'))[:8] }}"
   module_defaults:
     group/awx.awx.controller:
       controller_host: "{{ schedule_awx_host }}"

@@ -28,7 +28,12 @@
   vars:
     # Environment variables for the update. AWX sets the collections path in a way that ansible-core 2.19 and newer
     # ignore.
-    __schedule_awx_environment:
+    __schedule_awx_environment: >-
+      {{ __schedule_awx_common | combine({} if item in __schedule_awx_cluster_files else __schedule_awx_strict) }}
+    # AWX would otherwise skip an unreadable file in a directory, and remove its hosts
+    __schedule_awx_strict:
+      ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED: "true"
+    __schedule_awx_common:
       ANSIBLE_COLLECTIONS_PATH: /runner/requirements_collections:/usr/share/ansible/collections
       SELFHEAL_CLUSTER_DISCOVER: "false"
     __schedule_awx_up_to_date: >-

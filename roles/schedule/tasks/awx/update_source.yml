@@ -16,5 +16,8 @@
     - name: Fail with the log of the update
       ansible.builtin.include_tasks: awx/failed.yml
       vars:
-        __schedule_awx_problem: "schedule_awx_inventories: {{ __schedule_awx_source.name }}: AWX could not read the topologies"
+        __schedule_awx_problem: >-
+          schedule_awx_inventories: {{ __schedule_awx_source.name }}: AWX could not read
+          {{ 'the topologies' if __schedule_awx_source.name in __schedule_awx_cluster_files
+             else 'this inventory. If it has files that are encrypted as a whole, list only the cluster files, which still read it when a job runs' }}
         __schedule_awx_log: inventory_updates

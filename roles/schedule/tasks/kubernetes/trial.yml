@@ -87,7 +87,7 @@
         obstacle: >-
           {{ __schedule_kubernetes_started.msg | default(__schedule_kubernetes_pods.msg) | default(__schedule_kubernetes_log.msg)
              | default(__schedule_kubernetes_obstacle) }}
-        consequence: The schedule is installed, and its runs will fail in the same way.
+        consequence: The schedule is installed, and its runs will fail in the same way.{{ __schedule_vault_hint }}
       vars:
         __schedule_kubernetes_obstacle: >-
           {{ 'Kubernetes created no pod. Check the events of the namespace' if not __schedule_kubernetes_trial_pod

@@ -109,7 +109,8 @@ def test_project_has_what_a_run_uses_and_nothing_else(tmp_path: Path) -> None:
         "pki/ca.pem": "",
         "pki/nodes/kv1.pem": "",
         "hooks/start.yml": "- template: {src: env.j2}\n- copy: {src: 'pki/nodes/{{ host }}.pem'}\n"
-        "- include_role: {name: kv}\n- debug: {msg: vault.txt}\n",
+        "- include_role: {name: kv}\n- debug: {msg: vault.txt}\n- copy: {src: units/}\n",
+        "hooks/files/units/kv.service": "",
         "hooks/templates/env.j2": "{% include 'common.j2' %}",
         "hooks/templates/common.j2": "",
         "roles/kv/meta/main.yml": "dependencies: [base]",
@@ -133,6 +134,12 @@ def test_files_outside_the_directory_and_reserved_names_move_the_top_of_the_copy
     assert (list(found.files), found.directory) == (["clusters/app.cluster.yml", "sub/hosts.yml"], "clusters")
     found = project_of(cluster_file(directory, {"sources": ["run"]}))
     assert list(found.files) == [f"{directory.name}/app.cluster.yml", f"{directory.name}/run"]
+
+
+def test_cluster_file_that_ansible_would_skip_is_rejected(directory: Path) -> None:
+    write(directory, {"web.cluster.yml": "topologies: ["})
+    with pytest.raises(PluginError, match=r"web\.cluster\.yml: is not valid YAML"):
+        project_of(["web.cluster.yml", *cluster_file(directory, {"sources": ["sub"]})])
 
 
 def test_symbolic_links_are_followed_and_broken_ones_are_rejected(directory: Path) -> None:

@@ -1,0 +1,71 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+# A launch cannot choose its playbook, so the trial needs a template. The next run of the role removes a leftover one.
+- name: Try the project in a job
+  vars:
+    __schedule_awx_status_playbook: "{{ (schedule_awx_playbook | dirname, 'status.yml') | path_join }}"
+  block:
+    - name: Create the job template of the trial
+      awx.awx.job_template:
+        name: "{{ schedule_name }} trial"
+        description: "{{ __schedule_awx_mark }}"
+        organization: "{{ __schedule_awx_organization_id }}"
+        job_type: run
+        inventory: "{{ __schedule_awx_inventory.id | string }}"
+        project: "{{ __schedule_awx_applied_project.id | string }}"
+        playbook: "{{ __schedule_awx_status_playbook }}"
+        execution_environment: "{{ __schedule_awx_execution_environment.id | string }}"
+        credentials: "{{ __schedule_awx_job_credentials }}"
+        extra_vars: "{{ __schedule_awx_answers | combine(__schedule_awx_job_variables, __schedule_trial_variables) }}"
+        forks: "{{ schedule_awx_forks }}"
+        timeout: "{{ __schedule_deadline }}"
+      vars:
+        __schedule_awx_answers: "{{ schedule_awx_survey | selectattr('default', 'defined') | items2dict(key_name='variable', value_name='default') }}"
+      register: __schedule_awx_trial_template
+      changed_when: false
+      failed_when: false
+
+    - name: Run the trial
+      awx.awx.job_launch:
+        name: "{{ __schedule_awx_trial_template.id | string }}"
+        wait: true
+        interval: 1
+        timeout: "{{ __schedule_deadline + __schedule_awx_update_timeout }}"
+      register: __schedule_awx_trial_job
+      changed_when: false
+      failed_when: false
+      when: __schedule_awx_trial_template.id is defined
+
+    - name: Read the output of the trial
+      ansible.builtin.set_fact:
+        __schedule_awx_trial_output: >-
+          {{ lookup('ansible.builtin.url', __schedule_awx_url ~ 'jobs/' ~ __schedule_awx_trial_job.id ~ '/stdout/?format=txt',
+                    errors='ignore', **__schedule_awx_request) | default('', true) if __schedule_awx_trial_job.id is defined else '' }}
+
+    - name: Remove the job template of the trial
+      awx.awx.job_template:
+        name: "{{ __schedule_awx_trial_template.id | string }}"
+        state: absent
+      changed_when: false
+      failed_when: false
+      when: __schedule_awx_trial_template.id is defined
+
+    - name: Show the result of the trial
+      selfheal.cluster.schedule_step:
+        step: judge_trial
+        name: "{{ schedule_name }}"
+        output: "{{ __schedule_awx_trial_output }}"
+        succeeded: "{{ __schedule_awx_trial_job.status | default('') == 'successful' }}"
+        obstacle: >-
+          {{ __schedule_awx_trial_template.msg ~ '. The trial needs ' ~ __schedule_awx_status_playbook ~ ' in the project'
+             if __schedule_awx_trial_template.id is undefined
+             else '' if __schedule_awx_has_run
+             else __schedule_awx_trial_job.msg | default('the job has no output') ~ '. See ' ~ schedule_awx_host ~ '/#/jobs' }}
+        consequence: The schedule is installed, and its jobs will fail in the same way.
+      vars:
+        # A job that could not start has no output, and one that AWX stopped has no error in it
+        __schedule_awx_has_run: >-
+          {{ __schedule_awx_trial_job.status | default('') == 'successful'
+             or __schedule_awx_trial_job.status | default('') == 'failed' and __schedule_awx_trial_output is search('ERROR|PLAY RECAP') }}

@@ -1,0 +1,51 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A Kubernetes schedule's trial and jobs, on a real control plane with a stand-in for the kubelet."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from tests.harness.ansible.command import Ansible
+from tests.harness.erlang.beam import COOKIE, beams, is_whole
+from tests.harness.kubernetes.double import RealCluster
+from tests.harness.kubernetes.node import node
+from tests.harness.kubernetes.own_cluster import own_cluster
+from tests.harness.schedule.kubernetes import NAME, Schedule
+from tests.harness.schedule.project import HOOK_OUTPUT, OPTIONS, PASSWORD, project_files, write_project
+from tests.harness.waiting import wait_until
+
+
+@pytest.mark.isolated
+@pytest.mark.timeout(900)
+def test_trial_finds_a_missing_vault_password_and_a_job_runs_the_project(tmp_path_factory: pytest.TempPathFactory):
+    ansible, pods = Ansible(tmp_path_factory.mktemp("home")), tmp_path_factory.mktemp("node")
+    with own_cluster() as kubeconfig, node(api := RealCluster(str(kubeconfig)), pods), beams(3) as nodes:
+        write_project(ansible.home, project_files(nodes))
+        where = {"kubernetes_kubeconfig": str(kubeconfig), "kubernetes_namespace": "default"}
+        schedule = Schedule(ansible, **OPTIONS, **where, trial=True, interval="1d")
+
+        run = schedule.run(secrets={})
+        assert run.code != 0, run.output
+        assert "the trial run failed" in run.text
+        assert "no vault secrets" in run.text.lower(), run.output
+        assert "schedule_secrets has no ANSIBLE_VAULT_PASSWORD" in run.text
+
+        run = schedule.run("-v").ok()
+        assert "chat split" in run.text, run.output
+        assert "untested" not in run.text
+        config_maps = api.request("GET", "/api/v1/namespaces/default/configmaps")["items"]
+        assert {one["metadata"]["name"] for one in config_maps} <= {NAME, "kube-root-ca.crt"}, "no state is stored"
+        assert [secret for secret in (PASSWORD, COOKIE) if secret in run.output + json.dumps(config_maps)] == []
+        batch = "/apis/batch/v1/namespaces/default"
+        assert [job for job in api.request("GET", f"{batch}/jobs")["items"] if "trial" in job["metadata"]["name"]] == []
+
+        spec = api.request("GET", f"{batch}/cronjobs/{NAME}")["spec"]["jobTemplate"]["spec"]
+        api.request("POST", f"{batch}/jobs", {"metadata": {"name": "now"}, "spec": spec})
+        wait_until(lambda: api.request("GET", f"{batch}/jobs/now")["status"].get("conditions"), 300, "the job to end")
+        outputs = "".join(file.read_text() for file in pods.glob("*/output"))
+        assert is_whole(nodes[:2]), outputs
+        assert HOOK_OUTPUT in outputs

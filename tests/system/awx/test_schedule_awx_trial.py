@@ -1,0 +1,63 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""An AWX schedule gets the Vault password, and ends with a trial job."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from tests.harness.awx.api import Awx
+from tests.harness.awx.jobs import Jobs
+from tests.harness.loopback import loopback_addresses
+from tests.harness.schedule.awx import Scheduler
+from tests.harness.schedule.project import OPTIONS, PASSWORD, project_files, write_project
+
+
+@pytest.fixture
+def schedule(schedule: Scheduler, controller: Awx, tmp_path: Path) -> Scheduler:
+    jobs = Jobs(controller, tmp_path)
+
+    def run_job(template: str) -> tuple[str, str]:
+        (job,) = jobs.launch(template)
+        return job.status, job.output
+
+    controller.run_job = run_job
+    schedule.options |= {"schedule_trial": True, "schedule_secrets": OPTIONS["secrets"]}
+    return schedule
+
+
+@pytest.mark.long
+@pytest.mark.timeout(900)
+def test_trial_job_decrypts_the_inventory_and_finds_a_missing_hook(schedule: Scheduler, controller: Awx) -> None:
+    nodes = [SimpleNamespace(address=one, name=f"app@{one}", port=1) for one in loopback_addresses(3)]  # none runs
+    files = project_files(nodes, vars_from="chat_servers")
+    cluster_file = json.loads(files["prod.cluster.yml"])
+    cluster_file["topologies"]["web"]["on_leave"] = "absent.yml"
+    write_project(schedule.repository, {**files, "prod.cluster.yml": json.dumps(cluster_file)})
+    run = schedule.run(awx_inventories=[], inventories=["prod.cluster.yml"])
+    assert run.code != 0, run.output
+    assert "the trial run failed: topology 'web': on_leave: the file" in run.text
+    assert "chat no node answers" in run.text, run.output
+    assert PASSWORD not in run.output
+    assert [template["name"] for template in controller.all("job_templates")] == ["selfheal"]
+
+
+@pytest.mark.extended
+@pytest.mark.timeout(900)
+def test_trial_that_cannot_start_is_a_warning_and_no_change(schedule: Scheduler, controller: Awx) -> None:
+    write_project(schedule.repository, {"inventory/group_vars/all.yml": "$ANSIBLE_VAULT;1.1;AES256\n6162\n"})
+    schedule.options["schedule_awx_inventories"] = ["inventory", "chat.cluster.yml"]
+    schedule.fails("inventory: AWX could not read this inventory", "list only the cluster files")
+
+    write_project(schedule.repository, {"inventory/group_vars/all.yml": "ansible_user: deploy\n"})
+    controller.run_job = lambda _template: ("error", "")
+    assert "the schedule is untested" in schedule.run().ok().text
+    assert schedule.runs() == []
+
+    schedule.run(state="absent").ok()
+    assert schedule.ours() == {}
