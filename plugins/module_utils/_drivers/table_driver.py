@@ -25,7 +25,7 @@ from typing import AbstractSet, Callable, Generic, Hashable, Iterable, Mapping, 
 from .._io.net import resolve_hosts
 from .._model.endpoints import try_parse_endpoint
 from .._model.errors import ClusterError, UnreachableError
-from .._model.findings import Code
+from .._model.findings import Code, Finding
 from .._model.member_table import DEAD, SILENT, MemberTable
 from .._model.nodes import TERMINATING, Node
 from .._model.observation import Observation, Unreachable
@@ -359,11 +359,26 @@ class TableDriver(BaseTableDriver[R]):
         """Add driver-specific facts to the member table, such as advice, or alarms that block changes."""
         return table
 
+    async def explain_failed_query(self, node: Node, why: Unreachable, reports: Mapping[str, R]) -> Unreachable:
+        """Return a more exact finding for a node that returned no report. Only its code and its texts may change.
+
+        :param reports: the reports of the other desired nodes, by name.
+        """
+        return why
+
+    def explain_unusable_reports(self, reports: Mapping[str, R]) -> Mapping[str, Finding]:
+        """Return the system's own findings about responding nodes, when none of their member lists can be trusted."""
+        return {}
+
     async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> ClusterReading[R]:
         reports, unreachable, further = await self.read_nodes(desired, partial(self._find_unread_members, desired))
         main, nodes = self._choose_report(reports.values()), self.desired
+        explained = (self.explain_failed_query(nodes[name], why, reports) for name, why in unreachable.items())
+        unreachable = dict(zip(unreachable, await asyncio.gather(*explained))) if unreachable else {}
         if not main:
-            unreachable.update((name, _explain_unusable_report(one, reports)) for name, one in reports.items())
+            found = self.explain_unusable_reports(reports)
+            for name, one in reports.items():
+                unreachable[name] = Unreachable.from_finding(found.get(name) or _explain_unusable_report(one, reports))
             return ClusterReading(Observation({}, unreachable))
         foreign = {name: report for name, report in reports.items() if report.is_foreign_to(main)}
         inside = {name: report for name, report in reports.items() if name not in foreign}
@@ -394,9 +409,12 @@ class TableDriver(BaseTableDriver[R]):
                 unreachable[entry.name] = replace(
                     why, remedy=". ".join(filter(None, (why.remedy, entry.start_instructions)))
                 )
-        unreachable.update((name, Unreachable(why, Code.FOREIGN_NODE)) for name, why in table.foreign_nodes.items())
+        unreachable.update((name, Unreachable.from_finding(why)) for name, why in table.foreign_nodes.items())
         for name, other in snapshot.member_names_by_alias.items():
-            unreachable[name] = Unreachable(_LISTED_TWICE.format(other), Code.WRONG_IDENTITY, answers_as=other)
+            why = unreachable.get(name)
+            if not why or why.code != Code.WRONG_PORT:
+                why = Unreachable(_LISTED_TWICE.format(other), Code.WRONG_IDENTITY)
+            unreachable[name] = Unreachable.from_finding(why, answers_as=other)
         return ClusterReading(Observation({}, unreachable, table), main.members, {**blank, **members})
 
     def _find_unread_members(self, desired: Sequence[Node], reports: Mapping[str, R]) -> list[tuple[str, Node]]:

@@ -42,8 +42,12 @@ class Code(StringEnum):
     TLS_FAILED = "tls_failed", "TLS failed"
     LOGIN_FAILED = "login_failed", "the node rejected the login"
     WRONG_PROTOCOL = "wrong_protocol", "the port serves another protocol"
+    WRONG_PORT = "wrong_port", "the port serves other members, not clients"
+    UNSUPPORTED_SERVER = "unsupported_server", "the server cannot be a member"
     WRONG_IDENTITY = "wrong_identity", "the node has another name than in the source"
     FOREIGN_NODE = "foreign_node", "the node belongs to another cluster"
+    FOUNDED_CLUSTER = "founded_cluster", "the node has founded a cluster of its own"
+    CONFIGURATION_LOST = "configuration_lost", "the node has data and no cluster configuration"
     NO_MEMBER_LIST = "no_member_list", "the node has no usable member list"
     REQUEST_REFUSED = "request_refused", "the node refused a request"
     BAD_REPLY = "bad_reply", "the node's reply is not valid"
@@ -101,12 +105,16 @@ NO_ANSWER_CODES = frozenset(
     }
 )
 """The codes of nodes that gave no answer."""
+OUTSIDE_CODES = frozenset({Code.FOREIGN_NODE, Code.FOUNDED_CLUSTER, Code.CONFIGURATION_LOST})
+"""The codes of nodes that were queried, and turned out not to be in the cluster."""
 NODE_CODES = NO_ANSWER_CODES | {
+    *OUTSIDE_CODES,
     Code.TLS_FAILED,
     Code.LOGIN_FAILED,
     Code.WRONG_PROTOCOL,
+    Code.WRONG_PORT,
+    Code.UNSUPPORTED_SERVER,
     Code.WRONG_IDENTITY,
-    Code.FOREIGN_NODE,
     Code.NO_MEMBER_LIST,
     Code.REQUEST_REFUSED,
     Code.BAD_REPLY,

@@ -10,6 +10,7 @@ from functools import cached_property
 from types import MappingProxyType
 from typing import Any, Mapping, NamedTuple, Optional
 
+from .findings import Finding
 from .reasons import Reason, Role
 
 RUNS, SILENT, DEAD, UNSTARTED = "runs", "silent", "dead", "unstarted"
@@ -111,7 +112,7 @@ class MemberTable:
     ``blocker``: why the table may be wrong or must not be changed now. Empty once the cluster has committed a request
     and all members report the same table.
     ``missing``: the desired nodes that are not members yet.
-    ``foreign_nodes``: the missing nodes that belong to another cluster, each with a description and advice.
+    ``foreign_nodes``: the missing nodes that respond but may not join, each with the finding that says why.
     ``needs_leader``: whether the system needs a leader.
     ``is_partitioned``: whether the cause of ``blocker`` is a partition.
     ``fork_peer``: a listed node whose reply shows that the members are a fork of its cluster.
@@ -139,7 +140,7 @@ class MemberTable:
     leader: Optional[str] = None
     blocker: str = ""
     missing: frozenset[str] = frozenset()
-    foreign_nodes: Mapping[str, str] = field(default_factory=dict)
+    foreign_nodes: Mapping[str, Finding] = field(default_factory=dict)
     needs_leader: bool = True
     is_partitioned: bool = False
     joinable: frozenset[str] = frozenset()

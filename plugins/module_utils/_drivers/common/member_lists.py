@@ -15,6 +15,7 @@ from typing import AbstractSet, Generic, Iterable, Mapping, NamedTuple, Optional
 
 from ..._model.addresses import canonical_ip, normalize_host
 from ..._model.endpoints import try_parse_endpoint
+from ..._model.findings import Code, Finding
 from ..._model.machines import group_by_machine, identify_members
 from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberDetails, MemberEntry, MemberTable
 from ..._model.nodes import Node
@@ -230,7 +231,9 @@ class ClusterSnapshot(Generic[R]):
         entries = tuple(self._table_entry(member, desired) for member in self.main.members)
         leader = next((report.leader for report in self.responding_reports.values() if report.proven), None)
         foreign_nodes = {
-            name: "the node is not a member, and it already has data or belongs to another cluster"
+            name: Finding(
+                "the node is not a member, and it already has data or belongs to another cluster", Code.FOREIGN_NODE
+            )
             for name, report in self.foreign_nodes.items()
             if not report.blank
         }

@@ -6,15 +6,17 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import re
 from dataclasses import replace
-from typing import AbstractSet, Mapping, Optional, Sequence, Union
+from typing import AbstractSet, Callable, Mapping, Optional, Sequence, Union
 
 from ..._model.display import Column, format_bytes
 from ..._model.errors import OptionError, UnreachableError
-from ..._model.member_table import MemberTable
+from ..._model.findings import Code, Finding
+from ..._model.member_table import UNSTARTED, MemberTable
 from ..._model.nodes import Node
-from ..._model.observation import Observation
+from ..._model.observation import Observation, Unreachable
 from ..._model.options import DriverOptions, Option, Topology, duration_option, port_option, positive_int_option
 from ..._model.outcomes import Failed, Outcome, Pending, Unknown
 from ..._model.plan import Stage
@@ -23,15 +25,17 @@ from ..._model.reasons import Operation
 from ..base import ConnectionPhase, OutcomeCallback
 from ..common.member_lists import Member, PortsAndHostsForMatching
 from ..common.tls_config import TLS
-from ..table_driver import MembershipChange, RetryableRefusal, TableDriver
+from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver
 from .backup import BackupOptions, save_snapshot
 from .changes import add_learner, classify_error, promote_learner, remove_member, transfer_leadership, update_peer_urls
 from .connection import ANSWER, CONNECTION
 from .divergence import mark_diverged_members
+from .foreign_nodes import describe_founded_cluster, find_cluster_that_added
 from .gateway import EtcdRefusedError
 from .layout import GrpcAndHttpPorts, MemberUrlGuesser
 from .maintenance import build_maintenance_readiness, choose_next_leader, hand_over_leadership
 from .members import EtcdMembers, MemberEndpoint
+from .peer_ports import PeerPorts
 from .ports import check_nodes, check_peer_addresses
 from .replies import MemberStatus, Snapshot
 from .risks import SettingsRisks
@@ -95,6 +99,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
         rules = EtcdRules(reversible=False, min_tolerance=policy.min_tolerance, drain=policy.drain)
         super().__init__(rules, config["timeout"], {f"{int(member_id, 16):x}" for member_id in config["lost"] or ()})
         self._etcd = EtcdMembers(topology)
+        self._peer_ports = PeerPorts(config)
         self._topology = topology.name
         self._layout = MemberUrlGuesser(config)
         self._http_ports: dict[Member, Optional[GrpcAndHttpPorts]] = {}
@@ -108,6 +113,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
     def start_run(self) -> None:
         super().start_run()
         self._http_ports.clear()
+        self._peer_ports.clear()
         self._awaited_learners.clear()
 
     async def read_member(self, node: Node) -> MemberStatus:
@@ -182,6 +188,61 @@ class EtcdDriver(TableDriver[MemberStatus]):
     def annotate_member_table(self, table: MemberTable, snapshot: Snapshot) -> MemberTable:
         self._stop_risks = tuple(SettingsRisks(table, snapshot).stop_risks())
         return annotate_table(table, snapshot, self._layout, self.desired)
+
+    async def explain_failed_query(
+        self, node: Node, why: Unreachable, reports: Mapping[str, MemberStatus]
+    ) -> Unreachable:
+        place = self.node_connection_id(node)
+        members = (member for report in reports.values() for member in report.members)
+        return await self._peer_ports.explain_wrong_port(why, place.host, place.port, members)
+
+    def explain_unusable_reports(self, reports: Mapping[str, MemberStatus]) -> Mapping[str, Finding]:
+        adders = {name: find_cluster_that_added(one, reports.values()) for name, one in reports.items()}
+        return {
+            name: describe_founded_cluster(reports[name].cluster, one.cluster, reports[name].revision)
+            for name, one in adders.items()
+            if one
+        }
+
+    async def read_cluster(
+        self, desired: Sequence[Node], in_scope: Callable[[str], bool]
+    ) -> ClusterReading[MemberStatus]:
+        """Also find the new nodes that serve no clients because they have founded a cluster of their own."""
+        reading = await super().read_cluster(desired, in_scope)
+        table, unreachable = reading.observation.member_table, dict(reading.observation.unreachable)
+        silent = [node for node in desired if node.name in unreachable and self.has_timed_out(node)]
+        if not (table and silent and reading.responding):
+            return reading
+        cluster = next(iter(reading.responding.values()))[1].cluster
+        found = await asyncio.gather(
+            *(
+                self._peer_ports.explain_silent_newcomer(unreachable[node.name], urls, cluster)
+                for node in silent
+                for urls in [self._peer_urls_of_newcomer(node, table, reading.members)]
+            )
+        )
+        unreachable.update(zip((node.name for node in silent), found))
+        founders = {name for name, why in unreachable.items() if why.code == Code.FOUNDED_CLUSTER}
+        first = "the node has founded a cluster of its own. Stop it, move its data directory away, and "
+        entries = tuple(
+            one._replace(start_instructions=first + one.start_instructions)
+            if one.name in founders and one.state == UNSTARTED
+            else one
+            for one in table.entries
+        )
+        observation = replace(
+            reading.observation, unreachable=unreachable, member_table=replace(table, entries=entries)
+        )
+        return replace(reading, observation=observation)
+
+    def _peer_urls_of_newcomer(self, node: Node, table: MemberTable, members: Sequence[Member]) -> tuple[str, ...]:
+        """Return the peer URLs of a node that has never run as a member, or none for any other node."""
+        entry = table.by_name.get(node.name)
+        if entry and entry.state == UNSTARTED:
+            return next(one.peers for one in members if one.id == entry.id)
+        with contextlib.suppress(ValueError):
+            return self._layout.peer_urls(node) if node.name in table.missing else ()
+        return ()
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         via = self.last_responding_endpoint(str(stage[0].observer))

@@ -9,14 +9,16 @@ from dataclasses import replace
 from itertools import permutations
 from typing import Iterator, Mapping, Optional
 
+from ..._model.findings import Code, Finding
 from ..._model.member_table import DEAD, SILENT, UNSTARTED, MemberEntry, MemberTable
 from ..._model.nodes import Node
 from ..._model.reasons import Reason
 from ..common.forks import find_fork
 from ..common.member_lists import Member, describe_responding_voters
+from .foreign_nodes import advise_on_lost_data, describe_foreign_node
 from .layout import GuessedPeerUrls, MemberUrlGuesser
 from .ports import node_peer_addresses
-from .replies import MemberStatus, Snapshot
+from .replies import Snapshot
 from .risks import FREE_SPACE, SettingsRisks
 
 _SUPPORTED_VERSIONS = ("3.4.", "3.5.", "3.6.", "3.7.")
@@ -55,7 +57,9 @@ def annotate_table(
         blocker=split or _why_changes_are_blocked(table, snapshot),
         is_partitioned=bool(split),
         foreign_nodes={
-            name: split or _advice_for_non_member(report, snapshot.main, table.by_name.get(name))
+            name: Finding(split, Code.FOREIGN_NODE)
+            if split
+            else describe_foreign_node(report, snapshot.main, table.by_name.get(name))
             for name, report in snapshot.foreign_nodes.items()
         },
         unjoinable={
@@ -81,10 +85,8 @@ def _add_member_advice(
             to_remove=f"If the member is gone for good, add {member.id} to driver_config.lost, or {command}"
         )
     if entry.state == DEAD:
-        todo = (
-            f"The other members cannot reach member {member.id} either: start it again. {_lost_data_advice(member.id)}"
-        )
-        return entry._replace(start_instructions=todo)
+        todo = f"The other members cannot reach member {member.id} either: start it again"
+        return entry._replace(start_instructions=f"{todo}. {advise_on_lost_data(member.id)}")
     is_reported = any(member.id in peers for peers in snapshot.connected.values())
     if entry.state == SILENT and is_reported and member.id not in snapshot.responding_reports:
         # After applying a snapshot, a voter can count a peer twice, and then reports it even when it has stopped.
@@ -102,13 +104,6 @@ def _add_member_advice(
         move = layout.guess_new_peer_urls(node, member) if node else GuessedPeerUrls()
         return entry._replace(peer_problem=_describe_peer_problem(member, move))
     return entry
-
-
-def _lost_data_advice(member_id: str) -> str:
-    return (
-        f"If the member's data is gone, add {member_id} to driver_config.lost, and the node is added again as a new "
-        "member"
-    )
 
 
 def _describe_peer_problem(member: Member, move: GuessedPeerUrls) -> str:
@@ -137,23 +132,6 @@ def _nodes_without_peer_url(missing: list[Node], layout: MemberUrlGuesser) -> It
             layout.peer_urls(node)
         except ValueError as error:
             yield node.name, (Reason.PEER_URL, str(error))
-
-
-def _advice_for_non_member(report: MemberStatus, main: MemberStatus, entry: Optional[MemberEntry]) -> str:
-    """Return advice for a desired node that responds but is not a member of the cluster.
-
-    :param entry: the member that is registered at the node's address, if there is one.
-    """
-    if report.cluster == main.cluster:
-        problem = "the node was removed from this cluster and is still running"
-    else:
-        problem = f"the node belongs to another cluster (id {report.cluster}; this cluster is {main.cluster})"
-    advice = f"{problem}. To add the node to this cluster, stop it and move its data directory away"
-    if entry and entry.state != UNSTARTED:
-        return (
-            f"{advice}. This cluster still lists member {entry.id} at the node's address. {_lost_data_advice(entry.id)}"
-        )
-    return f"{advice}. The next run prints the options to start etcd with"
 
 
 def _describe_split_brain(snapshot: Snapshot) -> str:

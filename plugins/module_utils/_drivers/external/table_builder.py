@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, replace
 from statistics import multimode
 from typing import Iterable, Iterator, NamedTuple, Optional
 
+from ..._model.findings import Code, Finding
 from ..._model.member_table import RUNS, UNSTARTED, MemberDetails, MemberEntry, MemberTable, quorum_size
 from ..._model.names import abbreviate_names
 from ..._model.reasons import Reason
@@ -192,7 +193,8 @@ def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
         ),
         established=lead.proven and not table.foreign_nodes,
         foreign_nodes={
-            name: fork or _describe_foreign_node(snapshot.foreign_nodes[name], lead) for name in table.foreign_nodes
+            name: Finding(fork or _describe_foreign_node(snapshot.foreign_nodes[name], lead), Code.FOREIGN_NODE)
+            for name in table.foreign_nodes
         },
         unremovable={
             names[one["id"]]: (Reason.LAST_COPY, f"the cluster needs {names[one['id']]}: {one['needed']}")

@@ -26,6 +26,7 @@ from .functions import copy_function_libraries
 from .key_transfer import MigrationEndpoint
 from .layout import eligible_slot_receivers, empty_primaries, get_layout
 from .misdirected import find_members_to_reconnect
+from .newcomers import describe_half_join
 from .nodes import RedisNodes
 from .placement import (
     SlotMove,
@@ -222,10 +223,7 @@ class ClusterChanger:
         own, *members = await asyncio.gather(*map(self._reread_member, [name, *self._running]))
         if not own or len(own.lines) == 1 or any(one and own.id in one.lines for one in members):
             return None
-        return Unknown(
-            f"the node reaches the members, but they cannot connect to its cluster bus port, "
-            f"{own.own_cluster_nodes_line.bus_port}. Open that port, and the next run finishes the join"
-        )
+        return Unknown(describe_half_join(own))
 
     def _connection_to_member(self, name: str) -> NodeConnection:
         return self._nodes.connection_to_node(self._places[name])

@@ -8,13 +8,14 @@ from __future__ import annotations
 import asyncio
 import time
 from dataclasses import replace
-from typing import AbstractSet, Callable, Optional, Sequence, Union
+from typing import AbstractSet, Callable, Mapping, Optional, Sequence, Union
 
 from ..._model.errors import OptionError
+from ..._model.findings import Finding
 from ..._model.harm import DataLoss
 from ..._model.member_table import DEAD, MemberTable
 from ..._model.nodes import Node
-from ..._model.observation import Observation
+from ..._model.observation import Observation, Unreachable
 from ..._model.options import DriverOptions, Option, Topology, duration_option, port_option
 from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from ..._model.plan import PRUNE, Action, Stage
@@ -30,6 +31,7 @@ from .changes import GOSSIP, ClusterChanger
 from .connection import ANSWER, CONNECTION, CommandRefusedError, NotConnectedError
 from .display import COLUMNS, METRICS, build_display
 from .layout import get_layout
+from .lost_configuration import describe_lost_configurations
 from .maintenance import build_maintenance_readiness
 from .misdirected import find_misdirection, why_reconnect_would_lose_keys
 from .move_checks import describe_unknown_capacity, find_likely_receivers
@@ -41,6 +43,7 @@ from .replies import NodeReport
 from .rules import FEWEST_PRIMARIES, ShardedRules
 from .slot_mover import SlotMover
 from .table_builder import TableBuilder, merge_member_lists
+from .wrong_ports import WrongPorts
 
 _MOST_REPLICAS = 100
 _POLL = 0.1
@@ -115,6 +118,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         super().__init__(rules, config["timeout"], choose_report=merge_member_lists)
         self._config = config
         self._nodes = RedisNodes(config)
+        self._wrong_ports = WrongPorts(self._nodes.access)
         self._next_failover: dict[str, float] = {}
         self._mover = SlotMover(self._nodes.access)
         self._losses: list[DataLoss] = []
@@ -123,6 +127,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
 
     def start_run(self) -> None:
         super().start_run()
+        self._wrong_ports.clear()
         self._mover = SlotMover(self._nodes.access)
         self._planned_on = None
 
@@ -180,6 +185,14 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         receivers = self._mover.receivers | find_likely_receivers(layout, self._rules.drain, self._rules.rebalance)
         notes = table.note, describe_unknown_capacity(layout, receivers), *self._mover.warnings
         return replace(table, note="; ".join(filter(None, notes)))
+
+    async def explain_failed_query(
+        self, node: Node, why: Unreachable, reports: Mapping[str, NodeReport]
+    ) -> Unreachable:
+        return await self._wrong_ports.explain(why, self._nodes.connection_to_node(node), reports.values())
+
+    def explain_unusable_reports(self, reports: Mapping[str, NodeReport]) -> Mapping[str, Finding]:
+        return describe_lost_configurations(reports, sorted(self.desired.keys() - reports.keys()))
 
     async def read_cluster(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool]

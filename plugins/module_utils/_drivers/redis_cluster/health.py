@@ -143,10 +143,7 @@ def describe_link_fault(layout: Layout, name: str) -> str:
             "CLIENT PAUSE, a slow command or a slow network"
         )
     obstacle = why_data_cannot_be_loaded(replica, layout.servers[primary]) if link in (DOWN, COPYING) else None
-    cause = (
-        "If the primary requires a password, set masterauth (and masteruser) on the replica. Otherwise check "
-        "tls-replication, repl-timeout, the network and the replica's log"
-    )
+    cause = replica.report.link_problem or "See the replica's log"
     if obstacle or link == DOWN:
         return f"the link of replica {name} to its primary {primary} is down. {obstacle.detail if obstacle else cause}"
     return ""

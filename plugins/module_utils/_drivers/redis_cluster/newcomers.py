@@ -28,6 +28,14 @@ def is_half_joined(report: NodeReport, member_ids: AbstractSet[str]) -> bool:
     )
 
 
+def describe_half_join(report: NodeReport) -> str:
+    """Return the cause and the remedy for a node that is half joined."""
+    return (
+        "the node reaches the members, but they cannot connect to its cluster bus port, "
+        f"{report.own_cluster_nodes_line.bus_port}. Open that port, and the next run finishes the join"
+    )
+
+
 def is_empty_primary(report: NodeReport) -> bool:
     own = report.own_cluster_nodes_line
     return not (report.keys or own.slots or own.importing or own.primary)
@@ -40,7 +48,8 @@ def why_node_may_not_join(report: NodeReport) -> ReasonToRefuse:
         return ReasonToRefuse(
             Reason.CHANGING,
             "the node is not a member, and its handshake with another node has not ended. That takes up to "
-            "cluster-node-timeout, and a later run adds the node if it is still alone",
+            "cluster-node-timeout, and a later run adds the node if it is still alone. If this persists, the node "
+            "cannot connect to the members' cluster bus ports: open them",
         )
     facts = {
         f"knows {peers} other nodes": peers,

@@ -43,7 +43,7 @@ _LOCK_PREFIX = "selfheal-cluster-"
 _LOCK_HOLDER = re.compile(rf" addr=(\S+) .* name=({_LOCK_PREFIX}[0-9a-f]+) ")
 _LOCK_WAIT = 2.0
 READS = (
-    ("INFO", "server", "replication", "keyspace", "memory", "persistence", "stats", "modules"),
+    ("INFO", "server", "replication", "keyspace", "memory", "persistence", "stats", "errorstats", "modules"),
     ("CLUSTER", "NODES"),
     ("CLUSTER", "INFO"),
     (
@@ -209,16 +209,22 @@ async def _read_node_report(connection: NodeConnection) -> NodeReport:
         problem = why_server_is_unsupported(parse_info(await connection.call("INFO", "server")))
         if not problem:
             raise
-        raise CommandRefusedError(f"{connection}: {problem}") from None
+        raise _close_unsupported_server(connection, problem) from None
     info = parse_info(text)
     problem = why_server_is_unsupported(info)
     if problem:
-        raise CommandRefusedError(f"{connection}: {problem}")
+        raise _close_unsupported_server(connection, problem)
     command = command_to_list_migrations(info) if info.get("role") == "master" else None
     jobs = await connection.call(*command) if command else []
     report = build_node_report(info, nodes, state, jobs, connection.peer_ip)
     is_locked = await _is_locked(connection) if report.own_cluster_nodes_line.migrating else None
     return replace(report, settings=parse_settings(settings), users=parse_users(users), is_locked=is_locked)
+
+
+def _close_unsupported_server(connection: NodeConnection, problem: tuple[str, str]) -> NoReplyError:
+    connection.close()
+    cause, remedy = problem
+    return NoReplyError(cause, code=Code.UNSUPPORTED_SERVER, evidence=str(connection), remedy=remedy)
 
 
 async def _is_locked(connection: NodeConnection) -> Optional[bool]:

@@ -11,6 +11,7 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Awaitable, Callable, Iterable, Mapping, Optional
 
+from ..._model.endpoints import Endpoint
 from ..._model.errors import ClusterError, UnreachableError
 from ..._model.nodes import Node
 from ..common.polling import poll_until
@@ -24,10 +25,19 @@ _LONGEST_COPY = 3600
 """Seconds after which a replica that has lost its link and is still copying counts as down."""
 _POLL = 0.05
 _REPLICA_LINE = re.compile("slave[0-9]+")
+_REJECTIONS = {
+    "errorstat_WRONGPASS": ("rejecting logins (WRONGPASS)", "correct masterauth and masteruser on the replica"),
+    "errorstat_NOAUTH": ("rejecting commands without a login (NOAUTH)", "set masterauth on the replica"),
+    "errorstat_NOPERM": ("denying commands (NOPERM)", "give the replica's masteruser +psync +replconf +ping"),
+    "rejected_connections": ("rejecting connections", "raise maxclients on the primary"),
+    "errorstat_ERR": ("rejecting commands (ERR)", "if the primary has no password, remove masterauth from the replica"),
+}
+"""The primary's INFO counters that a failing replica raises. A wrong password raises the first two."""
+_OWN_ERRORS = ("errorstat_NOPERM", "errorstat_ERR")
 
 
 class LinkReader:
-    """Completes the reports of replicas with the fields ``link`` and ``has_keys_of_shard``.
+    """Completes the reports of replicas with the fields ``link``, ``link_problem`` and ``has_keys_of_shard``.
 
     :param responding: each responding member and its report, by id.
     :param others: the reports of all responding nodes, including those that are not members.
@@ -56,8 +66,10 @@ class LinkReader:
         number = str(replica.own_cluster_nodes_line.primary)
         copied = self._primaries_by_history.get(replica.info.get("master_replid"), number)
         if number in self._responding:
-            link = await self._wait_for_link(node, replica, *self._responding[number])
-            return replace(replica, link=WRONG_PRIMARY if link == BEHIND and copied != number else link)
+            link, latest = await self._wait_for_link(node, replica, *self._responding[number])
+            problem = _explain_broken_link(replica, self._responding[number][1], latest) if link == DOWN else ""
+            link = WRONG_PRIMARY if link == BEHIND and copied != number else link
+            return replace(replica, link=link, link_problem=problem)
         # A replica copies whichever server answers at its primary's last address.
         has_keys_of_shard = await self._has_keys_of_shard(node, replica, number)
         if not replica.keys and self._is_address_reused(number):  # Redis 8.4 drops the keys of other shards
@@ -71,8 +83,10 @@ class LinkReader:
         is_flagged = any(number in one.lines and "noaddr" in one.lines[number].flags for one in reports)
         return is_flagged and any(one.keys for one in reports)
 
-    async def _wait_for_link(self, node: Node, replica: NodeReport, primary_node: Node, primary: NodeReport) -> str:
-        """Return the state of a link, after giving the replica a moment to connect and to catch up."""
+    async def _wait_for_link(
+        self, node: Node, replica: NodeReport, primary_node: Node, primary: NodeReport
+    ) -> tuple[str, NodeReport]:
+        """Let the replica connect and catch up. Return the link's state, and the primary's last report."""
         offset = primary.replication_offset
         link = _link_state(replica, primary, offset)
 
@@ -87,7 +101,7 @@ class LinkReader:
         if link not in (UP, COPYING):
             with suppress(UnreachableError):
                 await poll_until(is_settled, _CATCH_UP, _POLL)
-        return link
+        return link, primary
 
     async def _has_keys_of_shard(self, node: Node, replica: NodeReport, primary: str) -> Optional[bool]:
         """Return whether most of the replica's keys are in the slots of its primary, or None if that is unknown."""
@@ -100,6 +114,51 @@ class LinkReader:
         except ClusterError:
             return None
         return 2 * sum(count for count in counts if isinstance(count, int)) > keys
+
+
+def _explain_broken_link(replica: NodeReport, before: NodeReport, primary: NodeReport) -> str:
+    """Return why a replica cannot connect, from the settings and from two reports of its primary, 2 s apart.
+
+    The replica tries every second, so the primary's counters show how the attempts end. Other clients raise the same
+    counters, so a counter is only evidence. The driver never reads a password.
+    """
+
+    def has_grown(field: str) -> bool:
+        old, new = (one.info.get(field, "0").replace("count=", "") for one in (before, primary))
+        return old.isdecimal() and new.isdecimal() and int(new) > int(old)
+
+    port = info_number(replica.info, "master_port")
+    mismatch = _describe_tls_mismatch(replica, primary, port)
+    if mismatch:
+        return mismatch
+    for field, (fact, remedy) in _REJECTIONS.items():
+        # A primary counts it as an error when it refuses the driver's own CONFIG GET or ACL USERS.
+        if has_grown(field) and not (field in _OWN_ERRORS and None in (primary.settings, primary.users)):
+            return f"The primary is {fact}, probably the replica's: {remedy}"
+    if primary.info.get("rdb_last_bgsave_status") == "err":
+        return "The primary could not save the snapshot that a full sync may need: repair its disk"
+    if before is primary:
+        return ""
+    if has_grown("total_connections_received"):
+        return "The primary is accepting connections and is rejecting no login: see the replica's log"
+    address = Endpoint(replica.info.get("master_host", ""), port).host_and_port
+    tls = ", and the certificates of both" if (replica.settings or {}).get("tls-replication") == "yes" else ""
+    return f"The primary is receiving no connection from it: check that the replica can connect to {address}{tls}"
+
+
+def _describe_tls_mismatch(replica: NodeReport, primary: NodeReport, port: int) -> str:
+    """Compare the replica's tls-replication with the kind of the primary's port that it connects to."""
+    if not (replica.settings and primary.settings):
+        return ""
+    tls_port, uses_tls = info_number(primary.settings, "tls-port"), replica.settings.get("tls-replication") == "yes"
+    if not uses_tls and tls_port and port in (0, tls_port):
+        return "The replica connects without TLS, and the primary needs TLS: set tls-replication yes on the replica"
+    if uses_tls and (not tls_port or tls_port != port == info_number(primary.info, "tcp_port")):
+        return (
+            "The replica has tls-replication yes, and connects to a port without TLS: turn that setting off, or set "
+            "tls-port and tls-cluster yes on all nodes"
+        )
+    return ""
 
 
 def _is_up(replica: NodeReport) -> bool:

@@ -104,6 +104,7 @@ class NodeReport(MemberReport):
     ``lines``: the node's CLUSTER NODES lines by node id, except those of nodes that are still in the handshake.
     ``settings``, ``users``: the replies to CONFIG GET and ACL USERS, or None if the node refused the command.
     ``link``: for a replica, the state of its replication, as ``replication.py`` determines it.
+    ``link_problem``: for a replica whose link is down, the cause and the remedy, as far as the servers show them.
     ``has_keys_of_shard``: for a replica whose primary does not respond, whether the replica's keys are in that
     primary's slots. None if that is unknown.
     ``is_locked``: for a primary, whether a controller holds the lock. It is read only while slots are open.
@@ -117,6 +118,7 @@ class NodeReport(MemberReport):
     settings: Optional[Mapping[str, str]] = None
     users: Optional[frozenset[str]] = None
     link: str = ""
+    link_problem: str = ""
     has_keys_of_shard: Optional[bool] = None
     is_locked: Optional[bool] = None
 
@@ -238,16 +240,18 @@ def command_to_list_migrations(info: Mapping[str, str]) -> Optional[tuple[str, .
     return ("CLUSTER", "MIGRATION", "STATUS", "ALL") if parse_version(info["redis_version"]) >= (8, 4) else None
 
 
-def why_server_is_unsupported(info: Mapping[str, str]) -> str:
-    """Return why this server cannot be in a cluster that the driver manages, or an empty string."""
+def why_server_is_unsupported(info: Mapping[str, str]) -> Optional[tuple[str, str]]:
+    """Return the cause and the remedy if this server cannot be in a cluster that the driver manages."""
     mode = info.get("redis_mode") or info.get("server_mode")
     if not mode or "redis_version" not in info:
         raise ValueError("the INFO reply lacks the server's version or mode")
     if mode == "sentinel":
-        return "the server is a Sentinel, and this driver manages only Redis Cluster: list cluster nodes instead"
+        return "the server is a Sentinel, and this driver manages only Redis Cluster", "list cluster nodes instead"
     if mode != "cluster":
-        return "the server does not run in cluster mode: start it with cluster-enabled yes"
-    return "" if parse_version(info["redis_version"]) >= (7,) else "the server is older than Redis 7.0: upgrade it"
+        return "the server does not run in cluster mode", "start it with cluster-enabled yes"
+    return (
+        None if parse_version(info["redis_version"]) >= (7,) else ("the server is older than Redis 7.0", "upgrade it")
+    )
 
 
 def build_node_report(info: Mapping[str, str], nodes: Any, cluster_info: Any, jobs: Any, peer_ip: str) -> NodeReport:

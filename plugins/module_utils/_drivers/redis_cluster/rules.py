@@ -15,6 +15,7 @@ import math
 from dataclasses import dataclass
 from typing import AbstractSet, ClassVar, Iterator, Mapping, Optional, Sequence
 
+from ..._model.findings import Code
 from ..._model.member_table import DEAD, SILENT, MemberEntry, MemberTable, quorum_size
 from ..._model.nodes import COMPLETE, Discovery
 from ..._model.observation import Observation
@@ -26,6 +27,7 @@ from .health import advise_promotion, describe_link_fault
 from .layout import Layout, eligible_slot_receivers, empty_primaries, get_layout, spare_nodes
 from .misdirected import find_misdirected_replicas, find_misdirection, may_have_only_copy
 from .move_checks import why_slots_may_not_move
+from .newcomers import describe_half_join
 from .placement import (
     all_draining_moves,
     all_rebalancing_moves,
@@ -453,13 +455,14 @@ class ShardedRules(ReplaceableMemberRules):
             if name in shards.slot_counts_by_primary and table.joinable:
                 return ReasonToRefuse(
                     Reason.CHANGING,
-                    f"this dead primary will be removed after {min(table.joinable)} has joined to take its slots",
+                    f"this dead primary will be removed after {min(table.joinable)} has joined to take its slots"
+                    + _explain_stalled_join(min(table.joinable), table),
                 )
             return None
         if table.missing:
-            return ReasonToRefuse(
-                Reason.CHANGING, f"this member will be removed only after the new node {min(table.missing)} has joined"
-            )
+            new = min(table.missing)
+            detail = f"this member will be removed only after the new node {new} has joined"
+            return ReasonToRefuse(Reason.CHANGING, detail + _explain_stalled_join(new, table))
         # Primaries go before replicas, so that a shard keeps its replicas for as long as it has data.
         first = min(
             leaving, key=lambda one: (one in table.running_member_names, one not in shards.slot_counts_by_primary, one)
@@ -546,6 +549,9 @@ def _why_primary_cannot_hand_over(name: str, shards: Layout) -> Optional[ReasonT
 def _advise_on_other_copies(primary: str, table: MemberTable) -> str:
     """Return advice on the replicas that may still have the data of a dead primary that has no heir."""
     shards = get_layout(table)
+    lost = sorted(name for name, why in table.foreign_nodes.items() if why.code == Code.CONFIGURATION_LOST)
+    if lost:
+        return f"Do not accept the loss yet: {lost[0]} has lost its cluster configuration, and may have these keys"
     if primary in shards.older_copies:
         return advise_promotion(shards, [primary], "FORCE")
     stopped = [name for name in shards.replicas_of_primary(primary) if name not in table.running_member_names]
@@ -555,7 +561,16 @@ def _advise_on_other_copies(primary: str, table: MemberTable) -> str:
 def _meet_action(node: str, table: MemberTable) -> Action:
     is_retry = get_layout(table).is_half_joined(node)
     detail = "the node is empty, and its join has not finished" if is_retry else "the node is empty and is not a member"
+    detail += _explain_stalled_join(node, table)
     return connect_action(RedisOperation.MEET, node, choose_member_to_call(table, node), detail)
+
+
+def _explain_stalled_join(node: str, table: MemberTable) -> str:
+    """Return a sentence to append to a message if the node is half joined, and otherwise an empty string."""
+    shards = get_layout(table)
+    if node not in table.joinable or not shards.is_half_joined(node):
+        return ""
+    return f". In the last attempt, {describe_half_join(shards.servers[node].report)}"
 
 
 def _replicate_action(node: str, primary: str) -> Action:

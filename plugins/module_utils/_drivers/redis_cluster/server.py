@@ -23,6 +23,7 @@ SETTINGS = (
     "save",
     "stop-writes-on-bgsave-error",
     "tls-cluster",
+    "tls-port",
 )
 """The settings that the driver uses and that INFO does not show."""
 DEFAULT_NODE_TIMEOUT = 15.0

@@ -15,6 +15,8 @@ from functools import cached_property, reduce
 from operator import or_
 from typing import Iterable, Iterator, Mapping, Optional, Sequence
 
+from ..._model.endpoints import Endpoint
+from ..._model.findings import Code, Finding
 from ..._model.member_table import DEAD, RUNS, SILENT, MemberEntry, MemberTable, quorum_size
 from ..._model.nodes import Node
 from ..common.member_lists import ClusterSnapshot
@@ -27,6 +29,7 @@ from .health import (
     describe_warnings,
 )
 from .layout import Layout
+from .lost_configuration import describe_lost_configurations
 from .misdirected import why_reconnect_would_lose_keys
 from .newcomers import why_node_may_not_join
 from .replies import UP, WRONG_PRIMARY, ClusterNodesLine, NodeReport
@@ -148,6 +151,12 @@ class TableBuilder:
         blank = {name: report for name, report in self._snapshot.foreign_nodes.items() if report.blank}
         joinable = {report.id: name for name, report in sorted(blank.items(), reverse=True) if name in table.missing}
         refused = {name: why_node_may_not_join(self._snapshot.foreign_nodes[name]) for name in table.foreign_nodes}
+        everyone = {
+            **{self._names[number]: one for number, one in self._reports.items()},
+            **self._snapshot.foreign_nodes,
+        }
+        lost = describe_lost_configurations(everyone, sorted(self._desired - everyone.keys()))
+        foreign = {name: lost.get(name) or Finding(why.detail, Code.FOREIGN_NODE) for name, why in refused.items()}
         # A member that no other member lists may have been forgotten, and meeting it could bring back its old slots.
         known = {
             number
@@ -186,8 +195,8 @@ class TableBuilder:
             is_partitioned=bool(pairs),
             missing=table.missing.difference(blank).union(joinable.values()),
             joinable=frozenset(joinable.values()),
-            foreign_nodes={name: why.detail for name, why in refused.items()},
-            unjoinable=refused,
+            foreign_nodes=foreign,
+            unjoinable={name: (why.reason, foreign[name].reason) for name, why in refused.items()},
             faults=tuple(describe_faults(shards, entries, self._rules.replicas)),
             in_progress=describe_running_change(shards),
             cluster_id="",
@@ -313,10 +322,12 @@ class TableBuilder:
     def _describe_partition(self, pairs: Sequence[tuple[str, str]]) -> str:
         if not pairs:
             return ""
-        one, other = min((self._names[one], self._names[other]) for one, other in pairs)
+        one, other = min(pairs, key=lambda pair: (self._names[pair[0]], self._names[pair[1]]))
+        line = self._reports[one].lines.get(other)
+        where = f" ({Endpoint(line.ip, line.bus_port).host_and_port})" if line and line.ip and line.bus_port else ""
         return (
-            f"{one} has no cluster bus link to {other}, although both are running. If this persists, check that they "
-            "can connect to each other's cluster bus port"
+            f"{self._names[one]} has no cluster bus link to {self._names[other]}{where}, although both are running. If "
+            "this persists, check that they can connect to each other's cluster bus port"
         )
 
     def _describe_disagreements(self) -> Iterator[str]:

@@ -64,7 +64,7 @@ class VotingRules(Rules):
             if unreachable and (unreachable.answers_as or unreachable.is_down):
                 continue  # it is a member under another name, or no member could reach it
             if table and node in table.foreign_nodes:
-                yield refuse_connect(node, Reason.OTHER_CLUSTER, table.foreign_nodes[node])
+                yield refuse_connect(node, Reason.OTHER_CLUSTER, table.foreign_nodes[node].reason)
             elif table and node in table.unjoinable:
                 yield refuse_connect(node, *table.unjoinable[node])
             elif entry and entry.state == UNSTARTED:

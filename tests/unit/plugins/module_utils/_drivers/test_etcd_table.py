@@ -228,7 +228,7 @@ def test_removed_member_that_still_runs_is_reported_as_outside_the_cluster() -> 
     two = THREE[:2]
     snapshot = snapshot_of({"a": report(1, two), "b": report(2, two)}, {}, {"c": report(3, THREE, proven=False)})
     found = table(snapshot)
-    assert found.foreign_nodes["c"].startswith("the node was removed from this cluster")
+    assert found.foreign_nodes["c"].cause.startswith("the node was removed from this cluster")
     assert (len(found.entries), found.blocker) == (2, "")
 
 

@@ -26,6 +26,15 @@ def test_rejected_password_is_neither_a_missing_answer_nor_a_refused_learner() -
     assert failed_task_result(kv, None)["msg"].endswith("the run failed: the node rejected the login (login_failed)")
 
 
+def test_foreign_node_that_answered_is_reported_once_and_not_as_silent() -> None:
+    foreign = {"kv3": "it has another cluster id"}
+    given = result([["kv1", "kv2"]], unreachable=foreign, findings=[finding("founded_cluster", foreign)])
+    assert "kv: cannot use kv3: it has another cluster id" in detail_lines(parse_result("kv", given))
+    refused = [{"action": "connect", "node": "kv3", "reason": "other_cluster"}]
+    lines = [line for line in detail_lines(parse_result("kv", {**given, "refused": refused})) if "kv3" in line]
+    assert [line.partition(" kv3")[0] for line in lines] == ["kv: refused to connect"]
+
+
 def test_cause_with_which_the_run_failed_is_shown_once() -> None:
     given = result([["kv1", "kv2"]], unreachable=REJECTED, findings=FATAL)
     kv = parse_result("kv", {**given, "failed": True, "msg": f"policy.on_unreachable is 'fail': {REJECTED['kv1']}"})

@@ -1,0 +1,93 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Findings about etcd nodes that run, but not as members of the cluster."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Iterable, Optional
+
+from ..._model.findings import Code, Finding
+from ..._model.member_table import UNSTARTED, MemberEntry
+from .replies import MemberStatus
+
+_KEEP_WRITES = "The node has accepted writes that this cluster lacks, so keep that directory"
+_FOUNDED = "the node has founded a cluster of its own, as etcd does if it starts with initial-cluster-state new"
+START_AGAIN = (
+    "Stop it, move its data directory away, and start it with initial-cluster-state existing and the other options "
+    "that converge prints"
+)
+
+
+def describe_founded_cluster(own_id: str, cluster_id: str, revision: Optional[int]) -> Finding:
+    remedy = f"{START_AGAIN}. {_KEEP_WRITES}" if (revision or 0) > 1 else START_AGAIN
+    return Finding(_FOUNDED, Code.FOUNDED_CLUSTER, remedy, (_compare_ids(own_id, cluster_id),))
+
+
+def describe_foreign_node(report: MemberStatus, main: MemberStatus, entry: Optional[MemberEntry]) -> Finding:
+    """Return the finding for a desired node that responds but is not a member of the cluster.
+
+    :param entry: the member that is registered at the node's address, if there is one.
+    """
+    remedy = (
+        "To add the node to this cluster, stop it and move its data directory away. The next run prints the options to "
+        "start etcd with"
+    )
+    if report.cluster == main.cluster:
+        found = Finding("the node was removed from this cluster and is still running", Code.FOREIGN_NODE, remedy)
+    elif _awaits(main, report):
+        return Finding(
+            "the node belongs to another cluster, and this cluster was founded with the node in its initial-cluster",
+            Code.FOREIGN_NODE,
+            "If the node's cluster is the one to keep, the other nodes were wrongly started with "
+            f"initial-cluster-state new: stop them, and move their data directories away. Otherwise: {remedy}",
+            (_compare_ids(report.cluster, main.cluster),),
+        )
+    elif len(report.members) == 1 or _awaits(report, main):
+        found = describe_founded_cluster(report.cluster, main.cluster, report.revision)
+    else:
+        evidence = (_compare_ids(report.cluster, main.cluster),)
+        found = Finding("the node belongs to another cluster", Code.FOREIGN_NODE, remedy, evidence)
+    if not entry or entry.state == UNSTARTED:
+        return found
+    listed = f"This cluster still lists member {entry.id} at the node's address"
+    return replace(found, remedy=f"{found.remedy}. {listed}. {advise_on_lost_data(entry.id)}")
+
+
+def find_cluster_that_added(report: MemberStatus, others: Iterable[MemberStatus]) -> Optional[MemberStatus]:
+    """Return the report of another cluster that has added this node as a member and is waiting for it to start."""
+    urls = _own_peer_urls(report)
+    return next(
+        (
+            other
+            for other in others
+            if other.cluster != report.cluster
+            and any(not member.started and urls.intersection(member.peers) for member in other.members)
+        ),
+        None,
+    )
+
+
+def advise_on_lost_data(member_id: str) -> str:
+    return (
+        f"If the member's data is gone, add {member_id} to driver_config.lost, and the node is added again as a new "
+        "member"
+    )
+
+
+def _awaits(founder: MemberStatus, node: MemberStatus) -> bool:
+    """Return True if a cluster was founded with ``node`` in its initial-cluster, and that node has never joined.
+
+    Such an entry has a name and no client URL. An entry from ``member add`` has neither.
+    """
+    urls = _own_peer_urls(node)
+    return any(one.name and not one.clients and urls.intersection(one.peers) for one in founder.members)
+
+
+def _own_peer_urls(report: MemberStatus) -> set[str]:
+    return {url for member in report.members if member.id == report.id for url in member.peers}
+
+
+def _compare_ids(own_id: str, cluster_id: str) -> str:
+    return f"the node's cluster id is {own_id}, and this cluster's is {cluster_id}"
