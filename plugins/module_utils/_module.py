@@ -89,12 +89,6 @@ def _run_catching_errors(command: Command, request: CommandRequest) -> CommandRe
         return CommandResult(ModuleResult({}), f"unexpected {type(error).__name__}: {error}")
 
 
-def unknown_option_hints(spec: Mapping[str, Any], arguments: Mapping[str, Any]) -> str:
-    """Return the problem of each unknown option, as text to append to an error message."""
-    problems = describe_argument_errors(spec, arguments, ())
-    return problems and f"; {problems}"
-
-
 def _without_credentials(value: Any) -> Any:
     """Return the module's arguments, masking each endpoint that contains a user name or a password."""
     if isinstance(value, Mapping):

@@ -15,7 +15,8 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.module_utils.datatag import native_type_name
 from ansible.utils.display import Display
 
-from ...module_utils._module import CommandRequest, unknown_option_hints
+from ...module_utils._config.argument_errors import describe_argument_errors
+from ...module_utils._module import CommandRequest
 from .._inventory.source_options import find_secret_options
 from .._inventory.template_errors import explain_template_error
 from .run_variables import (
@@ -79,9 +80,7 @@ def build_validated_request(arguments: Mapping[str, Any], spec: Mapping[str, Any
     secrets = {str(value) for values in (plain_arguments, params) for _path, value in find_secret_options(spec, values)}
     request = CommandRequest(params, check_mode, secrets, Display().verbosity)
     if validated.error_messages:
-        raise ValueError(
-            request.format_failure("; ".join(validated.error_messages) + unknown_option_hints(spec, arguments))
-        )
+        raise ValueError(request.format_failure(describe_argument_errors(spec, arguments, validated.error_messages)))
     return request
 
 

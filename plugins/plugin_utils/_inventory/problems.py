@@ -20,7 +20,7 @@ from ansible import constants, context
 from ansible.errors import AnsibleParserError
 from ansible.utils.display import Display
 
-from .source_options import PluginError
+from .source_options import PluginError, UnknownOptionsError
 
 _REPORTING_PLAYBOOKS = frozenset(f"selfheal.cluster.{playbook}" for playbook in ("check", "converge", "status"))
 _MUST_FAIL = ("INVENTORY_ANY_UNPARSED_IS_FAILED", "INVENTORY_UNPARSED_IS_FAILED")
@@ -36,6 +36,8 @@ class InventoryProblems:
 
     def format_with_location(self, problem: Exception, topology: str | None = None) -> str:
         """Return the error's message with the file name and line number appended, unless it already names the file."""
+        if isinstance(problem, UnknownOptionsError):
+            return "; ".join(self.format_with_location(part, topology) for part in problem.parts)
         if self._path in str(problem):
             return str(problem)
         keys = ["topologies", topology] if topology else []

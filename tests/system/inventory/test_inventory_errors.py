@@ -202,3 +202,13 @@ def test_node_with_a_clashing_host_name_is_skipped(ansible: Ansible, tmp_path: P
 def test_inventory_is_the_same_if_its_file_is_read_twice(ansible: Ansible, tmp_path: Path) -> None:
     file = write(tmp_path, {"chat": static("a@h")})
     assert ansible.inventory(file, tmp_path) == ansible.inventory(file)
+
+
+def test_each_misspelt_key_is_reported_with_the_right_name_and_its_line(ansible: Ansible, tmp_path: Path) -> None:
+    tls = {"cacert": "ca.crt", "cert": "me.crt", "key": "me.key"}
+    path = write(tmp_path, {"chat": static("a@h", driver_config={"cokie": SECRET, "tls": tls})})
+    keys = [line.strip().partition(":")[0] for line in Path(path).read_text().splitlines()]
+    run, _data = list_inventory(ansible, path)
+    for wrong, right in {"cokie": "cookie", "cacert": "ca_cert", "cert": "client_cert", "key": "client_key"}.items():
+        assert f".{right}? ({path}:{keys.index(wrong) + 1})" in run.text
+    assert SECRET not in run.text
