@@ -10,6 +10,7 @@ from typing import Any
 
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.findings import Code
+from ...module_utils._model.reasons import Verdict
 from .._inventory.escaping import escape_templates
 from .check import OK, UNDETERMINED, topology_exit_code
 from .markup import truncate
@@ -54,10 +55,11 @@ def failed_task_result(one: TopologyResult, allow: Collection[str] | None) -> di
 
 def _summarize_failure(one: TopologyResult) -> str:
     """Return the cause of a failure in a few words. The report has it in full, and Ansible prints this text twice."""
+    fatal = [found for found in one.findings if found.is_fatal]
     causes = dict.fromkeys(
         f"{found.code.summary} ({found.code})"
-        for found in one.findings
-        if found.is_fatal and isinstance(found.code, Code) and found.code.summary
+        for found in (one.unreachable_findings if one.verdict == Verdict.NO_NODE_ANSWERS else fatal)
+        if isinstance(found.code, Code) and found.code.summary
     )
     if causes and one.verdict:
         return f": {'; '.join(causes)}"
