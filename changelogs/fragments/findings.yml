@@ -3,8 +3,8 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 minor_changes:
-  - membership, membership_info - the new result key ``findings`` lists each problem as data, with a stable code, the
-    nodes, the evidence, the cause and the remedy. The troubleshooting guide explains each code.
+  - maintenance, membership, membership_info - the new result key ``findings`` lists each problem as data, with a stable
+    code, the nodes, the evidence, the cause and the remedy. The troubleshooting guide explains each code.
 bugfixes:
   - converge - the playbook writes the events of a loop to the file in ``events_file`` (``topology_events_file``), which
     it used to ignore.

@@ -202,7 +202,7 @@ operations:
   elements: str
   sample: [record, hand_over]
 findings:
-  description: The warnings of the task as data, with the keys of RV(selfheal.cluster.membership#module:findings).
+  description: See RV(selfheal.cluster.membership#module:findings).
   returned: always
   type: list
   elements: dict

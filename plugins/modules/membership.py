@@ -300,12 +300,15 @@ findings:
     observer:
       description: The member that saw the problem or made the step, or null for the host that runs the module.
       type: str
+      sample: chat@10.0.0.1
     action:
       description: V(connect) or V(prune) if the finding is about a step, or else null.
       type: str
+      sample: connect
     operation:
       description: The operation on the member table of a step that did not finish, such as V(promote), or else null.
       type: str
+      sample: promote
     evidence:
       description: What was observed.
       type: list
@@ -314,6 +317,7 @@ findings:
     cause:
       description: What is wrong. Empty if the code and the evidence say it all.
       type: str
+      sample: the node's certificate is not valid yet
     remedy:
       description: What to do. Empty if nothing is known, or if the cause includes the advice.
       type: str
@@ -321,9 +325,11 @@ findings:
     fatal:
       description: Whether the run failed with this finding. The task's error message then has it, and no warning does.
       type: bool
+      sample: false
     message:
       description: The finding in one line, as in the module's warnings.
       type: str
+      sample: "chat@10.0.0.9 could not be queried: cookie rejected by chat@10.0.0.9 (10.0.0.9:4370)"
 verdict:
   description:
     - The state of the topology in one word. It is the first of the following values that applies.
