@@ -153,23 +153,25 @@ class RabbitMQ(System):
             sides = [_addresses_in(_evaluate(one, "mnesia:system_info(running_db_nodes)")) for one in members]
             winners = max(sides, key=lambda side: (sides.count(side), len(side)), default=frozenset())
             losers = [server for server, side in zip(members, sides) if side != winners]
-            for function in ("stop", "start"):
-                for server in losers or members[1:]:
+            first = re.search(r"Before you restart a member, run rabbitmqctl stop_app on (.+?)\. Members", messages)
+            empty = [server for server in servers if first and server.address in _addresses_in(first[1])]
+            restarted = [server for server in losers or members[1:] if server not in empty]
+            for function, in_order in (("stop", empty + restarted), ("start", restarted + empty)):
+                for server in in_order:
                     if not _evaluate(server, f"rabbit:{function}()", _STUCK_BOOT):
                         self._inactive_since[server.name] = time.monotonic() - _STUCK_BOOT
                     yield f"{function}_app on {server.name}"
         advice = re.search(r"while (.+?) runs with an empty disk.*? start (.+?), and then", messages)
         for emptied in (server for server in servers if advice and server.address in _addresses_in(advice[1])):
             _evaluate(emptied, "rabbit:stop()", 60)
-            for member in (server for server in servers if server.address in _addresses_in(advice[2])):
-                if _evaluate(member, "rabbit:is_booting() orelse rabbit:is_running()") == "false" and (
-                    "error" in _evaluate(member, "try rabbit:start() catch _:_ -> error end", 60)
-                ):
-                    member.kill()  # as the run advises if start_app fails
-                _wait_for_boot(member)  # a boot that began before the stop may still fail
-                if not member.is_started:
+            # A boot that began before the stop fails, and can leave a process in which RabbitMQ does not start.
+            named = [server for server in servers if server.address in _addresses_in(advice[2])]
+            for member in named:
+                if _evaluate(member, "rabbit:is_running()") != "true":
+                    member.kill()
                     self._start(member)
-                    _wait_for_boot(member)
+            for member in named:
+                _wait_for_boot(member)
             _evaluate(emptied, "rabbit:start()", 60)
             yield f"stop_app on {emptied.name} while the members boot"
         for server in servers:

@@ -53,6 +53,14 @@ def restore_quorum_advice(absent: frozenset[str], emptied: frozenset[str]) -> st
     )
 
 
+def stop_emptied_first_advice(emptied: frozenset[str]) -> str:
+    """Return what must precede the restart that ends a Mnesia partition, if members run with an empty disk."""
+    return (
+        f"Before you restart a member, run rabbitmqctl stop_app on {abbreviate_names(emptied)}. Members cannot boot "
+        "while another member runs with an empty disk"
+    )
+
+
 def why_rabbitmq_is_not_running(view: RabbitNodeStatus) -> str:
     """Explain why RabbitMQ does not run on an Erlang node that responds."""
     peers = f" ({abbreviate_names(view.peers)})" if view.peers else ""

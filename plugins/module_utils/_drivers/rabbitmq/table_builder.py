@@ -55,6 +55,8 @@ def build_member_table(
     main, inside = layout.reference_node_status, layout.statuses_of_confirmed_members
     divergence = messages.describe_divergence(replicas.problems)
     blocker = ChangeBlocker(divergence, is_partition=True) if divergence else find_change_blocker(layout)
+    if blocker.is_partition and main.store == MNESIA and layout.wiped_members:
+        blocker = blocker._replace(text=f"{blocker.text}. {messages.stop_emptied_first_advice(layout.wiped_members)}")
     receiving = (replicas.lacking & inside.keys()) | layout.statuses_of_non_members.keys()
     without_room = {
         name: settings.why_node_has_no_room(layout.responding[name], replicas.incoming.get(name, 0))

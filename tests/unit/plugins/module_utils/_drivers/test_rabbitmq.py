@@ -227,6 +227,17 @@ def test_member_that_cannot_boot_because_a_peer_was_wiped_is_reported(store: str
     assert (f"start {B}," in result.text) == (store != KHEPRI)
 
 
+@pytest.mark.parametrize("is_wiped", [True, False])
+def test_wiped_member_must_stop_before_the_restart_that_ends_a_partition(is_wiped: bool) -> None:
+    views = clustered(A, B, C, store="mnesia")
+    views[A] = replace(views[A], down=frozenset({B}))
+    if is_wiped:
+        views.update(clustered(C, store="mnesia"))
+    table = planned(views).observation.member_table
+    assert table.is_partitioned
+    assert (f"Before you restart a member, run rabbitmqctl stop_app on {C}" in table.blocker) is is_wiped
+
+
 def test_verdict_is_no_quorum_unless_the_quorum_check_succeeds() -> None:
     views = clustered(A, B, C)
     assert planned(views).verdict == "whole"
