@@ -16,7 +16,7 @@ from typing import Awaitable, Callable, NamedTuple, Optional, Sequence
 
 from .._drivers.base import Driver
 from .._model.errors import RoundAborted
-from .._model.findings import Code, Finding, findings_with_code
+from .._model.findings import OUTSIDE_CODES, Code, Finding, findings_with_code
 from .._model.harm import BrokenPath, Harm
 from .._model.machines import identify_members
 from .._model.nodes import COMPLETE, FAILED, READY, Discovery, Node
@@ -360,8 +360,10 @@ class Reconciler:
         )
         self.record.record_plan(discovery, observation, planned, self.driver.rules)
         if discovery.nodes and not observation.peer_lists:
+            has_answer = any(why.code in OUTSIDE_CODES for why in observation.unreachable.values())
+            fact = "can be used" if has_answer else "answered"
             raise RoundAborted(
-                f"none of the {len(discovery.nodes)} desired nodes answered, {self.record.abort_message_suffix}: "
+                f"none of the {len(discovery.nodes)} desired nodes {fact}, {self.record.abort_message_suffix}: "
                 + self.record.describe_unreachable_nodes()
             )
 

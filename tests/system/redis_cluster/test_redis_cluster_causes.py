@@ -78,6 +78,7 @@ def test_all_nodes_lost_their_configuration_and_the_advice_keeps_every_key() -> 
 
         result = cluster.heal(cluster, create=True)
         assert (result["verdict"], result["changed"]) == ("no_node_answers", False)
+        assert "none of the 6 desired nodes can be used" in result["msg"]
         advice = remedies(result)
         assert advice.keys() == {node.name for node in cluster}, messages(result)
         named = re.search(r"with CLUSTER MEET: (.*?)\. When", advice[newest[0].name])
