@@ -7,6 +7,7 @@ sections:
     toctree:
       - install
       - quickstart
+      - existing_inventory
       - kubernetes_tutorial
       - topologies
       - choosing_a_driver

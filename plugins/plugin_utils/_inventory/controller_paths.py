@@ -12,6 +12,7 @@ from typing import Any
 
 from ansible.module_utils.common.validation import check_type_dict
 
+from ...module_utils._config.argument_spec import DEFAULT_DRIVER
 from ...module_utils._drivers import registry as drivers
 from ...module_utils._strategies import registry as strategies
 from .vault import vault_ids_of_run
@@ -23,6 +24,8 @@ def with_controller_paths(params: Mapping[str, Any], directory: str) -> dict[str
     The defaults are needed because a module runs in the playbook's directory. From there, ``ansible-inventory`` would
     not find the current ``ansible.cfg`` or any files given by relative paths.
 
+    A file that the driver reads is found in ``directory`` too.
+
     :param params: the options with their templates resolved. Invalid values are left for validation.
     :param directory: where the topology's relative paths start, such as the directory of its cluster file.
     """
@@ -32,7 +35,22 @@ def with_controller_paths(params: Mapping[str, Any], directory: str) -> dict[str
         if "directory" in names:
             with suppress(TypeError):
                 completed[key] = _with_paths(dict(check_type_dict(params.get(key))), names, directory)
+    if params.get("driver") in (None, *drivers.NAMES) and isinstance(completed.get("driver_config"), Mapping):
+        spec = drivers.get_declared_options(params.get("driver") or DEFAULT_DRIVER).spec
+        completed["driver_config"] = _with_files_in(os.path.abspath(directory), completed["driver_config"], spec)
     return completed
+
+
+def _with_files_in(directory: str, config: Mapping[str, Any], spec: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the options with an absolute path for each file in the directory, such as a certificate."""
+    found = dict(config)
+    for name in spec.keys() & config.keys():
+        option, value = spec[name], config[name]
+        if "options" in option and isinstance(value, Mapping):
+            found[name] = _with_files_in(directory, value, option["options"])
+        elif option.get("type") == "path" and isinstance(value, str) and os.path.isfile(os.path.join(directory, value)):
+            found[name] = os.path.join(directory, value)
+    return found
 
 
 def _with_paths(config: dict[str, Any], names: Collection[str], directory: str) -> dict[str, Any]:

@@ -72,6 +72,10 @@ RUN_BY_PAGE = {
         (("kubernetes_tutorial.rst", language) for language in ("text", "yaml", "yaml+jinja")),
         "test_kubernetes_tutorial.py::test_tutorial_prints_the_documented_output",
     ),
+    **dict.fromkeys(
+        (("existing_inventory.rst", language) for language in ("ini", "text", "yaml+jinja")),
+        "test_docs_existing_inventory.py::test_page_leads_from_status_to_a_scheduled_replacement",
+    ),
     ("install.rst", "yaml"): "test_install.py::test_collection_is_installed_from_git",
 }
 _TASKS = "test_role_tasks.py::test_documented_task_files_heal_the_cluster_and_a_second_run_changes_nothing"

@@ -44,7 +44,8 @@ class PageFiles:
         on_page = [other.file for other in all_blocks() if other.page == block.page]
         text = (GUIDES / block.page if block.page.endswith(".rst") else ROOT / block.page).read_text()
         examples = [file.name for path in re.findall(r"docs/examples/\w+", text) for file in (ROOT / path).iterdir()]
-        self._files = {*on_page, *examples, "app.cluster.yml", "hosts"}
+        directories = [file.partition("/")[0] for file in on_page if file]
+        self._files = {*on_page, *directories, *examples, "app.cluster.yml", "hosts"}
 
     def has(self, file: str) -> bool:
         return file in self._files

@@ -122,5 +122,6 @@ def test_quick_start_prints_the_documented_output(tmp_path: Path, network: Names
     assert "REPORT====" not in output, "a node wrote between the lines of Ansible"
     assert re.findall(r"^try +: .* failed=(\d+)", output, flags=re.MULTILINE) == ["0"] * 4 + ["1", "0"], output
     assert "It failed." in output
-    installed = (*tmp_path.glob("selfheal"), *tmp_path.glob(".ansible/collections/*/selfheal*"))
-    assert not [*installed, *checkout.glob("*.cluster.yml")], "the clean-up left files behind"
+    assert not list(checkout.glob("*.cluster.yml")), "the clean-up left files behind"
+    assert (tmp_path / "selfheal/bin/ansible-playbook").exists()
+    assert (tmp_path / ".ansible/collections/ansible_collections/selfheal/cluster").exists()
