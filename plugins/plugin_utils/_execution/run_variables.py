@@ -31,6 +31,8 @@ def names_to_remove(host: str, variables: Mapping[str, Any], value: Any) -> Any:
 
     :raises AnsibleError: a key names an unknown topology, or a list could apply to several topologies.
     """
+    if variables.get("__converge_follows_hook") and not variables["__converge_earlier"].get("msg"):
+        return []  # the members are gone, and the member that the hook has started may have one of their names
     hosts = list(variables.get("ansible_play_hosts_all") or [host])
     if isinstance(value, Mapping):
         for name, names in value.items():

@@ -55,6 +55,8 @@
 
 - name: Converge the topology again
   ansible.builtin.include_tasks: driver/converge.yml
+  vars:
+    __converge_follows_hook: true
 
 - name: Add the earlier changes to the result
   ansible.builtin.set_fact:

@@ -11,6 +11,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.run_variables import (
     assign_names,
     describe_dropped_safeguards,
+    names_to_remove,
     parse_survey_answer,
 )
 
@@ -61,6 +62,12 @@ def test_unknown_name_stops_the_run_before_any_change(tmp_path):
 
 def test_empty_list_removes_nothing(tmp_path):
     assert refusals(Runs(tmp_path, Cluster(FIVE), remove=[]).converge(names(1, 2, 3, 4))) == {name(5): "not_named"}
+
+
+@pytest.mark.parametrize(("earlier", "expected"), [({}, []), ({"msg": "remove: etcd3 stays"}, ["etcd3"])])
+def test_run_after_a_start_hook_repeats_only_removals_that_failed(earlier, expected):
+    variables = {"__converge_follows_hook": True, "__converge_earlier": earlier}
+    assert names_to_remove("kv", variables, ["etcd3"]) == expected
 
 
 def test_name_that_two_topologies_know_is_not_assigned():
