@@ -14,6 +14,11 @@ import pytest
 _INSIDE = "TEST_IS_ISOLATED"
 
 
+def assert_isolated() -> None:
+    """Fail unless the caller runs in the test's own namespace. Fixtures also run outside it."""
+    assert _INSIDE in os.environ, "this changes the network: call it from the body of a test marked isolated"
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     """Run a marked test in a pytest process of its own, inside a new namespace."""

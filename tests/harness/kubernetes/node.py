@@ -28,6 +28,7 @@ from aiohttp import web
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.erlang.hosts import Host, Namespace
+from tests.harness.isolation import assert_isolated
 from tests.harness.kubernetes.double import RealCluster
 from tests.harness.kubernetes.kubelet import Connect, pod_network, port_forward
 from tests.harness.kubernetes.pod import container
@@ -161,6 +162,7 @@ def _now() -> str:
 @contextmanager
 def node(api: RealCluster, directory: Path) -> Iterator[None]:
     """Run the pods of the cluster until the context ends. An error of the node is raised then."""
+    assert_isolated()
     running = _Node(api, directory)
     with ThreadPoolExecutor(1) as threads:
         result = threads.submit(asyncio.run, running.run())
