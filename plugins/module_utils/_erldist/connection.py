@@ -13,7 +13,7 @@ from .._io.net import (
     DeadlinePassed,
     Dial,
     await_with_deadline,
-    classify_connect_error,
+    build_connect_error,
     open_tcp_socket,
     parse_ip_literal,
     resolve_host,
@@ -120,7 +120,7 @@ class NodeConnection(asyncio.Protocol):
                 where = f"{name} ({target.format_with_port(member_port)})"
                 stream = TlsStream(tls, host, where) if tls else None
                 connection = cls(name, where, cookie, own_name, first, stream)
-                await connection._connect(dial, target, member_port, address_deadline, timeout)
+                await connection._connect(dial, target, member_port, address_deadline, timeout, is_host_up=not port)
                 return connection
             except (EpmdUnreachable, NodeUnreachable) as error:
                 failure = error
@@ -131,16 +131,16 @@ class NodeConnection(asyncio.Protocol):
         """The number that the member drew when it started."""
         return self._handshake.peer_creation
 
-    async def _connect(self, dial: Dial, target: Address, port: int, deadline: float, timeout: float) -> None:
+    async def _connect(
+        self, dial: Dial, target: Address, port: int, deadline: float, timeout: float, is_host_up: bool
+    ) -> None:
         try:
             sock = await dial(target, port, deadline)
-        except OSError as error:
-            code = classify_connect_error(error)
-            text = f"{self._where} did not accept the connection: {error.strerror or error}"
-            raise NodeUnreachable(evidence=text, code=code, is_down=code == Code.PORT_CLOSED) from None
-        except DeadlinePassed:
-            text = f"{self._where} did not accept the connection within {timeout:g} s"
-            raise NodeUnreachable(evidence=text, code=Code.CONNECT_TIMEOUT) from None
+        except (OSError, DeadlinePassed) as error:
+            subject = f"{self._where} did not accept the connection"
+            failure = build_connect_error(NodeUnreachable, subject, error, is_host_up)
+            failure.is_down = failure.finding.code == Code.PORT_CLOSED
+            raise failure from None
         try:
             await self._loop.create_connection(lambda: self, sock=sock)
             await await_with_deadline(deadline, self._ready)

@@ -14,7 +14,7 @@ from .._io.net import (
     DeadlinePassed,
     Dial,
     await_with_deadline,
-    classify_connect_error,
+    build_connect_error,
     open_tcp_socket,
     resolve_host,
     split_deadline_among_addresses,
@@ -165,11 +165,9 @@ async def _query_epmd(
     try:
         sock = await dial(address, epmd_port, deadline)
     except (OSError, DeadlinePassed) as error:
-        problem = getattr(error, "strerror", None) or str(error) or "the connection timed out"
-        code = classify_connect_error(error)
-        raise EpmdUnreachable(
-            evidence=f"cannot connect to {where}: {problem}", code=code, is_down=code == Code.PORT_CLOSED
-        ) from None
+        failure = build_connect_error(EpmdUnreachable, f"cannot connect to {where}", error)
+        failure.is_down = failure.finding.code == Code.PORT_CLOSED
+        raise failure from None
     loop, response = asyncio.get_running_loop(), b""
     try:
         await await_with_deadline(deadline, loop.sock_sendall(sock, request))

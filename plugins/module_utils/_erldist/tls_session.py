@@ -13,29 +13,14 @@ import contextlib
 import ssl
 
 from .._io.tls import TlsSettings, certificate_hosts, matches_host
+from .._io.tls_failures import build_tls_error
 from .errors import TlsFailed
 
 _MAX_RECORD_BYTES = 16384
 _NAMES_SHOWN = 5
 
-# X509_V_ERR_… of OpenSSL.
-_NOT_YET_VALID, _EXPIRED = 9, 10
-_UNKNOWN_ISSUER = (2, 18, 19, 20, 21)
-
-_CLIENT_CERTIFICATE_ALERTS = (
-    "ACCESS_DENIED",
-    "BAD_CERTIFICATE",
-    "CERTIFICATE_EXPIRED",
-    "CERTIFICATE_REQUIRED",
-    "CERTIFICATE_REVOKED",
-    "CERTIFICATE_UNKNOWN",
-    "UNKNOWN_CA",
-    "UNSUPPORTED_CERTIFICATE",
-)
 # The first two bytes of an alert or handshake record, in any TLS version (RFC 8446, section 5.1).
 _RECORD_PREFIXES = (b"\x15\x03", b"\x16\x03")
-_CLIENT_CERTIFICATE_OPTIONS = "driver_config.tls.client_cert and client_key"
-_CHECK_VERSIONS = "check that both sides share a TLS version and a cipher"
 
 
 class TlsStream:
@@ -129,48 +114,9 @@ class TlsStream:
             )
 
     def _convert_error(self, error: ssl.SSLError) -> TlsFailed:
-        if isinstance(error, ssl.SSLCertVerificationError):
-            cause, remedy = _explain_verify_error(error.verify_code, error.verify_message)
-            return TlsFailed(cause, evidence=self._where, remedy=remedy)
-        reason = (error.reason or str(error)).upper().replace(" ", "_")
-        _before, is_alert, alert = reason.partition("ALERT_")
-        if is_alert:
-            fact, remedy = self._explain_alert(alert)
-            return TlsFailed(evidence=f"{self._where} {fact} ({_lowercase_words(alert)})", remedy=remedy)
         if self._first_bytes not in _RECORD_PREFIXES:
             return TlsFailed(
                 evidence=f"{self._where} does not use TLS",
                 remedy="check address and port, run the member with -proto_dist inet_tls, or remove driver_config.tls",
             )
-        return TlsFailed(evidence=f"{self._where}: TLS failed ({_lowercase_words(reason)})", remedy=_CHECK_VERSIONS)
-
-    def _explain_alert(self, alert: str) -> tuple[str, str]:
-        """Return what the member refuses, and the remedy."""
-        has_certificate = self._tls.has_certificate
-        if alert in _CLIENT_CERTIFICATE_ALERTS and has_certificate:
-            return "refuses the driver's certificate", f"check {_CLIENT_CERTIFICATE_OPTIONS}"
-        if alert in _CLIENT_CERTIFICATE_ALERTS:
-            fact = "refuses the connection because the driver has no client certificate"
-            return fact, f"set {_CLIENT_CERTIFICATE_OPTIONS}"
-        remedy = _CHECK_VERSIONS
-        if alert == "HANDSHAKE_FAILURE" and not has_certificate:  # TLS 1.2's alert for "certificate required"
-            remedy = f"if the node requires a client certificate, set {_CLIENT_CERTIFICATE_OPTIONS}"
-        return "refuses the driver's TLS handshake", remedy
-
-
-def _explain_verify_error(code: int, message: str) -> tuple[str, str]:
-    """Return the cause and the remedy."""
-    if code == _EXPIRED:
-        return "the node's certificate or the CA certificate has expired", "renew the expired certificate"
-    if code == _NOT_YET_VALID:
-        return "the node's certificate is not valid yet", "check the clocks of this host and of the issuer"
-    if code in _UNKNOWN_ISSUER:
-        return (
-            f"the node's certificate is not signed by a trusted CA ({message})",
-            "set driver_config.tls.ca_cert to the certificate of the CA that signed it",
-        )
-    return f"its certificate cannot be trusted: {message}", ""
-
-
-def _lowercase_words(reason: str) -> str:
-    return reason.lower().replace("_", " ")
+        return build_tls_error(TlsFailed, self._where, error, self._tls)

@@ -13,11 +13,14 @@ import errno
 import os
 import socket
 from dataclasses import dataclass
-from typing import Any, Awaitable, Callable, Iterable, Iterator, Optional, Sequence
+from typing import Any, Awaitable, Callable, Iterable, Iterator, Optional, Sequence, TypeVar
 
 from .._model.errors import UnreachableError
 from .._model.findings import Code
+from .._model.stages import explain_network_failure
 from .threads import to_thread
+
+E = TypeVar("E", bound=UnreachableError)
 
 
 class DeadlinePassed(Exception):
@@ -68,14 +71,27 @@ async def resolve_host(host: str, deadline: float, error: type[UnreachableError]
         raise error(evidence=f"host {host!r}: DNS resolution timed out", code=Code.NAME_NOT_RESOLVED) from None
     except OSError as failure:
         evidence = f"host {host!r} does not resolve to an IP address: {failure.strerror or failure}"
-        raise error(evidence=evidence, code=Code.NAME_NOT_RESOLVED) from None
+        _cause, remedy = explain_network_failure(Code.NAME_NOT_RESOLVED)
+        raise error(evidence=evidence, code=Code.NAME_NOT_RESOLVED, remedy=remedy) from None
+
+
+def build_connect_error(kind: type[E], subject: str, error: Exception, is_host_up: bool = False) -> E:
+    """Return the error for a TCP connection that could not be opened, with the stage that failed.
+
+    :param subject: the start of the evidence, which has the address and the port.
+    :param is_host_up: whether the host has just replied on another port.
+    """
+    code = classify_connect_error(error)
+    fact = "no reply" if code == Code.CONNECT_TIMEOUT else getattr(error, "strerror", None) or str(error)
+    cause, remedy = explain_network_failure(code, is_host_up)
+    return kind(cause, code=code, evidence=f"{subject}: {fact or type(error).__name__}", remedy=remedy)
 
 
 def classify_connect_error(error: Exception) -> Code:
     """Return the code of the finding for an error that occurred while a TCP connection was opened."""
     if isinstance(error, (socket.gaierror, UnicodeError)):
         return Code.NAME_NOT_RESOLVED
-    if isinstance(error, (DeadlinePassed, TimeoutError)):
+    if isinstance(error, (DeadlinePassed, TimeoutError, socket.timeout)):
         return Code.CONNECT_TIMEOUT
     if isinstance(error, ConnectionRefusedError):
         return Code.PORT_CLOSED

@@ -14,6 +14,7 @@ from urllib.parse import urlsplit
 
 from .._io.secrets import mask
 from .._io.text import truncate_to_one_line
+from .._io.tls_failures import EXPIRED, NOT_TLS_ERRORS, NOT_YET_VALID, OTHER_HOST, UNKNOWN_ISSUER
 from .auth import ApiConnection
 
 _TIME_FORMAT = "%Y-%m-%d %H:%M UTC"
@@ -25,7 +26,6 @@ _PLAIN_HTTP_ON_TLS_PORT = re.compile(
 )
 # Kubernetes mentions a path in a 403 only if the URL does not refer to a resource.
 _NON_RESOURCE_PATH = re.compile(r"cannot [a-z]+ path \"")
-_NOT_TLS_ERRORS = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "UNKNOWN_PROTOCOL", "HTTP_REQUEST")
 _CLIENT_CERTIFICATE_ALERT = re.compile(
     r"ALERT_(?:CERTIFICATE|BAD_CERTIFICATE|UNKNOWN_CA|UNSUPPORTED)|CERTIFICATE_REQUIRED"
 )
@@ -116,18 +116,29 @@ def not_found_advice(connection: ApiConnection) -> str:
 def tls_advice(connection: ApiConnection, error: BaseException) -> str:
     """Return the advice for a failed TLS handshake."""
     text = f"{getattr(error, 'reason', None) or ''} {error}".upper().replace(" ", "_")
-    if any(sign in text for sign in _NOT_TLS_ERRORS):
+    if any(sign in text for sign in NOT_TLS_ERRORS):
         return f"the port does not use TLS: check the scheme and port in {_HOST_OPTION}"
     if _CLIENT_CERTIFICATE_ALERT.search(text):
         return (
             _client_certificate_advice(connection)
-            or "the server requires a client certificate, but the kubeconfig's user has none"
+            or "the server requires a client certificate, but the kubeconfig's user has none: set config.kubeconfig to "
+            "a file whose user has client-certificate and client-key"
         )
     if "EOF" in text:
         return (
             _client_certificate_advice(connection)
             or f"the server closed the connection during the handshake: check that {_HOST_OPTION} is the API server"
         )
+    code = getattr(error, "verify_code", None)
+    if code in UNKNOWN_ISSUER:
+        return (
+            "the server's certificate is not signed by a trusted CA: set config.ca_cert (or the kubeconfig's "
+            "certificate-authority) to the certificate of the cluster's CA"
+        )
+    if code in OTHER_HOST:
+        return f"use a name from the server's certificate in {_HOST_OPTION}, or set the kubeconfig's tls-server-name"
+    if code in (EXPIRED, NOT_YET_VALID):
+        return "check this host's clock, and the dates of the server's certificate and of the CA certificate"
     return "check config.ca_cert (or the kubeconfig's certificates) and the host name in config.host"
 
 

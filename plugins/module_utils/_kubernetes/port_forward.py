@@ -205,13 +205,15 @@ def _time_left(deadline: float) -> float:
 
 _DATA, _ERROR = b"\x00", b"\x01"
 _CHUNK_BYTES = 32768
-_REFUSED = "Connection refused"
+REFUSED = "Connection refused"
+_RESET = (b"connection reset by peer", b"broken pipe")
 
 
 class PortForward:
     """A forwarded pod port, exposed as a local socket. Closing ``socket`` closes the whole port-forward.
 
-    ``problem`` is the error that the kubelet reported. It is set before the socket reaches EOF.
+    ``problem`` is why the kubelet could not connect to the port. It is set before the socket reaches EOF. The kubelet
+    also reports an error if the pod's process resets the connection, which is only an EOF here, as on a direct socket.
     """
 
     def __init__(self, websocket: ClientConnection, port: int) -> None:
@@ -291,7 +293,7 @@ class PortForward:
                     self.problem = "the port-forward sent an invalid message"
                     break
                 if message[:1] == _ERROR:
-                    self.problem = _kubelet_error(message[1:])
+                    self.problem = None if any(text in message for text in _RESET) else _kubelet_error(message[1:])
                     break
                 await loop.sock_sendall(self._inner, message[1:])
 
@@ -330,4 +332,4 @@ def _kubelet_error(message: bytes) -> str:
     A closed port is the most common error. Each container runtime words it differently and adds local paths.
     """
     text = truncate_to_one_line(message.decode(errors="replace"))
-    return _REFUSED if _REFUSED.lower() in text.lower() else text or "no reason given"
+    return REFUSED if REFUSED.lower() in text.lower() else text or "no reason given"

@@ -7,15 +7,20 @@ from __future__ import annotations
 
 from typing import Mapping, NamedTuple, Optional
 
+from .findings import Finding
 from .plan import Action
 
 
 class BrokenPath(NamedTuple):
-    """Two nodes that cannot be linked, because of the network or their cookies. ``cause`` names both nodes."""
+    """Two nodes that cannot be linked, because of the network or their cookies. ``cause`` names both nodes.
+
+    ``findings``: the first stage that failed, for each direction that failed.
+    """
 
     one: str
     other: str
     cause: str
+    findings: tuple[Finding, ...] = ()
 
 
 class DataLoss(NamedTuple):

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Callable, NamedTuple, Optional, Sequence, Tuple
 
+from .findings import Finding
 from .reasons import BaseOperation, Reason
 
 CONNECT = "connect"
@@ -59,12 +60,14 @@ class Plan:
     ``managed``: the listed nodes, and the other members in scope.
     ``blockers``: messages that describe problems which leave the cluster unhealthy even if no action remains.
     ``order``: the function that groups the actions into stages.
+    ``broken_links``: the failed connections between nodes that are the cause of a refusal or a blocker.
     """
 
     actions: tuple[Action, ...] = ()
     managed: frozenset[str] = frozenset()
     blockers: tuple[str, ...] = ()
     order: Callable[[Sequence[Action]], tuple[Stage, ...]] = field(default=_no_stages, repr=False, compare=False)
+    broken_links: tuple[Finding, ...] = ()
 
     @cached_property
     def stages(self) -> tuple[Stage, ...]:

@@ -60,7 +60,8 @@ def plan(
     )
     if gates.holds:
         actions = tuple(map(gates.refuse_action_if_held, actions))
-    return Plan(actions, members, blockers, rules.group_into_stages)
+    links = tuple(one for path in gates.broken_paths for one in path.findings)
+    return Plan(actions, members, blockers, rules.group_into_stages, links)
 
 
 def _plan_connects(

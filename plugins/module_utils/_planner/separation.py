@@ -97,8 +97,10 @@ def _why_paths_are_broken(
     shown = [path.cause for path in paths[:_MAX_PATHS_SHOWN]]
     if len(paths) > len(shown):
         shown.append(f"{len(paths) - len(shown)} more pairs fail too")
+    remedies = dict.fromkeys(one.remedy for path in paths for one in path.findings if one.remedy)
+    remedy = f": {'; '.join(remedies)}" if remedies else ""
     return ReasonToRefuse(
         Reason.NO_PATH,
         f"{'; '.join(shown)}. Connecting could split the cluster. This clears when these nodes can connect to each "
-        "other",
+        f"other{remedy}",
     )

@@ -94,6 +94,11 @@ def is_about_unreachable_nodes(finding: Finding) -> bool:
     return finding.code in NODE_CODES and not (finding.action or finding.observer)
 
 
+def is_about_broken_link(finding: Finding) -> bool:
+    """Return True if the finding says why a member cannot reach a node. A refusal or a fault has the same facts."""
+    return finding.code in (Code.PEER_UNREACHABLE, *NODE_CODES) and bool(finding.observer) and not finding.action
+
+
 def describe_finding(finding: Finding) -> str:
     """Return the message of a finding: its subject, then its evidence, cause and remedy."""
     subject = _describe_step(finding, finding.action) if finding.action else _describe_subject(finding)
@@ -104,6 +109,8 @@ def _describe_subject(finding: Finding) -> str:
     names = abbreviate_names(finding.nodes)
     if is_about_unreachable_nodes(finding):
         return f"{names} did not respond" if finding.code in NO_ANSWER_CODES else f"{names} could not be queried"
+    if is_about_broken_link(finding):
+        return f"from {finding.observer} to {names}" if len(finding.evidence) > 1 else ""
     return "the discovery is partial" if finding.code == Code.DISCOVERY_PARTIAL else names
 
 
@@ -156,8 +163,9 @@ def findings_in_result(entries: Iterable[FindingResult]) -> Iterator[Finding]:
 
 
 def format_warnings(topology: str, findings: Iterable[Finding]) -> list[str]:
-    """Return a module's warnings. They omit what the task's error message or the result key ``busy`` says."""
-    texts = dict.fromkeys(describe_finding(one) for one in findings if not one.is_fatal and one.code != Code.BUSY)
+    """Return a module's warnings. They omit what the task's error, the key ``busy`` or another warning says."""
+    shown = (one for one in findings if not (one.is_fatal or one.code == Code.BUSY or is_about_broken_link(one)))
+    texts = dict.fromkeys(map(describe_finding, shown))
     return [f"topology {topology!r}: {text}" for text in texts]
 
 

@@ -358,6 +358,7 @@ class RunRecord:
         return [
             *group_findings(found),
             *refusals,
+            *group_findings(plan.broken_links),
             *(replace(one, is_fatal=self._is_unreachable_node_fatal) for one in unreachable),
         ]
 

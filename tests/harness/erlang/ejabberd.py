@@ -41,8 +41,8 @@ modules:
 class Ejabberd:
     """An ejabberd node that can be killed and restarted."""
 
-    def __init__(self, address: str, port: int, home: Path) -> None:
-        self.name = f"{BASENAME}@{address}"
+    def __init__(self, address: str, port: int, home: Path, name: str = "") -> None:
+        self.name = name or f"{BASENAME}@{address}"
         self.address = address
         self.port = port
         self._home = home

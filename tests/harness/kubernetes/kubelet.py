@@ -106,23 +106,30 @@ async def _read(websocket: web.WebSocketResponse, inputs: Sequence[asyncio.Queue
 async def _forward(
     websocket: web.WebSocketResponse, channel: int, port: int, connect: Connect, pod: str, data: asyncio.Queue[bytes]
 ) -> None:
+    async def report(problem: str) -> None:
+        text = (
+            f"error forwarding port {port} to pod {pod}, uid : failed to execute portforward in network namespace "
+            f'"/var/run/netns/cni-0": {problem}'
+        )
+        with contextlib.suppress(OSError):
+            await websocket.send_bytes(bytes((channel + 1,)) + text.encode())
+
     try:
         sock = await asyncio.get_running_loop().run_in_executor(None, connect, port)
     except OSError as error:
-        text = (
-            f"error forwarding port {port} to pod {pod}, uid : failed to execute portforward in network namespace "
-            f'"/var/run/netns/cni-0": failed to connect to localhost:{port} inside namespace "{pod}", IPv4: dial tcp4 '
-            f"127.0.0.1:{port}: connect: {os.strerror(error.errno or 0).lower()} IPv6 dial tcp6 [::1]:{port}: connect: "
-            "cannot assign requested address"
+        await report(
+            f'failed to connect to localhost:{port} inside namespace "{pod}", IPv4: dial tcp4 127.0.0.1:{port}: '
+            f"connect: {os.strerror(error.errno or 0).lower()} IPv6 dial tcp6 [::1]:{port}: connect: cannot assign "
+            "requested address"
         )
-        await websocket.send_bytes(bytes((channel + 1,)) + text.encode())
         return
     reader, writer = await asyncio.open_connection(sock=sock)
     sending = asyncio.ensure_future(_send(writer, data))
     try:
-        with contextlib.suppress(OSError):
-            while received := await reader.read(32768):
-                await websocket.send_bytes(bytes((channel,)) + received)
+        while received := await reader.read(32768):
+            await websocket.send_bytes(bytes((channel,)) + received)
+    except OSError:  # for example, an Erlang node resets the connection if it rejects the cookie
+        await report(f"read tcp4 127.0.0.1:40000->127.0.0.1:{port}: read: connection reset by peer")
     finally:
         sending.cancel()
         writer.close()

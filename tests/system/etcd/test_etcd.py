@@ -283,12 +283,12 @@ def test_members_are_managed_over_https_with_a_client_certificate(tmp_path: Path
         assert heal(members, driver_config={"tls": tls})["verdict"] == "whole"
         urls = {"nodes": [member.url for member in members]}
         assert heal(members, check=True, config=urls, driver_config={"tls": tls})["verdict"] == "whole"
-        with pytest.raises(RoundError, match="certificate is not accepted"):
+        with pytest.raises(RoundError, match="not signed by a trusted CA"):
             heal(members, check=True, config=urls)
         for config, problem in (
-            ({}, r"serves https, set driver_config\.tls"),
-            ({"tls": {**tls, "client_cert": None}}, r"certificate(?: required)? \(driver_config.tls\)"),
-            ({"tls": {"client_cert": str(ours)}}, "certificate is not accepted: "),
+            ({}, r"(?i)set driver_config\.tls"),
+            ({"tls": {**tls, "client_cert": None}}, r"set driver_config\.tls\.client_cert"),
+            ({"tls": {"client_cert": str(ours)}}, r"set driver_config\.tls\.ca_cert"),
         ):
             with pytest.raises(RoundError, match="none of the 3 desired nodes answered") as error:
                 heal(members, driver_config=config)

@@ -217,7 +217,7 @@ def test_wrong_ca_fails_before_any_request(api: KubeDouble, tmp_path: Path) -> N
     reason = failure_reason(**{**api.auth, "ca_cert": str(other.certificate)})
     assert "TLS with https://127.0.0.1" in reason
     assert "CERTIFICATE_VERIFY_FAILED" in reason
-    assert "check config.ca_cert" in reason
+    assert "set config.ca_cert" in reason
     assert api.requests == []
 
 

@@ -143,7 +143,7 @@ class TestCaWithoutKeyIdentifiers:
         other = CertificateAuthority(tmp_path, key_identifiers=False)
         error_text = access(**{**legacy_ca_api.auth, "ca_cert": str(other.certificate)}, namespace="prod")
         assert "CERTIFICATE_VERIFY_FAILED" in error_text
-        assert "check config.ca_cert" in error_text
+        assert "set config.ca_cert" in error_text
         path = edit_kubeconfig(legacy_ca_api.kubeconfig(tmp_path / "config"), "cluster", tls_server_name="elsewhere")
         assert "Hostname mismatch" in access(kubeconfig=path, namespace="prod")
 

@@ -172,7 +172,7 @@ def test_members_with_tls_distribution_converge(tmp_path: Path) -> None:
         assert pods.converge(port=nodes[0].port, tls=tls)["changed"] is False
 
 
-def test_run_fails_without_changes_if_port_forward_is_denied_or_epmd_is_down(pods: Pods) -> None:
+def test_run_fails_without_changes_if_port_forward_is_denied_or_epmd_is_down_or_the_cookie_is_wrong(pods: Pods) -> None:
     pods.api.restrict([{"apiGroups": [""], "resources": ["pods"], "verbs": ["list"]}])
     with pytest.raises(RoundError) as raised:
         pods.converge()
@@ -181,6 +181,11 @@ def test_run_fails_without_changes_if_port_forward_is_denied_or_epmd_is_down(pod
     assert not any(node.peers() for node in pods.nodes)
 
     pods.api.restrict(None)
+    with pytest.raises(RoundError) as raised:
+        converge(parse_topology(pods.options(cookie="another-cookie")), False, 5)
+    found = [(one["code"], one["nodes"]) for one in raised.value.result["findings"]]
+    assert found == [("login_failed", [node.name for node in pods.nodes])], str(raised.value)
+
     with pytest.raises(RoundError) as raised:
         pods.converge(epmd_port=4370)
     assert "cannot connect to epmd for app@10.64.0.1 on 127.0.0.1:4370 of pod 'prod/chat-0': Connection refused" in str(

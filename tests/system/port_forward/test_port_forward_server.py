@@ -58,7 +58,7 @@ def test_wrong_ca_fails_before_any_request(api: KubeDouble, tmp_path: Path) -> N
     reason = unreachable_reason(api, ca_cert=str(other.certificate))
     assert f"TLS with {api.url} failed" in reason
     assert "CERTIFICATE_VERIFY_FAILED" in reason
-    assert "check config.ca_cert" in reason
+    assert "set config.ca_cert" in reason
     assert api.requests == []
 
 

@@ -20,7 +20,7 @@ from ..._model.errors import UnreachableError
 from ..._model.nodes import Node
 from ..._model.observation import Observation, View
 from ..._model.plan import Action
-from ..base import OutcomeCallback, Problems, report_action_outcomes
+from ..base import OutcomeCallback, Problem, Problems, report_action_outcomes
 from ..common.atomic import run_uninterrupted, run_with_protected_final_step
 from ..common.beam.forms import (
     EMPTY,
@@ -37,6 +37,7 @@ from ..common.beam.forms import (
     eval_call,
 )
 from ..common.beam.members import BeamMembers, watch_removal
+from ..common.beam.paths import explain_failed_link
 from ..common.polling import poll_until
 from .view import IS_LOADED, KNOWN_NODES, RUNNING_NODES, TABLES_WITH_RECORDS
 
@@ -97,7 +98,7 @@ class NodeJoiner:
 
     async def _join_and_report(self, action: Action, nodes: Mapping[str, Node], report: OutcomeCallback) -> bool:
         """Join one node and report the outcome. Return False if the node may still be joining."""
-        problem: Optional[str]
+        problem: Problem
         has_ended = True
         try:
             problem = await self._join_node(nodes[action.node], nodes[str(action.observer)])
@@ -108,7 +109,7 @@ class NodeJoiner:
         report_action_outcomes({action: problem}, report)
         return has_ended
 
-    async def _join_node(self, node: Node, member: Node) -> Optional[str]:
+    async def _join_node(self, node: Node, member: Node) -> Problem:
         await self._members.try_read_peer_list(
             member
         )  # Joining a member that does not run returns ok and does nothing.
@@ -116,6 +117,8 @@ class NodeJoiner:
             node.name, eval_call(_JOIN_UNDER_LOCK, {"Member": Atom(member.name)}), _JOIN_TIMEOUT
         )
         problem = parse_join_error(answer)
+        if problem and _is_connection_error(answer):
+            return await explain_failed_link(self._members, node.name, member.name) or problem
         if problem:
             return problem
         await poll_until(partial(self._do_both_nodes_respond, node, member), _JOIN_TIMEOUT)
@@ -218,6 +221,11 @@ class NodeRemover:
             return error.reason
 
 
+def _is_connection_error(answer: Any) -> bool:
+    """Return True for ``{error, {no_ping, Member}}``, with which ejabberd refuses a join before it changes anything."""
+    return _summarize_reply_without_user_data(answer).startswith("error no_ping")
+
+
 def parse_join_error(answer: Any) -> Optional[str]:
     """Return the error message for the reply to a join call, or None if the reply reports no error."""
     if answer == _NOT_ALONE:
@@ -226,6 +234,8 @@ def parse_join_error(answer: Any) -> Optional[str]:
         return "nothing was done: another run is already adding this node to a cluster"
     if answer == "ok":
         return None
+    if _is_connection_error(answer):
+        return "nothing was done: the node could not connect to the member. Read the logs of both nodes"
     return (
         f"ejabberd_cluster:join returned {_summarize_reply_without_user_data(answer)}; "
         "check that ejabberd is still running on the node"

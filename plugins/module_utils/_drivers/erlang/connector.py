@@ -30,6 +30,7 @@ from ..common.beam.forms import (
     eval_call,
 )
 from ..common.beam.members import watch_removal
+from ..common.beam.paths import explain_failed_link
 from ..common.polling import poll_until
 from .fence import LEAVE, FencedNodeOpener, is_global_disconnect_unsupported
 from .members import ErlangMembers
@@ -203,9 +204,8 @@ class ErlangConnector:
                 f"{observer} returned an unexpected reply to {call.text}: expected a list with one result for each "
                 "node",
             )
-        return {
-            action: self._why_connect_failed(answer, observer, action.node) for action, answer in zip(actions, answers)
-        }
+        problems = (self._why_connect_failed(answer, observer, action.node) for action, answer in zip(actions, answers))
+        return dict(zip(actions, await asyncio.gather(*problems)))
 
     async def _connect_with_one_call_per_node(self, observer: str, actions: Sequence[Action]) -> Problems:
         results = await asyncio.gather(*(self._connect_node(observer, action.node) for action in actions))
@@ -218,7 +218,7 @@ class ErlangConnector:
             else RemoteCall("net_kernel", "connect_node", [Atom(name)])
         )
         try:
-            return self._why_connect_failed(
+            return await self._why_connect_failed(
                 await self._members.call_member(observer, call, _CONNECT_TIMEOUT), observer, name
             )
         except UnreachableError as error:
@@ -226,7 +226,7 @@ class ErlangConnector:
         except BadRpc as error:
             return self._connect.describe_failure(observer, call, error) if self._connect else error.reason
 
-    def _why_connect_failed(self, answer: Any, observer: str, name: str) -> Problem:
+    async def _why_connect_failed(self, answer: Any, observer: str, name: str) -> Problem:
         """Convert the result of an Erlang connect call to a finding, or to None if the call succeeded.
 
         As in libcluster, the value is ``true``, ``false`` or ``ignored``. A user's function may also return ``ok``, or
@@ -238,13 +238,19 @@ class ErlangConnector:
             return f"{observer} cannot connect to other nodes, because Erlang distribution is not running on it"
         if answer != "false":
             return "the connect function returned neither true nor ok"
-        # connect_node returns only false. Our own error for the node usually has the same cause.
+        # connect_node returns only false, so the member tests how far a connection gets.
+        failure = await explain_failed_link(self._members, observer, name)
+        if failure:
+            return failure
         own_error = self._members.why_unreachable(name)
         if own_error:
             evidence = f"{observer} could not reach the node, and the driver could not connect to the node either"
             seen = ": ".join((evidence, *own_error.evidence))
             return Failed(own_error.cause, Code.PEER_UNREACHABLE, own_error.remedy, (seen,))
+        if self._connect:
+            return Failed("the connect function returned false, and a test between the nodes found no cause")
         return Failed(
-            f"{observer} could not reach the node, or the connection was rejected (for example, the cookies differ)",
+            f"{observer} could not reach the node, and a test between the two found no cause",
             Code.PEER_UNREACHABLE,
+            "Read the logs of both nodes. One may restrict its peers with net_kernel:allow/1",
         )

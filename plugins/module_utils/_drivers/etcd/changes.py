@@ -9,6 +9,7 @@ import asyncio
 from typing import Optional, Sequence, Union
 
 from ..._model.errors import UnreachableError
+from ..._model.findings import Code
 from ..._model.member_table import MemberEntry
 from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from ..common.member_lists import Member
@@ -58,11 +59,13 @@ async def promote_learner(members: EtcdMembers, step: MembershipChange, learner:
     now = asyncio.get_running_loop().time
     start = advanced_at = now()
     poll, index = _FIRST_POLL, 0
-    committed = await _try_read_status(via, members.seconds)
+    committed = await _read_status(via, members.seconds)
     while True:
-        status = await _try_read_status(own, members.seconds)
-        if not committed or not status:
-            return Failed(f"{step.action.node if committed else step.action.observer} no longer responds")
+        if isinstance(committed, Failed):
+            return committed
+        status = await _read_status(own, members.seconds)
+        if isinstance(status, Failed):
+            return status
         if status.applied_index > index:
             index, advanced_at = status.applied_index, now()
         has_caught_up = index >= (committed.details.raft_index or 0)
@@ -81,8 +84,8 @@ async def promote_learner(members: EtcdMembers, step: MembershipChange, learner:
         poll = min(2 * poll, _LAST_POLL)
 
     async def is_voter() -> bool:
-        status = await _try_read_status(own, members.seconds)
-        return not status or not status.learner
+        status = await _read_status(own, members.seconds)
+        return isinstance(status, Failed) or not status.learner
 
     # Until the member has applied its promotion, it would count as a voter without a quorum and block the next step.
     await poll_until(is_voter, members.seconds, _FIRST_POLL)
@@ -148,11 +151,15 @@ def classify_error(error: Exception) -> Union[Failed, RetryableRefusal, Unknown]
     return RetryableRefusal(reason) if error.code == UNAVAILABLE else Failed(reason)
 
 
-async def _try_read_status(gateway: Gateway, seconds: float) -> Optional[Status]:
+async def _read_status(gateway: Gateway, seconds: float) -> Union[Status, Failed]:
     try:
         return await gateway.read_status(seconds)
-    except (UnreachableError, EtcdRefusedError, ValueError, KeyError):
-        return None
+    except UnreachableError as error:
+        return Failed.from_finding(error.finding)
+    except EtcdRefusedError as refused:
+        return Failed(f"{gateway} refused the status request: {refused}", Code.REQUEST_REFUSED)
+    except (ValueError, KeyError):
+        return Failed(f"the status of {gateway} is not a valid etcd reply", Code.BAD_REPLY)
 
 
 async def _try_promote(via: Gateway, learner: Member, seconds: float) -> bool:

@@ -14,9 +14,10 @@ import ssl
 from typing import Callable, Mapping, Optional, Sequence, TypeVar
 
 from ..._io.http import TIMEOUT_ERRORS, HttpChannel, read_body
-from ..._io.net import classify_connect_error
+from ..._io.net import build_connect_error, resolve_host
 from ..._io.request_guard import check_request_allowed
 from ..._io.tls import TlsSettings, describe_host_mismatch
+from ..._io.tls_failures import build_tls_error, find_tls_cause
 from ..._model.endpoints import Endpoint
 from ..._model.errors import UnreachableError
 from ..._model.findings import Code
@@ -28,6 +29,8 @@ CONNECTION, ANSWER = "connection", "answer"
 _MAX_BYTES = 16 * 1024 * 1024
 _IDLE_TIMEOUT = 30.0
 """Seconds without any data after which a streamed reply counts as interrupted."""
+_RESOLVE_TIMEOUT = 1.0
+"""Seconds for the lookup that shows whether a connection timed out in DNS."""
 
 
 class NotConnectedError(UnreachableError):
@@ -69,6 +72,7 @@ class Connection:
         self.names = names
         self.peer_ip = ""  # the IP address to which the connection was last opened
         self._tls = tls
+        self._has_answered = False
         self._open: Optional[tuple[HttpChannel, http.client.HTTPConnection]] = None
 
     async def request(
@@ -119,14 +123,29 @@ class Connection:
             check_request_allowed()
             return await channel.run_async(deadline - now(), lambda: self._run_and_convert_errors(work, client, idle))
         except BaseException as error:
+            is_accepted = client.sock is not None
             self.close()  # a late reply must not be taken for the reply to the next request
             if isinstance(error, TIMEOUT_ERRORS):
-                kind = NoReplyError if is_connected else NotConnectedError
-                code = Code.UNRESPONSIVE if is_connected else Code.CONNECT_TIMEOUT
-                raise kind(
-                    evidence=f"no reply from {self} within {seconds:g} s", code=code, silent=is_connected
-                ) from None
+                raise await self._explain_timeout(seconds, is_accepted, is_connected) from None
+            if isinstance(error, ClosedWithoutReplyError) and self.peer_ip and not self._has_answered:
+                address = self.peer_ip, self.port
+                found = await find_tls_cause(ClosedWithoutReplyError, str(self), self.host, address, self._tls)
+                raise found or error from None
             raise
+
+    async def _explain_timeout(self, seconds: float, is_accepted: bool, is_connected: bool) -> UnreachableError:
+        """Return the error for the stage that timed out: the name, the port, the TLS handshake or the reply."""
+        if is_connected:
+            evidence = f"no reply from {self} within {seconds:g} s"
+            return NoReplyError(evidence=evidence, code=Code.UNRESPONSIVE, silent=True)
+        if is_accepted:
+            evidence = f"{self} accepted the connection, and did not finish the TLS handshake within {seconds:g} s"
+            return NotConnectedError(evidence=evidence, code=Code.UNRESPONSIVE)
+        try:
+            await resolve_host(self.host, asyncio.get_running_loop().time() + _RESOLVE_TIMEOUT, NotConnectedError)
+        except NotConnectedError as error:
+            return error
+        return build_connect_error(NotConnectedError, str(self), TimeoutError())
 
     def _create_client(self, timeout: float) -> tuple[HttpChannel, http.client.HTTPConnection]:
         client = (
@@ -137,15 +156,19 @@ class Connection:
         return HttpChannel(), client
 
     def _connect(self, channel: HttpChannel, client: http.client.HTTPConnection) -> None:
+        self._has_answered = False
         try:
             channel.connect(client)
             self.peer_ip = client.sock.getpeername()[0] if client.sock else ""
         except TIMEOUT_ERRORS:
             raise
         except (OSError, UnicodeError) as error:
+            if self._tls and isinstance(error, ssl.SSLError):
+                raise build_tls_error(NotConnectedError, str(self), error, self._tls) from None
+            if self._tls and isinstance(error, ConnectionResetError):
+                raise build_tls_error(NotConnectedError, str(self), ssl.SSLEOFError("EOF"), self._tls) from None
             kind = PortRefusedError if isinstance(error, ConnectionRefusedError) else NotConnectedError
-            code = Code.TLS_FAILED if isinstance(error, ssl.SSLError) else classify_connect_error(error)
-            raise kind(evidence=f"{self}: {_describe_error(error)}", code=code) from None
+            raise build_connect_error(kind, str(self), error) from None
         if self._tls and self._tls.check_hostname and isinstance(client.sock, ssl.SSLSocket):
             mismatch = describe_host_mismatch(client.sock.getpeercert(), (self.host, *self.names))
             if mismatch:
@@ -163,24 +186,31 @@ class Connection:
         except TIMEOUT_ERRORS:
             raise
         except (OSError, http.client.HTTPException) as error:
-            alert = _read_tls_alert(sock)
-            if alert or not _is_closed_without_reply(error):
-                evidence = f"the request to {self} failed: {_describe_error(alert or error)}"
-                raise NoReplyError(evidence=evidence, code=_classify_request_error(alert or error)) from None
-            tls = "" if self._tls else "If the member serves https, set driver_config.tls. "
-            raise ClosedWithoutReplyError(
-                evidence=f"{self} closed the connection without an HTTP reply",
-                remedy=(
-                    f"{tls}If etcd runs with --listen-client-http-urls, set driver_config.client_port to the port of "
-                    "that URL"
-                ),
-            ) from None
+            raise self._explain_request_error(_read_tls_alert(sock) or error) from None
+
+    def _explain_request_error(self, error: Exception) -> NoReplyError:
+        if _is_closed_without_reply(error):
+            evidence = f"{self} closed the connection without an HTTP reply"
+            if self._has_answered:
+                return ClosedWithoutReplyError(evidence=evidence, code=Code.CONNECTION_LOST)
+            remedy = (
+                "If etcd runs with --listen-client-http-urls, set driver_config.client_port to the port of that URL"
+            )
+            return ClosedWithoutReplyError(evidence=evidence, remedy=remedy)
+        if self._tls and isinstance(error, ssl.SSLError):
+            return build_tls_error(NoReplyError, str(self), error, self._tls)
+        is_lost = isinstance(error, (OSError, http.client.IncompleteRead))
+        return NoReplyError(
+            evidence=f"the request to {self} failed: {_describe_error(error)}",
+            code=Code.CONNECTION_LOST if is_lost else Code.WRONG_PROTOCOL,
+        )
 
     def _read_reply(
         self, client: http.client.HTTPConnection, path: str, body: Optional[bytes], headers: Mapping[str, str]
     ) -> tuple[int, bytes]:
         client.request("GET" if body is None else "POST", path, body, headers)
         with client.getresponse() as response:
+            self._has_answered = True
             content = read_body(response, _MAX_BYTES)
             if len(content) > _MAX_BYTES:
                 raise NoReplyError(evidence=f"the reply of {self} is larger than {_MAX_BYTES >> 20} MiB")
@@ -219,17 +249,7 @@ def _is_closed_without_reply(error: Exception) -> bool:
     return is_frame or isinstance(error, (ConnectionResetError, BrokenPipeError, ssl.SSLEOFError))
 
 
-def _classify_request_error(error: Exception) -> Code:
-    if isinstance(error, ssl.SSLError):
-        return Code.TLS_FAILED
-    return Code.CONNECTION_LOST if isinstance(error, (OSError, http.client.IncompleteRead)) else Code.WRONG_PROTOCOL
-
-
 def _describe_error(error: Exception) -> str:
-    if isinstance(error, ssl.SSLCertVerificationError):
-        return f"the server's certificate is not accepted: {error.verify_message} (driver_config.tls)"
-    if isinstance(error, ssl.SSLError):
-        return f"TLS failed: {(error.reason or str(error)).lower().replace('_', ' ')} (driver_config.tls)"
     if isinstance(error, http.client.HTTPException):
         return "the reply is truncated" if isinstance(error, http.client.IncompleteRead) else "it does not speak HTTP"
     return getattr(error, "strerror", None) or str(error) or type(error).__name__

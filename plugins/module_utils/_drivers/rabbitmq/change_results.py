@@ -8,6 +8,7 @@ from __future__ import annotations
 import logging
 from typing import Any, Optional, Sequence, Union
 
+from ..._model.findings import Code
 from ..._model.names import abbreviate_names
 from ..._model.outcomes import Failed, Unknown
 from .replies import parse_queue_names
@@ -28,7 +29,12 @@ _KNOWN = {
     # The results of the scripts.
     "aborted": f"another run is changing this cluster, so nothing was changed. {_RETRY}",
     "runs": "the node is running again, so nothing was changed",
-    "not_alone": "the node has joined a cluster or received data since it was checked, so it was not reset",
+    "not_alone": "the node has joined a cluster since it was checked, so it was not reset",
+    "not_empty": (
+        "the node has received data or definitions since it was checked, or one of its queues did not respond, so it "
+        "was not reset"
+    ),
+    "no_members": f"the node returned no member list, as while RabbitMQ restarts, so it was not reset. {_RETRY}",
     "store_not_ready": f"the node did not become the leader of its own Khepri store, so it was not reset. {_RETRY}",
     "no_leader": f"a quorum queue that had a replica on the node has no leader, so nothing was changed. {_RETRY}",
     "still_a_member": f"Khepri could not remove the node's old member entry, which needs a quorum. {_RETRY}",
@@ -41,12 +47,8 @@ _KNOWN = {
         "the node does not support all feature flags of the cluster. Compare the versions, the plugins and the output "
         "of rabbitmqctl list_feature_flags"
     ),
-    **dict.fromkeys(
-        ("nodedown", "noconnection", "cannot_discover_cluster", "no_running_cluster_nodes"),
-        "the node and a member cannot connect to each other. Check that each resolves the other's name, reaches its "
-        "distribution port and has the same cookie",
-    ),
 }
+_NOT_CONNECTED = {"node_unreachable", "nodedown", "noconnection", "cannot_discover_cluster", "no_running_cluster_nodes"}
 
 log = logging.getLogger(__name__)
 
@@ -70,6 +72,9 @@ def parse_change_failure(result: Any, node: str) -> Optional[Problem]:
     if any("timeout" in atom for atom in atoms):
         return Unknown(f"RabbitMQ timed out, and may still make the change. The log of {node} has the details")
     known = next((_KNOWN[atom] for atom in atoms if atom in _KNOWN), None)
+    if not known and _NOT_CONNECTED.intersection(atoms):
+        remedy = f"Search the log of {node} for selfheal.cluster"
+        return Failed("a call between the node and a member failed", Code.PEER_UNREACHABLE, remedy)
     return Failed(known or f"RabbitMQ refused the change. Search the log of {node} for selfheal.cluster to see why")
 
 

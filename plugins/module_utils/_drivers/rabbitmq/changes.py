@@ -8,13 +8,16 @@ Each step is one Erlang script in ``scripts/``. The broker finishes a script eve
 
 from __future__ import annotations
 
+import asyncio
 from typing import Any, Callable, Optional, Sequence, cast
 
 from ..._erldist.terms import Atom
+from ..._model.findings import Code
 from ..._model.nodes import Node
 from ..._model.outcomes import Done, Failed, Outcome, Pending
 from ..._model.plan import PRUNE, Action
 from ..common.beam.members import BeamMembers
+from ..common.beam.paths import explain_failed_link
 from ..common.polling import poll_until
 from .change_results import Problem, data_loss_failure, is_already_forgotten, parse_change_failure
 from .cluster_queries import ClusterQueries
@@ -60,9 +63,14 @@ class MembershipChanger:
             )
         ):
             return Failed(f"{action.observer} or {action.node} no longer responds")
-        return await (self._remove_member if action.kind == PRUNE else self._add_node_to_cluster)(
-            action.node, member, layout
-        )
+        change = self._remove_member if action.kind == PRUNE else self._add_node_to_cluster
+        outcome = await change(action.node, member, layout)
+        is_cut_off = isinstance(outcome, Failed) and outcome.code == Code.PEER_UNREACHABLE
+        if is_cut_off and self._members.is_responding(action.node):
+            others = sorted(layout.running_member_names - {member.observer, action.node})
+            tests = (explain_failed_link(self._members, one, action.node) for one in (member.observer, *others))
+            return next(filter(None, await asyncio.gather(*tests)), outcome)
+        return outcome
 
     async def _add_node_to_cluster(self, node: str, member: RabbitNodeStatus, layout: NodesGroupedByCluster) -> Outcome:
         joins = node not in layout.statuses_of_confirmed_members

@@ -584,10 +584,11 @@ Maintenance = F@begin_maintenance(node(), Timeout), try Disconnected = F@disconn
 Timeout), F@wait_until(fun() -> F@own_members() =/= [] end), case {Disconnected, F@own_members(), F@local_data(),
 F@fingerprints(F@definitions()) -- Compared} of {ok, [_], [], []} -> F@delete_raft_servers(),
 F@forget_and_join(MajorVersion, IsListed, Seed, Timeout, fun() -> F@join_if_empty(Seed, false, Compared, Timeout) end);
-{ok, _, _, _} -> not_alone; {Error, _, _, _} -> Error end after try F@end_maintenance(node(), Maintenance, Timeout)
-catch _:_ -> ok end end end, F@main = fun (#{seed := Seed, members := Members, is_listed := IsListed, compared :=
-Compared, timeout := Timeout}) -> F@with_change_lock(Members, fun() -> case F@detach_metadata_store(node()) of true ->
-F@join_if_empty(Seed, IsListed, Compared, Timeout); false -> store_not_ready end end) end, F@main(Script@inputs)
+{ok, [_], _, _} -> not_empty; {ok, [_, _ | _], _, _} -> not_alone; {ok, _, _, _} -> no_members; {Error, _, _, _} ->
+Error end after try F@end_maintenance(node(), Maintenance, Timeout) catch _:_ -> ok end end end, F@main = fun (#{seed :=
+Seed, members := Members, is_listed := IsListed, compared := Compared, timeout := Timeout}) ->
+F@with_change_lock(Members, fun() -> case F@detach_metadata_store(node()) of true -> F@join_if_empty(Seed, IsListed,
+Compared, Timeout); false -> store_not_ready end end) end, F@main(Script@inputs)
 """)
 
 LONE_NODE_CONTENTS = _link(r"""
@@ -609,7 +610,7 @@ F@definition(<<"global parameter">>, <<"cluster_tags">>, application:get_env(rab
 [F@definition(<<"default_queue_type of virtual host">>, Name, F@default_queue_type()) || Name <-
 rabbit_vhost:list_names()]] end, F@main = fun (#{store := Store}) -> case F@members(Store) of [_] -> Definitions =
 F@definitions(), {lists:sublist(F@local_data(), 10), Definitions -- F@default_definitions(),
-F@fingerprints(Definitions)}; _ -> joined end end, F@main(Script@inputs)
+F@fingerprints(Definitions)}; [_, _ | _] -> joined; _ -> no_members end end, F@main(Script@inputs)
 """)
 
 NODE_STATUS = _link(r"""
@@ -682,7 +683,7 @@ Coordinators =:= [] orelse F@remove_from_raft_group(Node, Coordinators), case F@
 end) of true -> ok; false -> {copies_left, length(Remaining())} end end, F@if_idle = fun ([], _, _, Delete) -> Delete();
 (Servers, Node, Timeout, Delete) -> Maintenance = F@begin_maintenance(Node, Timeout), try F@disconnect_clients(Node,
 Maintenance, Timeout) of ok -> case lists:all(fun(Server) -> F@is_idle_quorum_queue(Server) end, Servers) of true ->
-Delete(); false -> not_alone end; Error -> Error after F@end_maintenance(Node, Maintenance, Timeout) end end,
+Delete(); false -> not_empty end; Error -> Error after F@end_maintenance(Node, Maintenance, Timeout) end end,
 F@namesakes = fun (Node, Queues, Timeout) -> Registered = maps:from_list(erpc:call(Node, ra_directory, list_registered,
 [quorum_queues], Timeout)), [{RaName, Node} || Queue <- Queues, {RaName, _} <- [amqqueue:get_pid(Queue)],
 is_map_key(RaName, Registered)] end, F@remove_if_alone = fun (#{node := Node, members := Members, store := Store,
@@ -695,9 +696,10 @@ F@remove_from_raft_group(Node, [{rabbitmq_metadata, node()}]) of true -> Restora
 F@others_hold_all_messages(Node, Queue, Survey)], F@add_pending_replicas([[atom_to_binary(Node, utf8), VHost, Name] ||
 {VHost, Name} <- F@queue_names(Restorable)]), Delete = fun() -> F@delete_replicas(Node, F@queue_names(WithQuorum),
 Coordinators) end, case F@detach_metadata_store(Node) of true -> F@if_idle(F@namesakes(Node, WithQuorum, Timeout), Node,
-Timeout, Delete); false -> store_not_ready end; false -> still_a_member end; _ -> not_alone end end, F@main = fun
-(#{node := Node, members := Members} = Inputs) -> Coordinators = F@stream_coordinators(Members, Node),
-F@with_change_lock(Members, fun() -> F@remove_if_alone(Inputs, Coordinators) end) end, F@main(Script@inputs)
+Timeout, Delete); false -> store_not_ready end; false -> still_a_member end; [_ | _] -> not_alone; {badrpc, Reason} when
+Reason =:= nodedown; Reason =:= timeout -> node_unreachable; _ -> no_members end end, F@main = fun (#{node := Node,
+members := Members} = Inputs) -> Coordinators = F@stream_coordinators(Members, Node), F@with_change_lock(Members, fun()
+-> F@remove_if_alone(Inputs, Coordinators) end) end, F@main(Script@inputs)
 """)
 
 REPLICA_STATUS = _link(r"""

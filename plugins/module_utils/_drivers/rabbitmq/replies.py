@@ -13,6 +13,7 @@ from typing import Any, Mapping, NamedTuple, Optional
 
 from ..._erldist.terms import parse_node_names
 from ..._model.errors import UnreachableError
+from ..._model.findings import Code
 from ..._model.member_table import EmbeddedDatabaseReport
 from ..._model.observation import View
 from ..common.beam.table_systems import RABBITMQ
@@ -186,6 +187,8 @@ def merge_standalone_node_data(view: RabbitNodeStatus, answer: Any) -> RabbitNod
     """Add a standalone node's data and definitions, as returned by ``lone_node_contents.erl``, to its status."""
     if answer == "joined":
         raise UnreachableError("the node joined a cluster while it was being queried")
+    if answer == "no_members":
+        raise UnreachableError("the node has no member list, as while Khepri restarts", code=Code.NO_MEMBER_LIST)
     if not _is_tuple(answer, 3) or not isinstance(answer[2], list):
         raise UnreachableError("the node returned a malformed list of its data and definitions")
     data = frozenset(

@@ -15,7 +15,7 @@ from typing import Any, Callable, NamedTuple, Optional, Sequence, Union
 from ..._io.net import (
     DeadlinePassed,
     await_with_deadline,
-    classify_connect_error,
+    build_connect_error,
     open_tcp_socket,
     resolve_host,
     split_deadline_among_addresses,
@@ -23,6 +23,7 @@ from ..._io.net import (
 from ..._io.request_guard import check_request_allowed
 from ..._io.text import make_printable
 from ..._io.tls import TlsSettings, describe_host_mismatch
+from ..._io.tls_failures import build_tls_error, find_tls_cause
 from ..._model.endpoints import Endpoint
 from ..._model.errors import ClusterError, UnreachableError
 from ..._model.findings import Code
@@ -143,10 +144,7 @@ class NodeConnection:
             try:
                 sock = await open_tcp_socket(address, self.port, until)
             except (OSError, DeadlinePassed) as error:
-                failure = NotConnectedError(
-                    evidence=f"{self}: {getattr(error, 'strerror', None) or 'the connection timed out'}",
-                    code=classify_connect_error(error),
-                )
+                failure = build_connect_error(NotConnectedError, str(self), error)
                 failure.refused = isinstance(error, ConnectionRefusedError)
                 continue
             self._streams = await self._open_streams(sock, deadline)
@@ -195,7 +193,7 @@ class NodeConnection:
                 self.close()
                 if not isinstance(error, Exception):
                     raise
-                raise self._build_no_reply_error(DeadlinePassed() if watchdog.has_fired else error, seconds) from None
+                raise await self._explain_no_reply(DeadlinePassed() if watchdog.has_fired else error, seconds) from None
             finally:
                 watchdog.cancel()
         self._has_answered = True
@@ -215,13 +213,10 @@ class NodeConnection:
         options: dict[str, Any] = {"ssl": tls.context, "server_hostname": self.host} if tls else {}
         try:
             reader, writer = await await_with_deadline(deadline, asyncio.open_connection(sock=sock, **options))
-        except ssl.SSLCertVerificationError as error:
-            cause = f"the server's certificate is not accepted: {error.verify_message}"
-            raise NotConnectedError(
-                cause, evidence=str(self), remedy="Check driver_config.tls.ca_cert", code=Code.TLS_FAILED
-            ) from None
         except (OSError, ValueError, DeadlinePassed) as error:
             sock.close()
+            if tls and isinstance(error, ssl.SSLError):
+                raise build_tls_error(NotConnectedError, str(self), error, tls) from None
             what = "timed out" if isinstance(error, DeadlinePassed) else "failed"
             advice = (
                 "Check that the port is the node's tls-port. If the node does not use TLS, remove driver_config.tls"
@@ -244,7 +239,7 @@ class NodeConnection:
             return ""
         return f". If {self.port} is the cluster bus port, use the client port, usually {self.port - BUS_OFFSET}"
 
-    def _build_no_reply_error(self, error: Exception, seconds: float) -> NoReplyError:
+    async def _explain_no_reply(self, error: Exception, seconds: float) -> NoReplyError:
         if isinstance(error, DeadlinePassed):
             return NoReplyError(
                 evidence=f"{self} did not respond within {seconds:g} s", code=Code.UNRESPONSIVE, silent=True
@@ -255,14 +250,12 @@ class NodeConnection:
             )
         if self._has_answered:
             return NoReplyError(evidence=f"{self} closed the connection", code=Code.CONNECTION_LOST)
-        if self._access.tls:
-            advice = "If the server requires a client certificate, set driver_config.tls.client_cert"
-        else:
-            advice = "If the server uses TLS, set driver_config.tls"
-        return NoReplyError(
-            evidence=f"{self} closed the connection without a reply{self._wrong_port_hint}",
-            remedy=advice,
-            code=Code.CONNECTION_LOST,
+        tls = self._access.tls
+        if tls and isinstance(error, ssl.SSLError) and "ALERT" in str(error):
+            return build_tls_error(NoReplyError, str(self), error, tls)
+        found = await find_tls_cause(NoReplyError, str(self), self.host, (self.peer_ip, self.port), tls)
+        return found or NoReplyError(
+            evidence=f"{self} closed the connection without a reply{self._wrong_port_hint}", code=Code.CONNECTION_LOST
         )
 
     def _build_command_error(self, command: Command, error: str) -> CommandRefusedError:

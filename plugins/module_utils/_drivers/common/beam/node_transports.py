@@ -16,7 +16,7 @@ from ...._erldist.errors import EpmdUnreachable, NodeUnreachable
 from ...._io.net import Address
 from ...._io.threads import to_thread
 from ...._kubernetes.pods import Pod, find_pod_by_ip, is_pod_name, pod_hints_from_node_name
-from ...._kubernetes.port_forward import CREDENTIALS_TIMED_OUT, ApiServer, PortForward, require_websockets
+from ...._kubernetes.port_forward import CREDENTIALS_TIMED_OUT, REFUSED, ApiServer, PortForward, require_websockets
 from ...._model.errors import DiscoveryError, OptionError, PortForwardError, UnreachableError
 from ...._model.findings import Code
 from ...._model.nodes import ADDRESSES, Node
@@ -232,10 +232,7 @@ def _add_port_forward_error(
         error.finding = replace(error.finding, evidence=(evidence,))
         return error
     where = f"{_LOCALHOST}:{forwards[-1].port} of {pod}"
+    code = Code.PORT_CLOSED if problem == REFUSED else Code.PORT_FORWARD_FAILED
     if has_epmd and len(forwards) == 1:
-        return EpmdUnreachable(
-            evidence=f"cannot connect to epmd for {name} on {where}: {problem}", code=Code.PORT_FORWARD_FAILED
-        )
-    return NodeUnreachable(
-        evidence=f"{name} ({where}) did not accept the connection: {problem}", code=Code.PORT_FORWARD_FAILED
-    )
+        return EpmdUnreachable(evidence=f"cannot connect to epmd for {name} on {where}: {problem}", code=code)
+    return NodeUnreachable(evidence=f"{name} ({where}) did not accept the connection: {problem}", code=code)

@@ -14,7 +14,9 @@
 %%   ok | {ok, already_member}
 %%   aborted            another change holds the lock
 %%   {clients, Count}   some clients could not be disconnected
-%%   not_alone          this node has peers, data or other definitions by now
+%%   not_alone          this node has peers by now
+%%   not_empty          this node has other definitions by now, or is not known to be without data
+%%   no_members         this node has no member list
 %%   store_not_ready    this node did not become the leader of its own Khepri store
 %%   anything else      an error of RabbitMQ
 %% Steps
@@ -54,8 +56,12 @@ join_if_empty(Seed, IsListed, Compared, Timeout) ->
                 forget_and_join(MajorVersion, IsListed, Seed, Timeout, fun() ->
                     join_if_empty(Seed, false, Compared, Timeout)
                 end);
-            {ok, _, _, _} ->
+            {ok, [_], _, _} ->
+                not_empty;
+            {ok, [_, _ | _], _, _} ->
                 not_alone;
+            {ok, _, _, _} ->
+                no_members;
             {Error, _, _, _} ->
                 Error
         end

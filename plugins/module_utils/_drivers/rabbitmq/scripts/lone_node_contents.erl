@@ -7,7 +7,8 @@
 %% Inputs
 %%   store     mnesia | khepri
 %% Result
-%%   joined    the node has peers by now
+%%   joined       the node has peers by now
+%%   no_members   the node has no member list
 %%   {[{Kind, Name}], [{Kind, Name, Hash}], [Fingerprint]}
 %%             up to ten items of its data, its definitions, and the fingerprints of these and of the defaults
 %% Steps
@@ -23,8 +24,10 @@ main(#{store := Store}) ->
         [_] ->
             Definitions = definitions(),
             {lists:sublist(local_data(), 10), Definitions -- default_definitions(), fingerprints(Definitions)};
+        [_, _ | _] ->
+            joined;
         _ ->
-            joined
+            no_members
     end.
 
 default_definitions() ->

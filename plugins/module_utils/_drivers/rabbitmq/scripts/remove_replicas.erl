@@ -15,7 +15,10 @@
 %% Result
 %%   ok
 %%   aborted                another change holds the lock
-%%   not_alone              the node lists other members or has messages by now, or did not respond
+%%   not_alone              the node lists other members by now
+%%   not_empty              a quorum queue of the node is not known to be empty and unused
+%%   no_members             the node returned no member list
+%%   node_unreachable       this member could not call the node
 %%   {clients, Count}       some clients of the node could not be disconnected
 %%   no_leader              a quorum queue with a replica on the node has no leader
 %%   still_a_member         Khepri did not remove the node
@@ -71,8 +74,12 @@ remove_if_alone(#{node := Node, members := Members, store := Store, timeout := T
                 false ->
                     still_a_member
             end;
+        [_ | _] ->
+            not_alone;
+        {badrpc, Reason} when Reason =:= nodedown; Reason =:= timeout ->
+            node_unreachable;
         _ ->
-            not_alone
+            no_members
     end.
 
 %% Return the Ra servers that Node has under the names of Queues.
@@ -89,7 +96,7 @@ if_idle(Servers, Node, Timeout, Delete) ->
         ok ->
             case lists:all(fun(Server) -> is_idle_quorum_queue(Server) end, Servers) of
                 true -> Delete();
-                false -> not_alone
+                false -> not_empty
             end;
         Error ->
             Error

@@ -62,7 +62,9 @@ def test_malformed_ejabberd_reply_is_an_error_and_not_an_empty_member_list(answe
 def test_ejabberd_error_shows_only_the_leading_atoms_of_a_reply_to_hide_secrets() -> None:
     assert parse_join_error(Atom("ok")) is None
     problem = parse_join_error((Atom("error"), (Atom("no_ping"), b"secret")))
-    assert "ejabberd_cluster:join returned error no_ping;" in str(problem)
+    assert "could not connect to the member" in str(problem)
+    problem = parse_join_error((Atom("error"), (Atom("no_schema"), b"secret")))
+    assert "ejabberd_cluster:join returned error no_schema;" in str(problem)
     assert "secret" not in str(problem)
     assert parse_leave_error((Atom("error"), b"secret")).endswith("returned error")
     assert "unexpected value" in parse_leave_error([])

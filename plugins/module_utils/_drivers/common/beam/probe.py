@@ -1,0 +1,185 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Has an Erlang node test its way to other nodes, and reports the first stage that fails.
+
+A node finds the port as its own ``net_kernel`` would, opens a TCP connection, and closes it. A ping or a distribution
+connect cannot serve as a test, because it would create the link. After a failed step, the test also starts a handshake
+as a hidden node, to check TLS and the peer's name, and stops before the login.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import defaultdict
+from typing import Any, Iterable, Mapping, NamedTuple, Optional, Sequence, Tuple
+
+from ...._erldist.errors import BadRpc
+from ...._erldist.handshake import Handshake
+from ...._erldist.terms import Atom
+from ...._io.text import make_printable
+from ...._model.errors import UnreachableError
+from ...._model.findings import Code
+from .forms import eval_script_call
+from .members import BeamMembers
+
+Pair = Tuple[str, str]
+
+# The result has an entry for each target: {ok, HasOwnCookie}, {Stage, Error}, or unknown if the node cannot test.
+# Hello is the first frame of the handshake, or empty to stop at the port.
+_PROBE = """
+{Family, IsTls} = case init:get_argument(proto_dist) of
+    error -> {inet, false};
+    {ok, Protocols} ->
+        case lists:usort(lists:append(Protocols)) of
+            [P] when P =:= "inet_tcp"; P =:= "inet_tls" -> {inet, P =:= "inet_tls"};
+            [P] when P =:= "inet6_tcp"; P =:= "inet6_tls" -> {inet6, P =:= "inet6_tls"};
+            _ -> {unknown, false}
+        end
+end,
+Epmd = net_kernel:epmd_module(),
+Resolver = case erlang:function_exported(Epmd, address_please, 3) of true -> Epmd; false -> erl_epmd end,
+Options = [Family, {active, false} | application:get_env(kernel, inet_dist_connect_options, [])],
+Greet = fun(Module, Socket, Target) ->
+    Module:send(Socket, Hello),
+    Expected = atom_to_binary(Target, utf8),
+    case case Module:recv(Socket, 0) of {ok, <<"snamed:", _/binary>>} -> Module:recv(Socket, 0); First -> First end of
+        {ok, <<$N, _:128, Size:16, Found:Size/binary, _/binary>>} when Found =/= Expected -> {identity, Found};
+        {error, {tls_alert, {Alert, _}}} -> {tls, Alert};
+        _ -> ok
+    end
+end,
+Shake = fun
+    (_, _, _) when Hello =:= <<>> -> ok;
+    (Socket, Target, _) when not IsTls -> inet:setopts(Socket, [binary, {packet, 2}]), Greet(gen_tcp, Socket, Target);
+    (Socket, Target, Host) ->
+        [{client, Own}] = ets:lookup(ssl_dist_opts, client),
+        Usual = [binary, {packet, 4}, {active, false}, {erl_dist, true}, {server_name_indication, Host}],
+        case ssl:connect(Socket, Usual ++ Own) of
+            {ok, Tls} -> try Greet(ssl, Tls, Target) after ssl:close(Tls) end;
+            {error, {tls_alert, {Alert, _}}} -> {tls, Alert};
+            _ -> ok
+        end
+end,
+Open = fun(Target, Host, Address, Port) ->
+    put(stage, Port),
+    case gen_tcp:connect(Address, Port, Options) of
+        {ok, Socket} ->
+            put(stage, handshake),
+            Shaken = try Shake(Socket, Target, Host) catch _:_ -> ok after gen_tcp:close(Socket) end,
+            case Shaken of ok -> {ok, erlang:get_cookie(Target) =/= erlang:get_cookie()}; _ -> Shaken end;
+        {error, Error} -> {Port, Error}
+    end
+end,
+IsLegal = fun(Host) ->
+    case net_kernel:longnames() of
+        true -> lists:member($., Host) orelse lists:member($:, Host);
+        _ -> not lists:member($., Host)
+    end
+end,
+Probe = fun(Target) when Family =/= unknown ->
+    {Name, [$@ | Host]} = lists:splitwith(fun(C) -> C =/= $@ end, atom_to_list(Target)),
+    put(stage, name),
+    case (Hello =:= <<>> orelse IsLegal(Host)) andalso Resolver:address_please(Name, Host, Family) of
+        false -> {longnames, net_kernel:longnames()};
+        {ok, Address, Port, _} -> Open(Target, Host, Address, Port);
+        {ok, Address} ->
+            put(stage, epmd),
+            case Epmd:port_please(Name, Address) of
+                {port, Port, _} -> Open(Target, Host, Address, Port);
+                _ -> {epmd, noport}
+            end;
+        {error, Error} -> {name, Error}
+    end
+end,
+Deadline = erlang:monotonic_time(millisecond) + Milliseconds,
+Probes = [spawn_monitor(fun() -> exit({result, try Probe(T) catch _:_ -> unknown end}) end) || T <- Targets],
+[receive
+     {'DOWN', Monitor, _, _, {result, Result}} -> Result
+ after max(0, Deadline - erlang:monotonic_time(millisecond)) ->
+     Info = erlang:process_info(Pid, dictionary),
+     exit(Pid, kill),
+     case Info of {dictionary, Keys} -> {proplists:get_value(stage, Keys), timeout}; _ -> unknown end
+ end || {Pid, Monitor} <- Probes]
+"""
+_CONNECT_ERRORS = {
+    "timeout": (Code.CONNECT_TIMEOUT, "no reply"),
+    "etimedout": (Code.CONNECT_TIMEOUT, "no reply"),
+    "econnrefused": (Code.PORT_CLOSED, "connection refused"),
+    "ehostunreach": (Code.NO_ROUTE, "no route"),
+    "enetunreach": (Code.NO_ROUTE, "no route"),
+    "eacces": (Code.NO_ROUTE, "blocked"),
+    "eperm": (Code.NO_ROUTE, "blocked"),
+}
+"""The errors that come from the network. Others, such as a lack of file descriptors, prove nothing about it."""
+_MAX_NAME = 255
+
+
+class Attempt(NamedTuple):
+    """One node's test of another.
+
+    ``code``, ``failure``: the stage that failed and what the node observed, if a stage failed.
+    ``has_own_cookie``: whether the node has a cookie for the other node besides its usual one.
+    """
+
+    code: Optional[Code] = None
+    failure: str = ""
+    is_timeout: bool = False
+    has_own_cookie: bool = False
+
+
+async def probe_directions(
+    members: BeamMembers, pairs: Iterable[Pair], timeout: float, with_handshake: bool = False
+) -> Mapping[Pair, Attempt]:
+    """Have the first node of each pair connect to the second, and return the attempts that prove something."""
+    hello = Handshake("", "", "", None, length_bytes=2).start()[2:] if with_handshake else b""
+    targets: dict[str, list[str]] = defaultdict(list)
+    for source, target in pairs:
+        targets[source].append(target)
+
+    async def test_from(source: str) -> Sequence[Any]:
+        bindings = {"Targets": list(map(Atom, targets[source])), "Milliseconds": int(timeout * 1000), "Hello": hello}
+        try:
+            answers = await members.call_member(source, eval_script_call(_PROBE, bindings), timeout)
+        except (UnreachableError, BadRpc):
+            return ()
+        return answers if isinstance(answers, list) else ()
+
+    return {
+        (source, target): attempt
+        for source, answers in zip(targets, await asyncio.gather(*map(test_from, targets)))
+        for target, answer in zip(targets[source], answers)
+        if (attempt := _parse_attempt(answer, target))
+    }
+
+
+def _parse_attempt(answer: Any, target: str) -> Optional[Attempt]:
+    stage, result = answer if isinstance(answer, tuple) and len(answer) == 2 else (None, None)
+    is_timeout, host = result in ("timeout", "etimedout"), target.partition("@")[2]
+    if stage == "ok":
+        return Attempt(has_own_cookie=result == "true")
+    if stage == "name":
+        fact = f"no reply from the name server for {host}" if is_timeout else f"the host name {host} does not resolve"
+        return Attempt(Code.NAME_NOT_RESOLVED, fact, is_timeout)
+    if stage == "epmd" and is_timeout:
+        return Attempt(Code.CONNECT_TIMEOUT, "no reply from epmd", is_timeout)
+    if stage == "epmd":
+        return Attempt(Code.PORT_CLOSED, "epmd cannot be reached or does not know the node")
+    if isinstance(stage, int) and isinstance(result, str) and result in _CONNECT_ERRORS:
+        code, fact = _CONNECT_ERRORS[result]
+        return Attempt(code, f"{fact} at port {stage}", is_timeout)
+    return _parse_handshake_failure(stage, result, host)
+
+
+def _parse_handshake_failure(stage: Any, result: Any, host: str) -> Optional[Attempt]:
+    if stage == "longnames":
+        own, other = ("long", "short") if result == "true" else ("short", "long")
+        return Attempt(Code.WRONG_IDENTITY, f"it uses {own} names, and {host} is a {other} name")
+    if stage == "handshake":
+        return Attempt(Code.UNRESPONSIVE, "the port is open, and the handshake gets no reply", is_timeout=True)
+    if stage == "tls" and isinstance(result, str):
+        return Attempt(Code.TLS_FAILED, f"TLS failed: {make_printable(result).replace('_', ' ')}")
+    if stage == "identity" and isinstance(result, bytes):
+        name = make_printable(result[:_MAX_NAME].decode(errors="replace"))
+        return Attempt(Code.WRONG_IDENTITY, f"{host} leads it to the node {name}")
+    return None

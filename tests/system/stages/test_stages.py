@@ -1,0 +1,248 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Each driver names the first stage at which a connection fails, from the controller and between members.
+
+Each test runs all faults of one driver on one set of real servers, in a network namespace that has only loopback.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, contextmanager
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+
+from tests.harness.certificates import CertificateAuthority
+from tests.harness.erlang.beam import COOKIE, Beam, beams, start_nodes
+from tests.harness.erlang.clusters import run_once
+from tests.harness.erlang.ejabberd import Ejabberd
+from tests.harness.erlang.rabbitmq import Rabbit
+from tests.harness.erlang.tls import NodeTls
+from tests.harness.etcd import etcds
+from tests.harness.firewall import both_ways, dropping
+from tests.harness.loopback import loopback_addresses
+from tests.harness.redis_cluster import RedisNode, redis_cluster
+
+pytestmark = [pytest.mark.long, pytest.mark.isolated]
+
+CONTROLLER = "127.0.0.1"
+RESET = "reject with tcp reset"
+SHORT = 3
+"""The driver's timeout while packets are dropped. No other fault waits for a timeout."""
+
+Entry = dict[str, Any]
+
+
+class Subject:
+    """Runs one driver on a list of nodes, and checks the findings of the result."""
+
+    def __init__(self, driver: str, nodes: Sequence[Entry], **config: Any) -> None:
+        self.driver = driver
+        self.nodes = list(nodes)
+        self.names = [one["name"] for one in nodes]
+        self.config = {"timeout": 20, **config}
+
+    def run(self, nodes: Sequence[Entry] = (), *, changes: bool = False, **config: Any) -> dict[str, Any]:
+        params = {
+            "topology": "stages",
+            "strategy": "static",
+            "config": {"nodes": list(nodes or self.nodes)},
+            "driver": self.driver,
+            "driver_config": {**self.config, **config},
+        }
+        return run_once(parse_topology(params), inspects=not changes)
+
+    def expect(self, code: str, names: Sequence[str], text: str, nodes: Sequence[Entry] = (), **config: Any) -> None:
+        """Check that the controller reports this code, and no other, for exactly these nodes."""
+        findings = self.run(nodes, **config)["findings"]
+        own = [one for one in findings if not (one["observer"] or one["action"]) and set(names) & set(one["nodes"])]
+        assert [(one["code"], node) for one in own for node in one["nodes"]] == [(code, one) for one in names], own
+        assert all(text in one["message"] for one in own), own
+
+    def expect_between(self, code: str, source: str, target: str, text: str, **options: Any) -> None:
+        """Check that ``source`` reports this code for ``target``. A status is repeated until a lost link shows."""
+        deadline = time.monotonic() + (0 if options.get("changes") else 30)
+        while True:
+            result = self.run(**options)
+            found = {one["code"] for one in result["findings"] if (one["observer"], one["nodes"]) == (source, [target])}
+            if found == {code} or time.monotonic() > deadline:
+                break
+            time.sleep(0.3)
+        assert found == {code}, str(result["findings"])
+        assert sum(text in one for one in result["warnings"]) == 1, result["warnings"]
+        assert "cookies differ" not in str(result["warnings"])
+
+    def check_network_from_controller(self) -> None:
+        *others, last = self.nodes
+        for address, code, text in (
+            ("missing.invalid", "name_not_resolved", "hosts file"),
+            ("192.0.2.1", "no_route", "a route is missing"),
+            (loopback_addresses(1)[0], "port_closed", "Connection refused"),
+        ):
+            extra = {
+                **last,
+                "name": last["name"].rpartition("@")[0] + "@extra.test" if "@" in last["name"] else "extra",
+            }
+            self.expect(code, [extra["name"]], text, [*others, last, {**extra, "address": address}])
+        with dropping([(CONTROLLER, last["address"])]):
+            text = "no reply: the host is down, or a firewall drops this port"
+            self.expect("connect_timeout", [last["name"]], text, timeout=SHORT)
+
+    def check_tls_from_controller(self, other: CertificateAuthority) -> None:
+        tls = self.config["tls"]
+        for given, text in (
+            (None, "et driver_config.tls"),
+            ({**tls, "ca_cert": None}, "set driver_config.tls.ca_cert"),
+            ({**tls, "client_cert": None}, "set driver_config.tls.client_cert"),
+            ({**tls, "client_cert": str(other.issue("controller"))}, "check driver_config.tls.client_cert"),
+        ):
+            self.expect("tls_failed", self.names, text, tls=given)
+
+
+@pytest.fixture
+def authorities(tmp_path: Path) -> Sequence[CertificateAuthority]:
+    """The cluster's CA, and another."""
+    (tmp_path / "other").mkdir()
+    return CertificateAuthority(tmp_path), CertificateAuthority(tmp_path / "other", "another CA")
+
+
+def client_tls(authority: CertificateAuthority) -> dict[str, str]:
+    return {"ca_cert": str(authority.certificate), "client_cert": str(authority.issue("us", common_name=False))}
+
+
+def erlang_subject(driver: str, nodes: Sequence[Beam], **config: Any) -> Subject:
+    entries = [{"name": one.name, "address": one.address} for one in nodes]
+    return Subject(driver, entries, cookie=COOKIE, port=nodes[0].port, **config)
+
+
+def as_tuple(address: str) -> str:
+    return f"{{{address.replace('.', ',')}}}"
+
+
+def set_hosts(node: Beam, hosts: Mapping[str, Sequence[Beam]]) -> None:
+    """Set the host names that each address has in the node's own hosts table."""
+    for address, named in hosts.items():
+        names = ", ".join(f'"{one.name.partition("@")[2]}"' for one in named)
+        node.eval(f"inet_db:del_host({as_tuple(address)})")
+        if named:
+            node.eval(f"inet_db:add_host({as_tuple(address)}, [{names}])")
+
+
+@contextmanager
+def named_nodes(driver: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[list[Beam]]:
+    """Start two nodes that are named after hosts, and that resolve names only in their own hosts tables."""
+
+    def start(address: str, port: int, home: Path) -> Any:
+        host = f"host{address.rpartition('.')[2]}.test"
+        inetrc = home / f"{host}.inetrc"
+        inetrc.write_text(f'{{host, {as_tuple(address)}, ["{host}"]}}.\n{{lookup, [file]}}.\n')
+        monkeypatch.setenv("ERL_INETRC", str(inetrc))
+        if driver == "rabbitmq":
+            return Rabbit(address, home, port, name=f"rabbit@{host}")
+        if driver == "ejabberd":
+            return Ejabberd(address, port, home, name=f"ejabberd@{host}")
+        return Beam(f"app@{host}", address, home, port=port, arguments=["-kernel", "net_setuptime", str(SHORT)])
+
+    with start_nodes(driver, 2, start) as started:
+        nodes = [getattr(one, "beam", one) for one in started]
+        for node in nodes:
+            set_hosts(node, {one.address: [one] for one in nodes})
+            # On loopback, all connections would otherwise come from the controller's address.
+            node.eval(f"application:set_env(kernel, inet_dist_connect_options, [{{ip, {as_tuple(node.address)}}}])")
+        yield nodes
+
+
+@contextmanager
+def wrong_hosts(nodes: Sequence[Beam], leads_to_itself: bool) -> Iterator[None]:
+    """Remove the other node from each hosts table, or give it the node's own address there."""
+    for node, other in (nodes, nodes[::-1]):
+        set_hosts(node, {other.address: [], node.address: nodes if leads_to_itself else [node]})
+    yield
+    for node in nodes:
+        set_hosts(node, {one.address: [one] for one in nodes})
+
+
+@contextmanager
+def own_cookie(node: Beam, other: Beam) -> Iterator[None]:
+    node.eval(f"erlang:set_cookie('{other.name}', another)")
+    yield
+    node.eval(f"erlang:set_cookie('{other.name}', erlang:get_cookie())")
+
+
+@pytest.mark.parametrize("driver", ["erlang", "ejabberd", "rabbitmq"])
+def test_erlang_systems(driver: str, authorities: Sequence[CertificateAuthority], monkeypatch: Any) -> None:
+    with named_nodes(driver, monkeypatch) as nodes:
+        first, second = nodes
+        subject = erlang_subject(driver, nodes)
+        subject.check_network_from_controller()
+        subject.expect("tls_failed", subject.names, "TLS", tls=client_tls(authorities[0]))
+        subject.expect("login_failed", subject.names, "driver_config.cookie", cookie="another")
+        misnamed = {"name": f"{second.name}x", "address": second.address}
+        subject.expect("wrong_identity", [misnamed["name"]], second.name, [subject.nodes[0], misnamed])
+
+        pairs = both_ways(first.address, [second.address])
+        faults: Sequence[tuple[Callable[[], AbstractContextManager[None]], str, str]] = (
+            (lambda: wrong_hosts(nodes, False), "name_not_resolved", "the host name host2.test does not resolve"),
+            (lambda: dropping(pairs, verdict=RESET), "port_closed", f"connection refused at port {first.port}"),
+            (lambda: dropping(pairs, verdict="reject with icmp host-unreachable"), "no_route", "no route at port"),
+            (lambda: wrong_hosts(nodes, True), "wrong_identity", "leads it to the node"),
+            (lambda: own_cookie(first, second), "login_failed", f"{first.name} has another cookie for {second.name}"),
+            (lambda: dropping(pairs), "connect_timeout", f"no reply at port {first.port}"),
+        )
+        for fault, code, text in faults:
+            with fault():
+                timeout = SHORT if code == "connect_timeout" else 20
+                subject.expect_between(code, first.name, second.name, text, changes=True, timeout=timeout)
+        assert subject.run(changes=True)["verdict"] == "whole"
+
+
+def test_erlang_with_tls(authorities: Sequence[CertificateAuthority], tmp_path: Path) -> None:
+    authority, other = authorities
+    settings = iter([NodeTls(authority), NodeTls(authority, signer=other)])
+    both = tmp_path / "both.crt"
+    both.write_text(authority.certificate.read_text() + other.certificate.read_text())
+    with beams(2, tls=lambda address: next(settings)(address)) as nodes:
+        subject = erlang_subject("erlang", nodes, tls={**client_tls(authority), "ca_cert": str(both)})
+        subject.check_tls_from_controller(other)
+        subject.expect_between("tls_failed", nodes[0].name, nodes[1].name, "unknown ca", changes=True)
+        assert not any(node.ups() for node in nodes)
+
+
+def test_etcd(authorities: Sequence[CertificateAuthority]) -> None:
+    authority, other = authorities
+    with etcds(3, authority) as members, etcds(1, authority) as (foreign,):
+        subject = Subject("etcd", [one.node for one in members], tls=client_tls(authority))
+        subject.check_network_from_controller()
+        subject.check_tls_from_controller(other)
+        subject.expect("foreign_node", ["kv9"], "cluster", [*subject.nodes, {**foreign.node, "name": "kv9"}])
+
+        members.enable_authentication("right")
+        subject.expect("login_failed", subject.names, "password", username="root", password="no")
+
+
+def test_redis_cluster(authorities: Sequence[CertificateAuthority]) -> None:
+    authority, other = authorities
+    tls = client_tls(authority)
+
+    def configure(node: RedisNode) -> None:
+        own = authority.issue(node.address)
+        node.options |= {"tls-cert-file": own, "tls-key-file": own, "tls-ca-cert-file": tls["ca_cert"]}
+        node.options |= {"port": 0, "tls-port": node.port, "tls-cluster": "yes", "requirepass": "right"}
+        node.access = {"ssl_ca_certs": tls["ca_cert"], "ssl_certfile": tls["client_cert"], "ssl_check_hostname": False}
+        node.access["password"] = "right"
+
+    with redis_cluster(3, 0, 0, configure=configure) as cluster:
+        subject = Subject("redis_cluster", [{"name": one.name, "address": one.address} for one in cluster], tls=tls)
+        subject.config["password"] = "right"
+        subject.check_network_from_controller()
+        subject.check_tls_from_controller(other)
+        subject.expect("login_failed", subject.names, "driver_config.password", password="no")
+        foreign = cluster.newcomer()
+        foreign.call("CLUSTER", "ADDSLOTS", 1)
+        entry = {"name": foreign.name, "address": foreign.address}
+        subject.expect("foreign_node", [foreign.name], "not a member", [*subject.nodes, entry])
