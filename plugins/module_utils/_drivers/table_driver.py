@@ -42,6 +42,7 @@ from .common.member_lists import (
     choose_trusted_report,
     node_host,
 )
+from .common.peer_links import DownLink, PeerLinkTester
 from .common.polling import observe_until_settled, poll_until
 
 _POLL_SECONDS = 0.5
@@ -344,6 +345,15 @@ class TableDriver(BaseTableDriver[R]):
     ) -> None:
         super().__init__(rules, timeout)
         self._lost, self._choose_report = lost, choose_report
+        self._link_tester = PeerLinkTester()
+
+    def start_run(self) -> None:
+        super().start_run()
+        self._link_tester.clear()
+
+    def find_down_links(self, snapshot: ClusterSnapshot[R]) -> Iterable[DownLink]:
+        """Return the links between responding members that the members report as down."""
+        return ()
 
     def endpoints_from_member_list(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
         """Return the addresses at which to query a started member, taken from its entry in the member list."""
@@ -398,9 +408,12 @@ class TableDriver(BaseTableDriver[R]):
             endpoints=endpoints,
         )
         snapshot = await self._add_connections_and_addresses(snapshot, desired)
+        down = list(self.find_down_links(snapshot))
+        if down:
+            snapshot = replace(snapshot, broken_links=await self._link_tester.explain(snapshot, down))
         wanted = {node.name for node in desired if node.state != TERMINATING}
         table = snapshot.build_member_table(self.system, wanted, self.needs_leader)
-        table = self.annotate_member_table(table, snapshot)
+        table = replace(self.annotate_member_table(table, snapshot), broken_links=snapshot.broken_links)
         blank = {name: (nodes[name], report) for name, report in snapshot.foreign_nodes.items() if report.blank}
         members = {snapshot.member_names_by_id[member_id]: one for member_id, one in snapshot.responding.items()}
         for entry in table.entries:

@@ -116,6 +116,7 @@ class MemberTable:
     ``needs_leader``: whether the system needs a leader.
     ``is_partitioned``: whether the cause of ``blocker`` is a partition.
     ``fork_peer``: a listed node whose reply shows that the members are a fork of its cluster.
+    ``broken_links``: why responding members report no link to each other.
     ``joinable``: the responding nodes that would lose nothing by joining.
     ``unjoinable``: the nodes that cannot be brought into the cluster, each with a reason and an explanation.
     ``unremovable``: the members that the servers' settings make indispensable, likewise.
@@ -159,6 +160,7 @@ class MemberTable:
     extra: Mapping[str, Any] = field(default_factory=dict)
     driver_data: Any = None
     fork_peer: str = ""
+    broken_links: tuple[Finding, ...] = field(default=(), compare=False)
 
     def member_role(self, entry: MemberEntry) -> str:
         if entry.role or not self.needs_leader:

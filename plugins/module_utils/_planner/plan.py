@@ -61,6 +61,7 @@ def plan(
     if gates.holds:
         actions = tuple(map(gates.refuse_action_if_held, actions))
     links = tuple(one for path in gates.broken_paths for one in path.findings)
+    links += observation.member_table.broken_links if observation.member_table else ()
     return Plan(actions, members, blockers, rules.group_into_stages, links)
 
 

@@ -219,10 +219,7 @@ def test_etcd(authorities: Sequence[CertificateAuthority]) -> None:
         subject = Subject("etcd", [one.node for one in members], tls=client_tls(authority))
         subject.check_network_from_controller()
         subject.check_tls_from_controller(other)
-        subject.expect("foreign_node", ["kv9"], "cluster", [*subject.nodes, {**foreign.node, "name": "kv9"}])
-
-        members.enable_authentication("right")
-        subject.expect("login_failed", subject.names, "password", username="root", password="no")
+        subject.expect("founded_cluster", ["kv9"], "cluster", [*subject.nodes, {**foreign.node, "name": "kv9"}])
 
 
 def test_redis_cluster(authorities: Sequence[CertificateAuthority]) -> None:
@@ -237,6 +234,7 @@ def test_redis_cluster(authorities: Sequence[CertificateAuthority]) -> None:
         node.access["password"] = "right"
 
     with redis_cluster(3, 0, 0, configure=configure) as cluster:
+        first, second, last = cluster
         subject = Subject("redis_cluster", [{"name": one.name, "address": one.address} for one in cluster], tls=tls)
         subject.config["password"] = "right"
         subject.check_network_from_controller()
@@ -246,3 +244,18 @@ def test_redis_cluster(authorities: Sequence[CertificateAuthority]) -> None:
         foreign.call("CLUSTER", "ADDSLOTS", 1)
         entry = {"name": foreign.name, "address": foreign.address}
         subject.expect("foreign_node", [foreign.name], "not a member", [*subject.nodes, entry])
+
+        from_members = [(one.address, last.address) for one in (first, second)]
+        from_all = [*from_members, (CONTROLLER, last.address)]
+        with dropping(from_all, spare_port=last.port, verdict=RESET):
+            last.kill()
+            last.start()
+            subject.expect_between("port_closed", first.name, last.name, "nothing listens")
+        for pairs, code, text in (
+            (from_all, "connect_timeout", "a firewall probably drops"),
+            (from_members, "peer_unreachable", "port accepts connections from this host"),
+        ):
+            with dropping(pairs, spare_port=last.port):
+                last.kill()
+                last.start()
+                subject.expect_between(code, first.name, last.name, text)

@@ -123,6 +123,7 @@ class ClusterSnapshot(Generic[R]):
     ``refusing``: the desired nodes whose host refused the connection.
     ``listed_as``: for each member id, the name that discovery gave the member in an earlier run.
     ``endpoints``: the address and port at which each member responded, by id.
+    ``broken_links``: why responding members report no link to each other.
     """
 
     main: R
@@ -137,6 +138,7 @@ class ClusterSnapshot(Generic[R]):
     refusing: Mapping[str, Node] = field(default_factory=dict)
     listed_as: Mapping[str, str] = field(default_factory=dict)
     endpoints: Mapping[str, Node] = field(default_factory=dict)
+    broken_links: tuple[Finding, ...] = ()
 
     def with_reports(self, changed: Mapping[str, R]) -> ClusterSnapshot[R]:
         """Return a copy in which these reports, given by member id, replace the earlier reports."""

@@ -325,10 +325,12 @@ class TableBuilder:
         one, other = min(pairs, key=lambda pair: (self._names[pair[0]], self._names[pair[1]]))
         line = self._reports[one].lines.get(other)
         where = f" ({Endpoint(line.ip, line.bus_port).host_and_port})" if line and line.ip and line.bus_port else ""
-        return (
-            f"{self._names[one]} has no cluster bus link to {self._names[other]}{where}, although both are running. If "
-            "this persists, check that they can connect to each other's cluster bus port"
-        )
+        ends = self._names[one], (self._names[other],)
+        link = next((found for found in self._snapshot.broken_links if (found.observer, found.nodes) == ends), None)
+        check = "If this persists, check that they can connect to each other's cluster bus port"
+        if link and link.cause:
+            check = f"{link.cause.capitalize()}. If this persists, {link.remedy}"
+        return f"{ends[0]} has no cluster bus link to {self._names[other]}{where}, although both are running. {check}"
 
     def _describe_disagreements(self) -> Iterator[str]:
         """Yield a message for each fact on which the members do not agree yet, such as the owner of a slot.
