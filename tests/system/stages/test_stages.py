@@ -23,7 +23,7 @@ from tests.harness.erlang.clusters import run_once
 from tests.harness.erlang.ejabberd import Ejabberd
 from tests.harness.erlang.rabbitmq import Rabbit
 from tests.harness.erlang.tls import NodeTls
-from tests.harness.etcd import etcds
+from tests.harness.etcd import CLIENT_PORT, etcds
 from tests.harness.firewall import both_ways, dropping
 from tests.harness.loopback import loopback_addresses
 from tests.harness.redis_cluster import RedisNode, redis_cluster
@@ -216,10 +216,27 @@ def test_erlang_with_tls(authorities: Sequence[CertificateAuthority], tmp_path: 
 def test_etcd(authorities: Sequence[CertificateAuthority]) -> None:
     authority, other = authorities
     with etcds(3, authority) as members, etcds(1, authority) as (foreign,):
+        first, _second, last = members
         subject = Subject("etcd", [one.node for one in members], tls=client_tls(authority))
         subject.check_network_from_controller()
         subject.check_tls_from_controller(other)
         subject.expect("founded_cluster", ["kv9"], "cluster", [*subject.nodes, {**foreign.node, "name": "kv9"}])
+
+        def restart_listening_at(url: str) -> None:
+            last.kill()
+            last.options = {"listen-peer-urls": url, "peer-auto-tls": str(url.startswith("https")).lower()}
+            last.start()
+
+        restart_listening_at(f"http://{last.address}:2390")
+        subject.expect_between("port_closed", first.name, last.name, "nothing listens")
+        with dropping([(CONTROLLER, last.address)], spare_port=CLIENT_PORT):
+            subject.expect_between("connect_timeout", first.name, last.name, "a firewall probably drops")
+        restart_listening_at(last.peer_url.replace("http", "https"))
+        subject.expect_between("peer_unreachable", first.name, last.name, "port accepts connections from this host")
+        last.kill()
+
+        members.enable_authentication("right")
+        subject.expect("login_failed", subject.names[:2], "password", subject.nodes[:2], username="root", password="no")
 
 
 def test_redis_cluster(authorities: Sequence[CertificateAuthority]) -> None:

@@ -9,9 +9,10 @@ import asyncio
 import contextlib
 import re
 from dataclasses import replace
-from typing import AbstractSet, Callable, Mapping, Optional, Sequence, Union
+from typing import AbstractSet, Callable, Iterator, Mapping, Optional, Sequence, Union
 
 from ..._model.display import Column, format_bytes
+from ..._model.endpoints import HTTPS, try_parse_endpoint
 from ..._model.errors import OptionError, UnreachableError
 from ..._model.findings import Code, Finding
 from ..._model.member_table import UNSTARTED, MemberTable
@@ -24,6 +25,7 @@ from ..._model.readiness import ReplicationState, ServerProcess, StopRisk
 from ..._model.reasons import Operation
 from ..base import ConnectionPhase, OutcomeCallback
 from ..common.member_lists import Member, PortsAndHostsForMatching
+from ..common.peer_links import DownLink
 from ..common.tls_config import TLS
 from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver
 from .backup import BackupOptions, save_snapshot
@@ -184,6 +186,14 @@ class EtcdDriver(TableDriver[MemberStatus]):
 
     def endpoints_from_member_list(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
         return self._etcd.endpoints_from_member_list(member, desired)
+
+    def find_down_links(self, snapshot: Snapshot) -> Iterator[DownLink]:
+        for member in snapshot.main.members:
+            url = next(filter(None, map(try_parse_endpoint, member.peers)), None)
+            if url and member.id in snapshot.isolated_member_ids:
+                for reporter, peers in snapshot.connected.items():
+                    if reporter not in snapshot.isolated_member_ids and member.id not in peers:
+                        yield DownLink(reporter, member.id, url, url.scheme == HTTPS)
 
     def annotate_member_table(self, table: MemberTable, snapshot: Snapshot) -> MemberTable:
         self._stop_risks = tuple(SettingsRisks(table, snapshot).stop_risks())

@@ -102,15 +102,16 @@ def _add_member_advice(
         return entry._replace(start_instructions=todo, start=tuple(options.items()))
     if entry.peer_problem:
         move = layout.guess_new_peer_urls(node, member) if node else GuessedPeerUrls()
-        return entry._replace(peer_problem=_describe_peer_problem(member, move))
+        link = next((one for one in snapshot.broken_links if one.nodes == (entry.name,)), None)
+        return entry._replace(peer_problem=_describe_peer_problem(member, move, link))
     return entry
 
 
-def _describe_peer_problem(member: Member, move: GuessedPeerUrls) -> str:
+def _describe_peer_problem(member: Member, move: GuessedPeerUrls, link: Optional[Finding]) -> str:
     """Explain why the other members cannot reach a member that responds, and how to fix it."""
     role = "member" if member.voter else "learner"
     problem = f"{role} {member.id} is running, but its peers cannot reach it at {','.join(member.peers)}"
-    check = "check the network, the firewall, DNS and the peer certificates"
+    check = replace(link, evidence=()).reason if link else "check the network between the members, and their logs"
     if not member.voter:
         # An update would turn the learner into a voter in the member list, but not in Raft.
         return (
