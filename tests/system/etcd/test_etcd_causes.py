@@ -73,6 +73,24 @@ def test_member_started_with_state_new_is_reported_and_joins_after_the_advice() 
         assert newcomer.id in hex_ids(members[0])
 
 
+def test_survivor_without_quorum_is_not_taken_for_the_founder_of_a_new_cluster() -> None:
+    with etcds(2) as members:
+        survivor, emptied = members
+        survivor.call("kv/put", key="YQ==", value="Yg==")
+        for member in members:
+            member.kill()
+        emptied.wipe()
+        emptied.start(new=[emptied])
+        survivor.start()  # it has the only copy of the data, and serves no client before it has a quorum
+        emptied.wait_until_healthy()
+        wait_until(lambda: "cluster ID mismatch" in emptied.log(), 60, "the survivor to contact its old peer")
+        result = run(members, timeout=1)
+        assert "founded_cluster" not in {one["code"] for one in result["findings"]}, result["findings"]
+        found = only_finding(result, "foreign_node")
+        assert (found["nodes"], "Keep its data" in found["remedy"]) == ([survivor.name], True)
+        assert (result["changed"], refusals(result)) == (False, {survivor.name: "other_cluster"})
+
+
 def test_founder_is_told_apart_from_a_cluster_of_the_same_size() -> None:
     with etcds(1) as members:
         newcomer = members.newcomer()

@@ -22,7 +22,7 @@ from ..._model.options import DriverOptions, Option, Topology, duration_option, 
 from ..._model.outcomes import Failed, Outcome, Pending, Unknown
 from ..._model.plan import Stage
 from ..._model.readiness import ReplicationState, ServerProcess, StopRisk
-from ..._model.reasons import Operation
+from ..._model.reasons import Operation, Reason
 from ..base import ConnectionPhase, OutcomeCallback
 from ..common.member_lists import Member, PortsAndHostsForMatching
 from ..common.peer_links import DownLink
@@ -217,7 +217,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
     async def read_cluster(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool]
     ) -> ClusterReading[MemberStatus]:
-        """Also find the new nodes that serve no clients because they have founded a cluster of their own."""
+        """Also find the nodes that serve no clients, and whose peer port shows another cluster."""
         reading = await super().read_cluster(desired, in_scope)
         table, unreachable = reading.observation.member_table, dict(reading.observation.unreachable)
         silent = [node for node in desired if node.name in unreachable and self.has_timed_out(node)]
@@ -240,10 +240,14 @@ class EtcdDriver(TableDriver[MemberStatus]):
             else one
             for one in table.entries
         )
-        observation = replace(
-            reading.observation, unreachable=unreachable, member_table=replace(table, entries=entries)
-        )
-        return replace(reading, observation=observation)
+        # A new member starts with an empty data directory, and such a node may have the only copy of the data.
+        survivors = {
+            node.name: (Reason.OTHER_CLUSTER, why.reason)
+            for node, why in zip(silent, found)
+            if why.code == Code.FOREIGN_NODE
+        }
+        table = replace(table, entries=entries, unjoinable={**table.unjoinable, **survivors})
+        return replace(reading, observation=replace(reading.observation, unreachable=unreachable, member_table=table))
 
     def _peer_urls_of_newcomer(self, node: Node, table: MemberTable, members: Sequence[Member]) -> tuple[str, ...]:
         """Return the peer URLs of a node that has never run as a member, or none for any other node."""

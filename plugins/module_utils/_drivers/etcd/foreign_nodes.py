@@ -25,6 +25,18 @@ def describe_founded_cluster(own_id: str, cluster_id: str, revision: Optional[in
     return Finding(_FOUNDED, Code.FOUNDED_CLUSTER, remedy, (_compare_ids(own_id, cluster_id),))
 
 
+def describe_survivor(own_id: str, cluster_id: str) -> Finding:
+    """Return the finding for a node that serves no clients, and is a member of another cluster that has run."""
+    return Finding(
+        "the node is a member of another cluster and serves no clients, as after a restart without a quorum",
+        Code.FOREIGN_NODE,
+        "Keep its data, which may be the only copy. If its cluster is the one to keep, the other nodes were wrongly "
+        "started with initial-cluster-state new: stop them, and restore that cluster's quorum. Otherwise stop the "
+        "node, and move its data directory away",
+        (_compare_ids(own_id, cluster_id),),
+    )
+
+
 def describe_foreign_node(report: MemberStatus, main: MemberStatus, entry: Optional[MemberEntry]) -> Finding:
     """Return the finding for a desired node that responds but is not a member of the cluster.
 

@@ -25,7 +25,7 @@ from ..._model.observation import Unreachable
 from ..common.member_lists import Member, hosts_and_ports_in_urls, ports_in_urls
 from ..common.tls_config import load_tls
 from .connection import Connection
-from .foreign_nodes import START_AGAIN, describe_founded_cluster
+from .foreign_nodes import START_AGAIN, describe_founded_cluster, describe_survivor
 from .ports import CLIENT_PORT, PEER_PORT
 
 _SECONDS = 1.0
@@ -79,18 +79,25 @@ class PeerPorts:
         )
 
     async def explain_silent_newcomer(self, why: Unreachable, urls: Sequence[str], cluster: str) -> Unreachable:
-        """Return a finding that a new node has founded its own cluster, if its peer port shows that.
+        """Return a finding that a node is in another cluster, if its peer port shows that.
 
-        Such a node waits for the other founders, which reject it, and so it never serves clients.
+        A node serves no clients until it has had a quorum. It may be a founder that the other founders reject, or a
+        restarted member of an older cluster. Only a cluster that has had a quorum lists client URLs.
         """
         for one in filter(None, map(try_parse_endpoint, urls)):
             reply = await self._query(one.host, one.port or PEER_PORT, one.scheme == HTTPS)
             if reply and reply.cluster == cluster:
                 return why
             if reply:
-                found = describe_founded_cluster(reply.cluster, cluster, revision=0)
+                if any(member.clients for member in reply.members):
+                    found = describe_survivor(reply.cluster, cluster)
+                else:
+                    found = describe_founded_cluster(reply.cluster, cluster, revision=0)
                 return Unreachable.from_finding(found, silent=why.silent, phase=why.phase)
-        guess = f"If etcd's log on the node shows 'cluster ID mismatch', it was started with state new. {START_AGAIN}"
+        guess = (
+            "If the node has never held data and etcd's log on it shows 'cluster ID mismatch', it was started with "
+            f"state new. {START_AGAIN}"
+        )
         return replace(why, remedy=". ".join(filter(None, (why.remedy, guess)))) if urls and why.silent else why
 
     async def _query(self, host: str, port: int, is_https: bool) -> Optional[PeerReply]:
