@@ -16,7 +16,7 @@ from operator import or_
 from typing import Iterable, Mapping, Optional, Sequence
 
 from ..._model.findings import Code, Finding
-from ..._model.names import natural_sorted
+from ..._model.names import abbreviate_names, natural_sorted
 from .replies import ClusterNodesLine, NodeReport, info_number
 from .shards import ALL_SLOTS, format_slot_ranges
 
@@ -55,12 +55,12 @@ def describe_lost_configurations(reports: Mapping[str, NodeReport], absent: Sequ
     for group in _group_by_shard(lost):
         best, slots = _choose_newest(group), _union(group.values())
         owners = {line.id: line for line in lines if line.slots & slots}
-        if not slots & ~served:
-            remedy = f"Members serve its slots, so do not introduce it with CLUSTER MEET. Instead, {_EMPTY}"
-            remedies.update(dict.fromkeys(group, remedy))
+        if slots and not slots & ~served:
+            serving = [one for one in members.values() if _slots(one) & slots]
+            remedies.update(dict.fromkeys(group, _advise_on_served_slots(group, serving)))
             continue
         is_one_shard = all(_slots(one) & _slots(other) for one, other in combinations(group.values(), 2))
-        if slots & served or len(owners) > 1 or not is_one_shard:
+        if not slots or slots & served or len(owners) > 1 or not is_one_shard:
             remedies.update(dict.fromkeys(group, _BY_HAND))
             continue
         remedy = (
@@ -70,7 +70,8 @@ def describe_lost_configurations(reports: Mapping[str, NodeReport], absent: Sequ
         remedies.update(dict.fromkeys(group, remedy))
         if owners:
             epoch += 1
-            remedies[best] = _advise_on_owned_slots([one for one in lines if one.id in owners], copies, members, epoch)
+            views = [one for one in lines if one.id in owners]
+            remedies[best] = _advise_on_owned_slots(views, copies, members, epoch, absent)
         else:
             unowned.append(best)
     remedies.update(dict.fromkeys(unowned, _advise_on_unowned_slots(natural_sorted(unowned), members, absent)))
@@ -78,6 +79,16 @@ def describe_lost_configurations(reports: Mapping[str, NodeReport], absent: Sequ
         name: Finding(_CAUSE, Code.CONFIGURATION_LOST, remedies[name], (f"found {report.keys:,} keys and no peer",))
         for name, report in lost.items()
     }
+
+
+def _advise_on_served_slots(group: Mapping[str, NodeReport], serving: Iterable[NodeReport]) -> str:
+    start = "Members serve its slots, so do not introduce it with CLUSTER MEET"
+    if 2 * sum(one.keys for one in serving) >= max(one.keys for one in group.values()):
+        return f"{start}. Instead, {_EMPTY}"
+    return (
+        f"{start}. Keep its keys, because those members have far fewer, and it may have the only copy. Save the keys "
+        f"with redis-cli --rdb FILE, and copy the missing ones into the cluster before you empty the node. {_GUIDE}"
+    )
 
 
 def _advise_on_unowned_slots(names: Sequence[str], members: Mapping[str, NodeReport], absent: Sequence[str]) -> str:
@@ -92,7 +103,11 @@ def _advise_on_unowned_slots(names: Sequence[str], members: Mapping[str, NodeRep
 
 
 def _advise_on_owned_slots(
-    views: Sequence[ClusterNodesLine], copies: Mapping[str, NodeReport], members: Mapping[str, NodeReport], epoch: int
+    views: Sequence[ClusterNodesLine],
+    copies: Mapping[str, NodeReport],
+    members: Mapping[str, NodeReport],
+    epoch: int,
+    absent: Sequence[str],
 ) -> str:
     """Advise on a node whose slots belong to an unresponsive primary. ``views``: the members' lines about that."""
     owner = max(views, key=lambda line: line.epoch)
@@ -105,9 +120,11 @@ def _advise_on_owned_slots(
         )
     if all(line.flags.isdisjoint(("fail", "fail?", "noaddr")) for line in views):
         return f"Keep its keys. The members still reach primary {owner.id}, which owns its slots: list that primary"
-    return (
-        f"It may have the only copy of its shard. If primary {owner.id} can start with its nodes.conf, start that "
-        f"primary. Otherwise run on this node, in this order: CLUSTER SET-CONFIG-EPOCH {epoch}; CLUSTER ADDSLOTS for "
+    # A replica that returns after these commands replaces its keys with this node's.
+    first = f"First bring back {abbreviate_names(absent)} if you can, which may have a newer copy. " if absent else ""
+    return first + (
+        f"This node may have the only copy of its shard. If primary {owner.id} can start with its nodes.conf, start "
+        f"it. Otherwise run on this node, in this order: CLUSTER SET-CONFIG-EPOCH {epoch}; CLUSTER ADDSLOTS for "
         f"each of the slots {', '.join(format_slot_ranges(owner.slots))} that it lacks; CLUSTER MEET with "
         f"{min(members)}. Without the first command, the node would delete its keys. {_GUIDE}"
     )
