@@ -57,7 +57,8 @@ def pod_hints_from_node_name(host: str, form: str, cluster_domain: str) -> Optio
     :param form: the value of ``config.node_host`` or ``config.mode``.
     """
     patterns = {**_FIELD_PATTERNS, "cluster_domain": re.escape(cluster_domain)}
-    for template in parse_host_form(form):
+    # A label such as 10-1-0-7 also fits <hostname>, and a pod of that name would seem to be gone.
+    for template in sorted(parse_host_form(form), key=lambda one: not one.uses_ip):
         found = template.match(host, patterns) or {}
         # By default only StatefulSet pods have a host name, and it is the pod's name.
         pod_name = found.get("pod") or found.get("hostname")

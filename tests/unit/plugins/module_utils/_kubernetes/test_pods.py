@@ -25,6 +25,13 @@ def test_ip_address_is_recovered_from_a_generated_node_name(ip: str, mode: str, 
     assert pod_hints_from_node_name(name.partition("@")[2], mode, DOMAIN) == PodNameHints(ip, namespace=namespace)
 
 
+@pytest.mark.parametrize(
+    ("label", "hints"), [("10-1-0-7", PodNameHints("10.1.0.7")), ("db-0", PodNameHints(pod_name="db-0"))]
+)
+def test_dashed_address_is_not_taken_for_a_pod_name(label: str, hints: PodNameHints) -> None:
+    assert pod_hints_from_node_name(f"{label}.chat", "<hostname>.<service>, <dashed_ip>.<service>", DOMAIN) == hints
+
+
 def test_pod_name_is_recovered_from_a_generated_node_name() -> None:
     name = NodeNamingRules("app", "hostname", DOMAIN, "chat").name("10.1.0.7", "prod", "chat-7", None)
     assert pod_hints_from_node_name(name.partition("@")[2], "hostname", DOMAIN) == PodNameHints(
