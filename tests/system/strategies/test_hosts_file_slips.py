@@ -35,3 +35,8 @@ def test_byte_order_mark_in_an_ini_file_is_named_as_the_cause(first_line: str, s
     found = discovered({"hosts.ini": f"\ufeff{first_line}\n127.0.0.2 password={SECRET}\n"})
     assert found.status == status
     assert mentions(found.reasons[0], "hosts.ini starts with a byte order mark", "UTF-8 without a BOM")
+
+
+def test_byte_order_mark_that_hides_no_host_is_accepted() -> None:
+    found = discovered({"hosts.ini": f"\ufeff# hosts\n[{GROUP}]\n127.0.0.2\n"}, hosts=GROUP)
+    assert (found.status, found.names) == ("complete", {"127.0.0.2"})

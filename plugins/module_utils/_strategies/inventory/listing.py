@@ -68,7 +68,7 @@ def list_hosts(config: Mapping[str, Any], with_cached_facts: bool = False) -> Ho
     document, end, _later_log = rest.partition("\n}")
     hosts = _parse_hosts(brace + document + end)
     parsed = {path: plugin.rpartition(".")[2] for path, plugin in _PARSED.findall(log)}
-    slips = [slip for path, plugin in parsed.items() for slip in _describe_slips(config, path, plugin)]
+    slips = [slip for path, plugin in parsed.items() for slip in _describe_slips(config, path, plugin, hosts)]
     doubts = [*slips, *messages.describe_warnings(logged, bool(slips))]
     if done.is_stderr_cut:
         doubts.append(f"{PROGRAM} printed too many warnings to check. Run it by hand, and fix them")
@@ -106,7 +106,9 @@ def _decrypt(config: Mapping[str, Any], path: str) -> bytes:
         return b""
 
 
-def _describe_slips(config: Mapping[str, Any], path: str, plugin: Optional[str]) -> list[str]:
+def _describe_slips(
+    config: Mapping[str, Any], path: str, plugin: Optional[str], selected: Collection[str] = ()
+) -> list[str]:
     """Return a reason for each mistake in a static hosts file. ``plugin`` is None if Ansible could not parse it."""
     if plugin not in ("ini", "yaml", None):
         return []
@@ -120,7 +122,7 @@ def _describe_slips(config: Mapping[str, Any], path: str, plugin: Optional[str])
         content = content.rpartition(b"\n")[0]
     if content.startswith(ENCRYPTED) and plugin != "ini":
         content = _decrypt(config, path)
-    return [finding.reason for finding in find_slips(path, content, plugin)]
+    return [finding.reason for finding in find_slips(path, content, plugin, selected)]
 
 
 def _find_program(program: str) -> str:

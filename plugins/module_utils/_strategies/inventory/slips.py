@@ -10,13 +10,15 @@ from __future__ import annotations
 
 import codecs
 import re
-from typing import Any, Iterator, NamedTuple, Optional
+from collections import Counter
+from typing import Any, Iterable, Iterator, NamedTuple, Optional
 
 from ..._model.findings import Code, Finding
 from .messages import YAML_SUFFIXES
 
 _SECTIONS = ("hosts", "vars", "children")
 _MAX_FINDINGS = 5
+_BOM_ALONE = re.compile(codecs.BOM_UTF8 + rb"[ \t]*[#;\r\n]")
 _NUMBER = re.compile(r"[0-9]+")
 _DOTTED_HOST = re.compile(r"[0-9]+(?:\.[0-9]+){3}|[A-Za-z0-9-]+(?:\.[A-Za-z0-9-]+){2,}")
 
@@ -65,11 +67,12 @@ class _Entry(NamedTuple):
         return any(entry.name == "ansible_host" for entry in _entries(self.value))
 
 
-def find_slips(path: str, content: bytes, plugin: Optional[str]) -> list[Finding]:
+def find_slips(path: str, content: bytes, plugin: Optional[str], selected: Iterable[str] = ()) -> list[Finding]:
     """Return the mistakes in a static hosts file.
 
     :param content: the file's content, decrypted.
     :param plugin: the inventory plugin that parsed the file, or None if none could.
+    :param selected: the names of the hosts that the topology selects.
     """
     save = "Save the file as UTF-8 without a BOM"
     if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
@@ -85,7 +88,9 @@ def find_slips(path: str, content: bytes, plugin: Optional[str]) -> list[Finding
             Finding(slip.cause, Code.DISCOVERY_PARTIAL, slip.remedy, (f"{path}, line {line}",))
             for line, slip in sorted(set(_check_groups(groups)))[:_MAX_FINDINGS]
         ]
-    if content.startswith(codecs.BOM_UTF8) and not is_yaml:
+    # Before a comment or a blank line, a BOM only adds a host without a group.
+    is_harmless = plugin and _BOM_ALONE.match(content) and not any(name.startswith("\ufeff") for name in selected)
+    if content.startswith(codecs.BOM_UTF8) and not (is_yaml or is_harmless):
         evidence = f"{path} starts with a byte order mark (BOM)"
         return [Finding("Ansible reads it as part of line 1", Code.DISCOVERY_PARTIAL, save, (evidence,))]
     return []
@@ -132,7 +137,10 @@ def _check_groups(top_level: list[_Entry]) -> Iterator[tuple[int, _Slip]]:
                     (hosts if section.name == "hosts" else groups).extend(_entries(section.value))
     # web3 is probably a host if web1 is one.
     patterns = {_NUMBER.sub("0", host.name) for host in hosts if _NUMBER.search(host.name)}
-    defined = {group.name for group in groups if not group.is_empty} | {host.name for host in hosts}
+    host_names = {host.name for host in hosts}
+    defined = {group.name for group in groups if not group.is_empty} | host_names
+    # A key with an address that several hosts have is a variable, such as bmc: {ansible_host: 10.0.1.1}.
+    uses = Counter(name for _host, name in {(host.name, one.name) for host in hosts for one in _entries(host.value)})
 
     def is_numbered_like_a_host(name: str) -> bool:
         return name not in defined and _NUMBER.sub("0", name) in patterns
@@ -143,5 +151,9 @@ def _check_groups(top_level: list[_Entry]) -> Iterator[tuple[int, _Slip]]:
             yield host.line, _VARIABLE_AS_HOST
         for variable in _entries(host.value):
             has_host_name = is_numbered_like_a_host(variable.name) or _DOTTED_HOST.fullmatch(variable.name)
-            if variable.has_address or (variable.is_mapping_or_empty and has_host_name):
+            if (
+                (variable.has_address and uses[variable.name] == 1)
+                or (variable.is_mapping_or_empty and has_host_name)
+                or (variable.is_empty and variable.name in host_names)
+            ):
                 yield variable.line, _HOST_AS_VARIABLE
