@@ -13,7 +13,7 @@ from .._model.errors import OptionError
 from .._model.names import build_node_name
 from .._model.nodes import ADDRESSES, Discovery, Node
 from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions
-from .common.resolver import RESOLVER_OPTIONS, RecordsAnswer, SrvRecord, query_records
+from .common.resolver import RESOLVER_OPTIONS, QueryResult, RecordsAnswer, SrvRecord, query_records
 from .common.service_names import not_headless_message, service_from_dns_name
 
 OPTIONS = StrategyOptions(
@@ -36,15 +36,15 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises OptionError: ``query`` is not a domain name, or a nameserver is not an address.
     :raises MissingLibraryError: dnspython is missing.
     """
-    return discover_srv_targets(config, attempt, "config.query", config["query"])
+    result = query_records(config, attempt, "config.query", config["query"], ["SRV"])
+    return discovery_from_srv_result(config, result, "config.query", config["query"])
 
 
-def discover_srv_targets(config: Mapping[str, Any], attempt: int, option: str, query: str) -> Discovery:
-    """Query the SRV records of a DNS name, and return a discovery with one node per target host.
+def discovery_from_srv_result(config: Mapping[str, Any], result: QueryResult, option: str, query: str) -> Discovery:
+    """Return a discovery with one node per target host in the result of an SRV query.
 
     :param option: the option that ``query`` came from, for error messages.
     """
-    result = query_records(config, attempt, option, query, ["SRV"])
     if "SRV" not in result.answers:
         return result.build_discovery([])
     service, answer = service_from_dns_name(query), result.answers["SRV"]

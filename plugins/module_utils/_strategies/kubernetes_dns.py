@@ -56,7 +56,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     address = service_cluster_ip(result, name, config["tcp"]) if name else None
     if name and address:
         return Discovery.failed([f"config.service: {not_headless_message(name, address)}"])
-    return explain_missing_service(discovery_from_records(config, result), query)
+    return explain_missing_service(discovery_from_records(config, result), result)
 
 
 def _search_domains(service: str) -> Sequence[str]:

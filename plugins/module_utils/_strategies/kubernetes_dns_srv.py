@@ -16,9 +16,9 @@ from .._model.host_templates import check_host_template, derive_host_template, p
 from .._model.names import build_node_name
 from .._model.nodes import PARTIAL, Discovery, Node
 from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions
-from .common.resolver import RESOLVER_OPTIONS
+from .common.resolver import RESOLVER_OPTIONS, query_records
 from .common.service_names import explain_missing_service
-from .dns_srv import discover_srv_targets
+from .dns_srv import discovery_from_srv_result
 
 _FIELDS = ("hostname", "service", "namespace", "cluster_domain")
 
@@ -60,7 +60,8 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises MissingLibraryError: dnspython is missing.
     """
     query = f"{config['service']}.{config['namespace']}.svc.{config['cluster_domain']}"
-    found = explain_missing_service(discover_srv_targets(config, attempt, "config.service", query), query)
+    result = query_records(config, attempt, "config.service", query, ["SRV"])
+    found = explain_missing_service(discovery_from_srv_result(config, result, "config.service", query), result)
     return _apply_node_host(found, config, query) if config.get("node_host") else found
 
 

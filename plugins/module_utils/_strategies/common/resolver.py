@@ -115,13 +115,17 @@ class DnsAnswerWithServerAndTime(NamedTuple):
 
 @dataclass(frozen=True)
 class QueryResult:
-    """The result of querying a name for several record types: the answers by type, and why other types failed."""
+    """The result of querying a name for several record types: the answers by type, and why other types failed.
+
+    ``is_name_missing``: whether a query failed after a nameserver answered that the name does not exist.
+    """
 
     answers: Mapping[str, RecordsAnswer]
     reasons: tuple[str, ...]
     name: str = ""
     received: Mapping[str, DnsAnswerWithServerAndTime] = field(default_factory=dict)
     deadline: float = 0.0
+    is_name_missing: bool = False
 
     def build_discovery(self, nodes: Sequence[Node], left_out: Sequence[str] = ()) -> Discovery:
         """Build a discovery from the nodes found in DNS.
@@ -217,6 +221,7 @@ def query_records(
     received = {
         rdtype: result for rdtype, result in zip(types, results) if isinstance(result, DnsAnswerWithServerAndTime)
     }
+    failures = [one for result in results if not isinstance(result, DnsAnswerWithServerAndTime) for one in result]
     text = name.to_text(omit_final_dot=True)
     return QueryResult(
         {rdtype: reply.answer for rdtype, reply in received.items()},
@@ -229,6 +234,7 @@ def query_records(
         text,
         received,
         deadline,
+        any(isinstance(one.error, NoSuchName) for one in failures),
     )
 
 

@@ -49,14 +49,14 @@ def not_headless_message(service: str, address: Optional[str] = None) -> str:
     return f"{where} is a ClusterIP Service (a virtual IP): use its headless Service, which has clusterIP: None"
 
 
-def explain_missing_service(discovery: Discovery, query: str) -> Discovery:
+def explain_missing_service(discovery: Discovery, result: QueryResult) -> Discovery:
     """Add the causes that are specific to Kubernetes to a discovery that failed because the name does not exist."""
-    if discovery.status != FAILED or not any("NXDOMAIN" in reason for reason in discovery.reasons):
+    if discovery.status != FAILED or not result.is_name_missing:
         return discovery
     advice = (
         "a headless Service has no DNS name while none of its pods is ready. If the pods become ready only after they "
         "have joined, set publishNotReadyAddresses: true on the Service"
-        if service_from_dns_name(query)
+        if service_from_dns_name(result.name)
         else "outside a pod, write config.service as <service>.<namespace>.svc.<cluster domain>"
     )
     return replace(discovery, reasons=(*discovery.reasons[:-1], f"{discovery.reasons[-1]}; {advice}"))

@@ -18,7 +18,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses 
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import dns, kubernetes_dns
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import QueryResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.service_names import (
+    explain_missing_service,
     service_from_dns_name,
 )
 from hypothesis import given
@@ -185,3 +187,10 @@ def test_a_bare_service_outside_a_pod_is_an_error(search: tuple[str, ...]) -> No
         kubernetes_dns.service_dns_name("app", search)
     assert error.value.option == "config.service"
     assert "'app.<namespace>.svc.<cluster domain>'" in str(error.value)
+
+
+@pytest.mark.parametrize("is_name_missing", [True, False])
+def test_service_advice_depends_on_the_answer_and_not_on_its_wording(is_name_missing: bool) -> None:
+    result = QueryResult({}, ("NXDOMAIN",), "app.shop.svc.cluster.local", is_name_missing=is_name_missing)
+    (reason,) = explain_missing_service(result.build_discovery([]), result).reasons
+    assert ("publishNotReadyAddresses" in reason) == is_name_missing
