@@ -29,7 +29,15 @@ from .._model.errors import OptionError
 from .kubeconfig import LoadedConfig, client_configuration, load_kubeconfig
 from .kubeconfig_files import KubeconfigSource, parse_kubeconfig_paths, select_context
 from .token_configuration import TokenConfiguration, load_service_account
-from .transport import create_pool, create_tls_context, hash_tls_settings, is_proxied, require_urllib3
+from .transport import (
+    STRATEGY_OPTIONS,
+    OptionNames,
+    create_pool,
+    create_tls_context,
+    hash_tls_settings,
+    is_proxied,
+    require_urllib3,
+)
 
 USER_AGENT = "ansible-selfheal.cluster"
 SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -61,6 +69,7 @@ class ApiConnection:
     headers: the HTTP headers of each request. A name may occur several times.
     secrets: values that must be masked in messages.
     tls_identity: a fingerprint of the TLS settings and certificates, for comparing connections.
+    option_names: how error messages name the settings.
     """
 
     host: str
@@ -71,6 +80,7 @@ class ApiConnection:
     headers: tuple[tuple[str, str], ...] = field(repr=False)
     secrets: tuple[str, ...] = field(repr=False)
     tls_identity: object = field(repr=False)
+    option_names: OptionNames = STRATEGY_OPTIONS
 
     @property
     def uses_basic_auth(self) -> bool:
@@ -92,7 +102,7 @@ class ApiConnection:
         return [config["namespace"] or self.namespace]
 
 
-def build_api_connection(config: Mapping[str, Any]) -> ApiConnection:
+def build_api_connection(config: Mapping[str, Any], names: OptionNames = STRATEGY_OPTIONS) -> ApiConnection:
     """Build the connection to the API server. No request is sent, but a kubeconfig's credential plugin may run.
 
     :raises OptionError: an option, or the kubeconfig, is wrong.
@@ -106,7 +116,7 @@ def build_api_connection(config: Mapping[str, Any]) -> ApiConnection:
     _apply_options(options, configuration)
     host = _validate_host(configuration.host)
     digest = hash_tls_settings(configuration)
-    tls = create_tls_context(configuration) if host.startswith("https:") else None
+    tls = create_tls_context(configuration, names) if host.startswith("https:") else None
     credentials = _authorization_header(configuration)
     return ApiConnection(
         host,
@@ -118,6 +128,7 @@ def build_api_connection(config: Mapping[str, Any]) -> ApiConnection:
         tuple(part for part in credentials.get("authorization", "").split(" ")[1:] if part),
         # If a certificate file was replaced meanwhile, it is unknown which version was loaded: match nothing.
         digest if digest == hash_tls_settings(configuration) else object(),
+        names,
     )
 
 

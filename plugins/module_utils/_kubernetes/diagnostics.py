@@ -19,7 +19,6 @@ from .auth import ApiConnection
 
 _TIME_FORMAT = "%Y-%m-%d %H:%M UTC"
 _MAX_CERTIFICATE_BYTES = 1024 * 1024
-_HOST_OPTION = "config.host (or the kubeconfig's server)"
 # What Go, nginx and Apache respond when they receive plain HTTP on a TLS port.
 _PLAIN_HTTP_ON_TLS_PORT = re.compile(
     r"HTTP request to an HTTPS server|plain HTTP request was sent to HTTPS|speaking plain HTTP to"
@@ -33,6 +32,7 @@ _CLIENT_CERTIFICATE_ALERT = re.compile(
 
 def http_error_advice(connection: ApiConnection, status: int, body: bytes) -> Optional[str]:
     """Return troubleshooting advice for an HTTP error, or None if the caller must supply request-specific advice."""
+    host = _host_option(connection)
     text = body.decode("utf-8", "replace").replace('\\"', '"')
     if status == 401:
         return _unauthorized_advice(connection)
@@ -42,27 +42,34 @@ def http_error_advice(connection: ApiConnection, status: int, body: bytes) -> Op
             "'impersonate'"
         )
     if status == 400 and connection.host.startswith("http:") and _PLAIN_HTTP_ON_TLS_PORT.search(text):
-        return f"{_HOST_OPTION} begins with http://, but this port expects TLS: use https://"
+        return f"{host} begins with http://, but this port expects TLS: use https://"
     path = urlsplit(connection.host).path
     if status == 403 and path and _NON_RESOURCE_PATH.search(text):
-        return f"{_HOST_OPTION} has the path {path!r}, which is not the root of this server's API: remove the path"
+        return f"{host} has the path {path!r}, which is not the root of this server's API: remove the path"
     if status == 403 and '"system:anonymous"' in text:
         return f"the server treats the request as anonymous: {_unauthorized_advice(connection)}"
     if status == 400 and not text.lstrip().startswith("{"):
-        return f"the response is not from a Kubernetes API server: check {_HOST_OPTION}"
+        return f"the response is not from a Kubernetes API server: check {host}"
     return None
+
+
+def _host_option(connection: ApiConnection) -> str:
+    return f"{connection.option_names.host} (or the kubeconfig's server)"
 
 
 def _unauthorized_advice(connection: ApiConnection) -> str:
     """Explain a 401: name the credentials that were sent, and what may be wrong with them."""
+    names = connection.option_names
     sent = []
     if certificate := _client_certificate_advice(connection):
         sent.append(certificate)
     if connection.uses_basic_auth:
         sent.append("the user name or the password of the kubeconfig is wrong")
     elif connection.secrets:
-        sent.append("the token (config.api_key, the kubeconfig's or the service account's) is wrong or expired")
-    return "; ".join(sent) or "no credentials were sent: set config.api_key, or use a kubeconfig with a user"
+        sent.append(
+            f"the token ({names.api_key_in_list}, the kubeconfig's or the service account's) is wrong or expired"
+        )
+    return "; ".join(sent) or f"no credentials were sent: set {names.api_key}, or use a kubeconfig with a user"
 
 
 def _client_certificate_advice(connection: ApiConnection) -> Optional[str]:
@@ -109,15 +116,16 @@ def not_found_advice(connection: ApiConnection) -> str:
     """Return advice for an HTTP 404 from the API server: check the path in the server's URL."""
     path = urlsplit(connection.host).path
     if path:
-        return f"check that {path!r}, the path in {_HOST_OPTION}, is the root of the API"
-    return "check whether config.host needs a path"
+        return f"check that {path!r}, the path in {_host_option(connection)}, is the root of the API"
+    return f"check whether {connection.option_names.host} needs a path"
 
 
 def tls_advice(connection: ApiConnection, error: BaseException) -> str:
     """Return the advice for a failed TLS handshake."""
+    names, host = connection.option_names, _host_option(connection)
     text = f"{getattr(error, 'reason', None) or ''} {error}".upper().replace(" ", "_")
     if any(sign in text for sign in NOT_TLS_ERRORS):
-        return f"the port does not use TLS: check the scheme and port in {_HOST_OPTION}"
+        return f"the port does not use TLS: check the scheme and port in {host}"
     if _CLIENT_CERTIFICATE_ALERT.search(text):
         return (
             _client_certificate_advice(connection)
@@ -127,19 +135,19 @@ def tls_advice(connection: ApiConnection, error: BaseException) -> str:
     if "EOF" in text:
         return (
             _client_certificate_advice(connection)
-            or f"the server closed the connection during the handshake: check that {_HOST_OPTION} is the API server"
+            or f"the server closed the connection during the handshake: check that {host} is the API server"
         )
     code = getattr(error, "verify_code", None)
     if code in UNKNOWN_ISSUER:
         return (
-            "the server's certificate is not signed by a trusted CA: set config.ca_cert (or the kubeconfig's "
+            f"the server's certificate is not signed by a trusted CA: set {names.ca_cert} (or the kubeconfig's "
             "certificate-authority) to the certificate of the cluster's CA"
         )
     if code in OTHER_HOST:
-        return f"use a name from the server's certificate in {_HOST_OPTION}, or set the kubeconfig's tls-server-name"
+        return f"use a name from the server's certificate in {host}, or set the kubeconfig's tls-server-name"
     if code in (EXPIRED, NOT_YET_VALID):
         return "check this host's clock, and the dates of the server's certificate and of the CA certificate"
-    return "check config.ca_cert (or the kubeconfig's certificates) and the host name in config.host"
+    return f"check {names.ca_cert} (or the kubeconfig's certificates) and the host name in {names.host}"
 
 
 def disconnect_advice(connection: ApiConnection, error: BaseException) -> str:
@@ -150,7 +158,7 @@ def disconnect_advice(connection: ApiConnection, error: BaseException) -> str:
     if not isinstance(error, (http.client.BadStatusLine, ConnectionError)):
         return ""
     if connection.host.startswith("http:"):
-        return f"; if this port expects TLS, use https:// in {_HOST_OPTION}"
+        return f"; if this port expects TLS, use https:// in {_host_option(connection)}"
     certificate = _client_certificate_advice(connection)
     return f"; {certificate}" if certificate else ""
 

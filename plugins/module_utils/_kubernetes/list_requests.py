@@ -276,13 +276,15 @@ def translate_request_errors(connection: ApiConnection, what: str, timeout: floa
     """
     import urllib3
 
+    names = connection.option_names
     try:
         yield
     except urllib3.exceptions.NewConnectionError as error:
-        raise ApiError(f"{what}: {connection.host}: {root_cause(error)}; check config.host") from None
+        raise ApiError(f"{what}: {connection.host}: {root_cause(error)}; check {names.host}") from None
     except (TimeoutError, urllib3.exceptions.TimeoutError):
+        option = f" ({names.timeout})" if names.timeout else ""
         raise ApiError(
-            f"{what}: {connection.host} sent no complete response within {round(timeout, 1):g} s (config.timeout)"
+            f"{what}: {connection.host} sent no complete response within {round(timeout, 1):g} s{option}"
         ) from None
     except urllib3.exceptions.SSLError as error:
         advice = tls_advice(connection, root_cause(error))

@@ -9,7 +9,7 @@ import os
 import ssl
 import traceback
 from hashlib import sha256
-from typing import Any, Optional
+from typing import Any, NamedTuple, Optional
 from urllib.parse import unquote, urlsplit
 from urllib.request import getproxies
 
@@ -26,7 +26,24 @@ def require_urllib3() -> None:
     del urllib3
 
 
-def create_tls_context(configuration: Any) -> ssl.SSLContext:
+class OptionNames(NamedTuple):
+    """How advice names the settings of a connection. The defaults are the options of the Kubernetes strategies.
+
+    ``api_key_in_list``: the name of ``api_key`` in a list that also names the kubeconfig.
+    ``timeout``: empty if the user cannot set the timeout.
+    """
+
+    host: str = "config.host"
+    api_key: str = "config.api_key"
+    api_key_in_list: str = "config.api_key"
+    ca_cert: str = "config.ca_cert"
+    timeout: str = "config.timeout"
+
+
+STRATEGY_OPTIONS = OptionNames()
+
+
+def create_tls_context(configuration: Any, names: OptionNames) -> ssl.SSLContext:
     """Create the TLS context for connections to the API server.
 
     :param configuration: the client settings, with the paths of the certificates.
@@ -44,7 +61,8 @@ def create_tls_context(configuration: Any) -> ssl.SSLContext:
     try:
         _load_ca_certificates(context, configuration)
     except (OSError, ValueError) as error:
-        raise _unreadable_file_error("the API server's CA certificate", "config.ca_cert", error) from None
+        where = f"{names.ca_cert} (or the kubeconfig's certificates)"
+        raise _unreadable_file_error("the API server's CA certificate", where, error) from None
     try:
         if configuration.cert_file:
             # With an empty password an encrypted key is an error; without one, OpenSSL would prompt at the terminal.
@@ -81,8 +99,7 @@ def _load_ca_certificates(context: ssl.SSLContext, configuration: Any) -> None:
 
 def _unreadable_file_error(what: str, where: str, error: Exception) -> DiscoveryError:
     reason = getattr(error, "reason", None) or getattr(error, "strerror", None) or type(error).__name__
-    also = " (or the kubeconfig's certificates)" if where == "config.ca_cert" else ""
-    return DiscoveryError(f"{what} can't be read: {reason}; check {where}{also}")
+    return DiscoveryError(f"{what} can't be read: {reason}; check {where}")
 
 
 _INVALID_PROXY_URL = (

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import os
-import re
 import shlex
 import threading
 import time
@@ -17,6 +16,7 @@ from .._io.sharing import get_shared_instance
 from .._kubernetes import auth
 from .._kubernetes.config_maps import ConfigMap, ConfigMapClient
 from .._kubernetes.token_configuration import TokenConfiguration, load_service_account
+from .._kubernetes.transport import OptionNames
 from .._model.errors import ClusterError, OptionError
 from .._model.options import Source
 from .._strategies.registry import get_declared_options
@@ -31,9 +31,21 @@ LABELS = {
 _SELECTOR = ",".join(f"{key}={value}" for key, value in LABELS.items())
 _LIST_LIFETIME = 60.0
 """Seconds for which topologies start from the same list. Each write and each lock reads what has changed since."""
-_VARIABLES = {"host": "K8S_AUTH_HOST", "api_key": "K8S_AUTH_API_KEY", "ca_cert": "K8S_AUTH_CA_CERT"}
-_VARIABLES["validate_certs"] = "K8S_AUTH_VALIDATE_CERTS"
-_NO_OPTIONS: Mapping[str, Any] = dict.fromkeys((*_VARIABLES, "context", "kubeconfig"))
+_NO_OPTIONS: Mapping[str, Any] = dict.fromkeys(
+    ("host", "api_key", "ca_cert", "validate_certs", "context", "kubeconfig")
+)
+_NAMES_WITH_HOST = OptionNames(timeout="")
+_NAMES_WITHOUT_HOST = OptionNames(
+    host="the kubeconfig (or K8S_AUTH_HOST)",
+    api_key="the kubeconfig (or K8S_AUTH_API_KEY)",
+    api_key_in_list="K8S_AUTH_API_KEY",
+    ca_cert="the kubeconfig (or K8S_AUTH_CA_CERT)",
+    timeout="",
+)
+_NO_CREDENTIALS = (
+    "no Kubernetes credentials were found. Set KUBECONFIG, or K8S_AUTH_HOST and K8S_AUTH_API_KEY, or add "
+    "?kubeconfig=PATH to the option"
+)
 
 
 class StateNamespace:
@@ -80,38 +92,26 @@ class StateNamespace:
         except StateError:
             raise
         except ClusterError as error:
-            raise StateError(
-                f"the state in {self.location} (option memory) cannot be used: {self._reword(error)}"
-            ) from None
+            if isinstance(error, OptionError):
+                problem = _NO_CREDENTIALS if isinstance(error, auth.NoApiServerError) else error.problem
+            else:
+                problem = str(error)
+            raise StateError(f"the state in {self.location} (option memory) cannot be used: {problem}") from None
 
     def _list(self) -> Mapping[str, ConfigMap]:
         with self.translate_errors():
             return self.client.list(_SELECTOR)
 
     def _connect(self) -> auth.ApiConnection:
+        names = _NAMES_WITH_HOST if self._options["host"] else _NAMES_WITHOUT_HOST
         if not self._address.uses_pod_credentials:
-            return auth.build_api_connection(self._options)
+            return auth.build_api_connection(self._options, names)
         pod = TokenConfiguration()
         load_service_account(auth.SERVICE_ACCOUNT, pod)
         token = pod.api_key["authorization"].partition(" ")[2]
         return auth.build_api_connection(
-            {**_NO_OPTIONS, "host": pod.host, "api_key": token, "ca_cert": pod.ssl_ca_cert, "validate_certs": True}
-        )
-
-    def _reword(self, error: ClusterError) -> str:
-        """Return the error's message without the strategy's options that the topology does not set."""
-        if isinstance(error, auth.NoApiServerError):
-            return (
-                "no Kubernetes credentials were found. Set KUBECONFIG, or K8S_AUTH_HOST and K8S_AUTH_API_KEY, or add "
-                "?kubeconfig=PATH to the option"
-            )
-        text = (error.problem if isinstance(error, OptionError) else str(error)).replace(" (config.timeout)", "")
-        if not self._options["host"]:
-            text = text.replace("(config.api_key, ", "(K8S_AUTH_API_KEY, ")
-        return re.sub(
-            rf"config\.({'|'.join(_VARIABLES)})\b",
-            lambda found: found[0] if self._options["host"] else f"the kubeconfig (or {_VARIABLES[found[1]]})",
-            text,
+            {**_NO_OPTIONS, "host": pod.host, "api_key": token, "ca_cert": pod.ssl_ca_cert, "validate_certs": True},
+            names,
         )
 
 

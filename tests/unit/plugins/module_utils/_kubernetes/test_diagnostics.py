@@ -6,14 +6,17 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.diagnostics import (
     http_error_advice,
     not_found_advice,
+    tls_advice,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.token_configuration import TokenConfiguration
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.transport import OptionNames
 
 NO_CREDENTIALS = "no credentials were sent: set config.api_key, or use a kubeconfig with a user"
 
@@ -91,3 +94,11 @@ def test_other_http_statuses_get_no_generic_advice() -> None:
 def test_http_404_advice_points_to_the_url_path_in_config_host() -> None:
     assert "config.host needs a path" in not_found_advice(connection())
     assert "'/api', the path in config.host" in not_found_advice(connection("https://127.0.0.1/api"))
+
+
+def test_advice_names_the_settings_as_the_caller_does() -> None:
+    names = OptionNames(host="HOST", api_key="KEY", api_key_in_list="TOKEN", ca_cert="CA")
+    anonymous, with_token = (replace(connection(authorization=one), option_names=names) for one in ("", "Bearer abc"))
+    assert "set KEY," in str(http_error_advice(anonymous, 401, b""))
+    assert "(TOKEN," in str(http_error_advice(with_token, 401, b""))
+    assert tls_advice(anonymous, OSError()) == "check CA (or the kubeconfig's certificates) and the host name in HOST"
