@@ -18,6 +18,7 @@ from typing import Any
 from ansible.errors import AnsibleActionFail, AnsibleError
 
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
+from ..module_utils._model.errors import add_topology_prefix
 from ..module_utils._model.names import abbreviate_names
 from ..module_utils._private_api import hide_task_source
 from ..module_utils._state.maintenance import process_identity
@@ -31,6 +32,7 @@ from ..plugin_utils._execution.module_action import ModuleAction
 from ..plugin_utils._execution.runner import run_topologies
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
 from ..plugin_utils._inventory.machines import describe_machines, discovered_node_name
+from ..plugin_utils._inventory.source_options import TopologyError
 from ..plugin_utils._inventory.variables import OWN_VARIABLES_OPTION, check_variables
 
 
@@ -135,9 +137,10 @@ class ActionModule(ModuleAction):
         try:
             options = [option for option in TOPOLOGY_SPEC if option not in given]
             arguments = {**arguments_from_host_variables(host.name, host.variables, options, host.resolve), **given}
+        except TopologyError as error:
+            raise AnsibleActionFail(str(error)) from None
         except AnsibleError as error:
-            subject = f"topology {str(host.name)!r}: "
-            raise AnsibleActionFail(subject + str(error).removeprefix(subject)) from None
+            raise AnsibleActionFail(add_topology_prefix(host.name, str(error))) from None
         if host.resolve("ansible_connection") != "local":
             return arguments
         return with_controller_paths(arguments, host.resolve("topology_directory") or self._loader.get_basedir())

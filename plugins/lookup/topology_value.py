@@ -43,7 +43,7 @@ from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 
 from ..plugin_utils._inventory.problems import InventoryProblems
-from ..plugin_utils._inventory.source_options import PluginError
+from ..plugin_utils._inventory.source_options import PluginError, TopologyError
 from ..plugin_utils._inventory.vars_from import TopologyTemplates, read_topology
 
 
@@ -58,4 +58,4 @@ class LookupModule(LookupBase):
             return TopologyTemplates(read_topology(loader, path, topology), path, loader, templar).resolve(terms)
         except PluginError as error:
             problem = InventoryProblems(path).format_with_location(error, topology)
-        raise AnsibleLookupError(f"topology {str(topology)!r}: {problem}")
+        raise TopologyError(f"topology {str(topology)!r}: {problem}")

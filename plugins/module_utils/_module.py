@@ -13,7 +13,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ._config.argument_errors import describe_argument_errors
 from ._io.secrets import MASK, mask
 from ._model.endpoints import has_credentials, rejoin_split_passwords
-from ._model.errors import ClusterError, ErrorWithModuleResult, MissingLibraryError
+from ._model.errors import ClusterError, ErrorWithModuleResult, MissingLibraryError, add_topology_prefix
 from ._model.results import ModuleResult
 from ._private_api import module_verbosity
 from ._reconcile.debug_log import capture_log
@@ -46,7 +46,7 @@ class CommandRequest(NamedTuple):
 
     def format_failure(self, problem: str) -> str:
         """Prefix an error message with the topology's name, then mask secrets, including any in that name."""
-        return str(self.mask_secrets(f"topology {self.topology!r}: {problem}"))
+        return str(self.mask_secrets(add_topology_prefix(self.topology, problem)))
 
 
 class Command(NamedTuple):

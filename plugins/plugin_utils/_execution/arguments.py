@@ -17,7 +17,7 @@ from ansible.utils.display import Display
 
 from ...module_utils._config.argument_errors import describe_argument_errors
 from ...module_utils._module import CommandRequest
-from .._inventory.source_options import find_secret_options
+from .._inventory.source_options import TopologyError, find_secret_options
 from .._inventory.template_errors import explain_template_error
 from .run_variables import (
     DEFAULT_MEMORY,
@@ -51,7 +51,7 @@ def arguments_from_host_variables(
         except (AnsibleError, ValueError) as error:
             explanation = explain_template_error(error, host, option, variables.get("topology_file"), variables[name])
             if explanation:
-                raise AnsibleError(explanation) from None
+                raise TopologyError(explanation) from None
             raise
     arguments["topology"] = arguments.get("topology") or host
     if "memory" in dict(names) and arguments.get("memory") is None and DEFAULT_MEMORY in variables:
@@ -71,7 +71,7 @@ def build_validated_request(arguments: Mapping[str, Any], spec: Mapping[str, Any
     """Validate the arguments against the module's argument spec, and return the request to run.
 
     :raises TypeError: an argument has a type that cannot be passed to a module.
-    :raises ValueError: the arguments do not fit the spec.
+    :raises TopologyError: the arguments do not fit the spec.
     """
     plain_arguments = _as_json(arguments)
     validated = ArgumentSpecValidator(spec).validate(plain_arguments)
@@ -80,7 +80,7 @@ def build_validated_request(arguments: Mapping[str, Any], spec: Mapping[str, Any
     secrets = {str(value) for values in (plain_arguments, params) for _path, value in find_secret_options(spec, values)}
     request = CommandRequest(params, check_mode, secrets, Display().verbosity)
     if validated.error_messages:
-        raise ValueError(request.format_failure(describe_argument_errors(spec, arguments, validated.error_messages)))
+        raise TopologyError(request.format_failure(describe_argument_errors(spec, arguments, validated.error_messages)))
     return request
 
 

@@ -21,9 +21,11 @@ from ansible.errors import AnsibleError, AnsibleValueOmittedError
 from ansible.template import Templar
 from ansible.utils.display import Display
 
+from ...module_utils._model.errors import add_topology_prefix
 from ...module_utils._module import Command, CommandRequest
 from ...module_utils._private_api import inventory_host
 from .._inventory.controller_paths import with_controller_paths
+from .._inventory.source_options import TopologyError
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
 from .._report.trial import TRIAL_VARIABLE
 from .arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
@@ -55,13 +57,14 @@ class TopologyHost:
         """Build the module's request from the host's variables and any extra arguments.
 
         :param directory: where relative paths start if the topology is not from a cluster file.
-        :raises ValueError: a variable is misspelt or invalid.
+        :raises TopologyError: a variable is misspelt or invalid.
+        :raises ValueError: a template failed.
         """
         problem = self.variables.get("topology_problem") or check_variables(
             f"topology {self.name!r}", self.variables, lambda: self.resolve(OWN_VARIABLES_OPTION)
         )
         if problem:
-            raise ValueError(problem)
+            raise TopologyError(problem)
 
         def resolve(variable: str) -> Any:
             try:
@@ -178,7 +181,7 @@ class PlayRunner:
                     is_trial = TRIAL_VARIABLE in host.variables
                     is_checked = self._converges or is_trial or "topology_facts" in host.variables
                     if is_checked and (problem := options.describe_invalid_options(needs_fork=False)):
-                        raise ValueError(problem)
+                        raise TopologyError(problem)
                     for option, path in options.task_files() if is_trial else ():
                         check_task_file(option, path, self._task.get_loader())
                     suits = together and not options.has_task_files
@@ -215,6 +218,5 @@ class PlayRunner:
             yield TopologyHost(name, variables, self._templar.copy_with_new_env(available_variables=variables))
 
     def _mark_host_failed(self, host: TopologyHost, error: Exception) -> None:
-        is_named = repr(host.name) in str(error) or str(error).startswith("topology '")
-        message = str(error) if is_named else f"topology {host.name!r}: {error}"
+        message = str(error) if isinstance(error, TopologyError) else add_topology_prefix(host.name, str(error))
         self.results[host.name] = {"failed": True, "msg": message}

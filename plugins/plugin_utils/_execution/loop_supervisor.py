@@ -16,7 +16,7 @@ from typing import Any
 
 from ...module_utils._config.topology import parse_fail_on, parse_topology
 from ...module_utils._config.values import parse_duration
-from ...module_utils._model.errors import ClusterError
+from ...module_utils._model.errors import ClusterError, remove_topology_prefix
 from ...module_utils._module import CommandRequest
 from ...module_utils._reconcile.runs import check_max_rounds
 from ...module_utils._reconcile.timing import Backoff, LoopTiming, parse_loop_timing
@@ -79,7 +79,7 @@ def report_failure(events_file: str, topology: str, message: str, is_final: bool
 
     The caller must already have masked any secrets in the message.
     """
-    problem = message.removeprefix(f"topology {topology!r}: ")
+    problem = remove_topology_prefix(topology, message)
     event, reason = ("ended", f"the loop failed: {problem}") if is_final else ("round_failed", f"{problem}; retrying")
     described = add_timestamp(build_event(event, None, reason))
     with suppress(ClusterError):  # the message is in the result too

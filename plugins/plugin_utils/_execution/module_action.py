@@ -23,6 +23,7 @@ from ...module_utils._config.topology import discovery_options_with_defaults
 from ...module_utils._module import Command
 from ...module_utils._results.findings import REPORTED_VARIABLE, warnings_beside_report
 from .._inventory.controller_paths import with_controller_paths
+from .._inventory.source_options import TopologyError
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
 from .arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
 from .event_tail import follow_event_files, with_absolute_events_file
@@ -85,7 +86,7 @@ class ModuleAction(ActionBase):
         if can_run_in_process(self._task, target_variables, self._templar, self._runs_on_controller):
             try:
                 request = build_validated_request(arguments, self.command.spec, self._task.check_mode)
-            except (TypeError, ValueError):
+            except (TypeError, ValueError, TopologyError):
                 pass  # the module reports invalid arguments in Ansible's usual words
             else:
                 result = run_topologies(self.command, {"": request}, self._loader.get_basedir(), events)[""]

@@ -12,6 +12,7 @@ from dataclasses import replace
 from hashlib import sha256
 from typing import Any, Callable, Collection, Iterator, Mapping, TypeVar
 
+from ansible.errors import AnsibleError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.utils.display import Display
 
@@ -39,6 +40,10 @@ class PluginError(Exception):
     def __init__(self, text: str, option: str = "") -> None:
         super().__init__(text)
         self.option = option
+
+
+class TopologyError(AnsibleError):
+    """An error whose message already starts with the topology's name, and is shown as it is."""
 
 
 class UnknownOptionsError(PluginError):

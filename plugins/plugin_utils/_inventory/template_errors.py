@@ -11,10 +11,9 @@ from typing import Any
 
 from .cluster_file import VARS_FROM
 from .problems import InventoryProblems
-from .source_options import PluginError
+from .source_options import PluginError, TopologyError
 
 UNDEFINED = re.compile(r"'(\w+)' is undefined")
-_FROM_OWN_LOOKUP = re.compile(r"plugin 'selfheal\.cluster\.topology_value' failed: (topology .*)", re.DOTALL)
 
 
 def explain_template_error(error: Exception, topology: str, option: str, path: Any, template: Any) -> str | None:
@@ -23,8 +22,11 @@ def explain_template_error(error: Exception, topology: str, option: str, path: A
     :param path: the cluster file, if the topology has one.
     :param template: the option's value, with its templates unresolved.
     """
-    if explained := _FROM_OWN_LOOKUP.search(str(error)):
-        return explained[1]
+    cause: BaseException | None = error
+    while cause:  # Ansible wraps the error of the lookup topology_value
+        if isinstance(cause, TopologyError):
+            return str(cause)
+        cause = cause.__cause__
     problem = describe_undefined_variable(error, {option: template}) if path else None
     if not problem:
         return None

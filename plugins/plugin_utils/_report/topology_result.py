@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 
 from ...module_utils._drivers.registry import DISPLAYS
 from ...module_utils._model.display import TableDisplay
+from ...module_utils._model.errors import remove_topology_prefix
 from ...module_utils._model.findings import Code, Finding
 from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.names import abbreviate_names, natural_sorted
@@ -212,7 +213,7 @@ def parse_result(topology: str, result: Any, failure: str = "") -> TopologyResul
         failure = data["msg"] or failure or "the run failed without a reason"
     elif not raw:
         failure = failure or "there is no result"
-    return TopologyResult(topology, data, frozenset(raw), failure.removeprefix(f"topology {topology!r}: "))
+    return TopologyResult(topology, data, frozenset(raw), remove_topology_prefix(topology, failure))
 
 
 def latest_results_by_name(results: Sequence[TopologyResult]) -> list[TopologyResult]:
