@@ -129,7 +129,7 @@ class MemberTable:
     ``policy.allow_new_cluster``). Only drivers that can create a cluster set it. If it is empty, member IDs are
     compared instead.
     ``established``: whether this is clearly an existing cluster, unlike a lone node without data.
-    ``note``: a warning for users, independent of the plan.
+    ``notes``: warnings for users, independent of the plan.
     ``details``: display information by member name. It changes with every write, so comparisons ignore it.
     ``member_lists``: the other members in each responding node's own copy of the table.
     ``extra``: the driver's own keys for the table in the result.
@@ -154,7 +154,7 @@ class MemberTable:
     outage: str = ""
     cluster_id: Optional[str] = None
     established: bool = True
-    note: str = ""
+    notes: tuple[Finding, ...] = ()
     details: Mapping[str, MemberDetails] = field(default_factory=dict, compare=False)
     member_lists: Mapping[str, frozenset[str]] = field(default_factory=dict)
     extra: Mapping[str, Any] = field(default_factory=dict)

@@ -12,7 +12,7 @@ import logging
 from contextlib import suppress
 from dataclasses import replace
 from enum import Enum
-from typing import Awaitable, Callable, NamedTuple, NoReturn, Optional, Sequence
+from typing import Awaitable, Callable, NamedTuple, Optional, Sequence
 
 from .._drivers.base import Driver
 from .._model.errors import RoundAborted
@@ -142,7 +142,7 @@ class Reconciler:
             raise RoundAborted("; ".join(self.record.harm))
         self._fail_if_named_member_stays(check_mode)
         if self._policy.on_unreachable == "fail" and self.record.has_unreachable_desired_node(READY):
-            self._abort_for_unreachable_nodes("policy.on_unreachable is 'fail'")
+            self.record.abort_for_unreachable_nodes("policy.on_unreachable is 'fail'")
 
     def _start_run(self, is_read_only: bool) -> None:
         self.driver.start_run()
@@ -362,14 +362,9 @@ class Reconciler:
         if discovery.nodes and not observation.peer_lists:
             has_answer = any(why.code in OUTSIDE_CODES for why in observation.unreachable.values())
             fact = "can be used" if has_answer else "answered"
-            self._abort_for_unreachable_nodes(
+            self.record.abort_for_unreachable_nodes(
                 f"none of the {len(discovery.nodes)} desired nodes {fact}, {self.record.abort_message_suffix}"
             )
-
-    def _abort_for_unreachable_nodes(self, summary: str) -> NoReturn:
-        """End the run with an error that says why each node could not be queried, so that no warning repeats it."""
-        self.record._is_unreachable_node_fatal = True
-        raise RoundAborted(f"{summary}: {self.record.describe_unreachable_nodes()}")
 
     async def _repeat_discovery_before_pruning(self, first: Discovery) -> tuple[Discovery, Sequence[Discovery]]:
         """Query the source until it has returned ``policy.confirmations`` complete node lists in a row.

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from typing import Any, Iterable, Iterator, Mapping, Optional, Sequence, Union
 
@@ -22,6 +23,8 @@ REPORTED_VARIABLE = "SELFHEAL_CLUSTER_REPORTED"
 """A playbook sets this environment variable to signal to modules that it will print a report."""
 
 _CODES: Mapping[str, Union[Code, Reason]] = {**{one.value: one for one in Reason}, **{one.value: one for one in Code}}
+_EACH_NODE = "…"
+"""Stands for each node's own name in the detail of a refusal that several nodes share."""
 _IN_EVERY_REPORT = (Code.DISCOVERY_PARTIAL, Code.CLUSTER_FAULT)
 
 
@@ -54,21 +57,39 @@ def unreachable_findings(observation: Observation) -> list[Finding]:
     return group_findings(Finding.from_finding(why[name], nodes=(name,)) for name in natural_sorted(why))
 
 
-def refusal_findings(plan: Plan) -> list[Finding]:
-    """Return one finding for each cause for which steps were refused."""
-    nodes: dict[tuple[Optional[str], Reason, str], set[str]] = {}
-    for action in plan.refusals:
-        nodes.setdefault((action.refused, action.reason, action.detail), set()).add(action.node)
+def refusal_findings(plan: Plan, unreachable: Mapping[str, Finding]) -> list[Finding]:
+    """Return one finding for each cause for which steps were refused.
+
+    Refusals have the same cause if their details differ only in the refused node's own name, host and evidence.
+    """
+    identical = group_findings(
+        Finding(one.detail, one.reason, nodes=(one.node,), action=one.refused) for one in plan.refusals
+    )
+    groups: dict[Finding, list[Finding]] = {}
+    for one in identical:
+        node, *others = one.nodes
+        cause = one.cause if others else _without_node(one.cause, node, unreachable.get(node))
+        groups.setdefault(replace(one, cause=cause, nodes=()), []).append(one)
     return [
-        Finding(detail, reason, nodes=natural_sorted(names), action=refused)
-        for (refused, reason, detail), names in nodes.items()
+        replace(shared if group[1:] else group[0], nodes=natural_sorted({node for one in group for node in one.nodes}))
+        for shared, group in groups.items()
     ]
 
 
-def refusal_causes(plan: Plan) -> list[RefusalCause]:
+def _without_node(detail: str, node: str, why: Optional[Finding]) -> str:
+    """Return a refusal's detail without the node's name, its host, and the evidence that the node is unreachable."""
+    if why and why.evidence:
+        detail = detail.replace(why.reason, Finding(why.cause_or_summary, why.code, why.remedy).reason)
+    own = "|".join(map(re.escape, filter(None, (node, node.partition("@")[2]))))
+    detail = re.sub(rf"(?<![\w.@-])(?:{own})(?![\w@-]|\.\w)", _EACH_NODE, detail)
+    detail = re.sub(rf" \({_EACH_NODE}(?::[0-9]+)?\)", "", detail)
+    return re.sub(f"^{_EACH_NODE} ", "", detail)
+
+
+def refusal_causes(plan: Plan, unreachable: Mapping[str, Finding]) -> list[RefusalCause]:
     return [
         {"action": one.action, "reason": one.code.value, "nodes": list(one.nodes), "detail": one.cause}
-        for one in refusal_findings(plan)
+        for one in refusal_findings(plan, unreachable)
     ]
 
 

@@ -10,8 +10,9 @@ import time
 from collections import deque
 from contextlib import contextmanager
 from dataclasses import replace
-from typing import Iterator, Mapping, NamedTuple, Optional, Sequence, cast
+from typing import Iterator, Mapping, NamedTuple, NoReturn, Optional, Sequence, cast
 
+from .._model.errors import RoundAborted
 from .._model.findings import Code, Finding, findings_with_code
 from .._model.harm import Hold
 from .._model.machines import Identity
@@ -188,9 +189,6 @@ class RunRecord:
             log.debug("warning: %s", describe_finding(finding))
             self._findings[finding] = None
 
-    def warn(self, text: str) -> None:
-        self.add_finding(Finding(text, Code.CLUSTER_RISK))
-
     def record_harm(self, message: str, holds: Sequence[Hold]) -> None:
         log.debug("harm: %s", message)
         self.harm.append(message)
@@ -287,10 +285,11 @@ class RunRecord:
         nodes = self.discovery.nodes if self.discovery else ()
         return any(node.name in self.observation.unreachable for node in nodes if node.state == state)
 
-    def describe_unreachable_nodes(self) -> str:
-        return "; ".join(
-            f"{abbreviate_names(one.nodes)}: {one.reason}" for one in unreachable_findings(self.observation)
-        )
+    def abort_for_unreachable_nodes(self, summary: str) -> NoReturn:
+        """End the run with an error that says why each node could not be queried."""
+        self._is_unreachable_node_fatal = True
+        causes = (f"{abbreviate_names(one.nodes)}: {one.reason}" for one in unreachable_findings(self.observation))
+        raise RoundAborted(f"{summary}: {'; '.join(causes)}")
 
     def _unreachable_reasons(self) -> dict[str, str]:
         return {name: why.reason for name, why in sorted(self.observation.unreachable.items())}
@@ -350,10 +349,11 @@ class RunRecord:
             *discovery_findings(replace(discovery, notes=tuple(self.confirmation_notes.union(discovery.notes)))),
             *findings_with_code(Code.CLUSTER_FAULT, *plan.blockers),
             *findings_with_code(Code.BUSY, self._lock_held_message),
-            *findings_with_code(Code.CLUSTER_RISK, table.note if table else None),
+            *(table.notes if table else ()),
         ]
         # If no node could be queried, the refusals follow from that and say nothing about the cluster.
-        refusals = refusal_findings(plan) if self.observation.peer_lists or not self.observation.unreachable else []
+        is_observed = self.observation.peer_lists or not self.observation.unreachable
+        refusals = refusal_findings(plan, self.observation.unreachable) if is_observed else []
         unreachable = unreachable_findings(self.observation)
         return [
             *group_findings(found),
@@ -438,7 +438,7 @@ class RunRecord:
                 }
                 for action in plan.refusals
             ],
-            "refusal_causes": refusal_causes(plan),
+            "refusal_causes": refusal_causes(plan, self.observation.unreachable),
             "removable": self.removable,
             "unreachable_nodes": self._unreachable_reasons(),
             "findings": [finding_to_result(one) for one in self.findings],

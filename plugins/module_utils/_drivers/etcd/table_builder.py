@@ -9,7 +9,7 @@ from dataclasses import replace
 from itertools import permutations
 from typing import Iterator, Mapping, Optional
 
-from ..._model.findings import Code, Finding
+from ..._model.findings import Code, Finding, findings_with_code
 from ..._model.member_table import DEAD, SILENT, UNSTARTED, MemberEntry, MemberTable
 from ..._model.nodes import Node
 from ..._model.reasons import Reason
@@ -43,11 +43,11 @@ def annotate_table(
         for entry, member in zip(table.entries, members)
         if entry.peer_problem and entry.name in nodes and snapshot.responding_reports[member.id].proven
     }
-    notes = [
-        _unsupported_version_message(snapshot),
-        *_warn_about_stale_options(snapshot, layout, nodes),
-        *risks.warnings(nodes),
-    ]
+    notes = (
+        *findings_with_code(Code.UNTESTED_VERSION, _unsupported_version_message(snapshot)),
+        *findings_with_code(Code.OPTION_STALE, *_warn_about_stale_options(snapshot, layout, nodes)),
+        *findings_with_code(Code.CLUSTER_RISK, *risks.warnings(nodes)),
+    )
     return replace(
         table,
         entries=tuple(
@@ -67,7 +67,7 @@ def annotate_table(
             **dict(risks.refused_joins()),
         },
         faults=(*filter(None, [_describe_full_database(snapshot)]), *risks.faults()),
-        note="; ".join(filter(None, notes)),
+        notes=notes,
         driver_data={
             name: one.urls for name, one in moves.items() if one.is_certain and layout.config["update_peer_urls"]
         },

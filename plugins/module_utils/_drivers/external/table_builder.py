@@ -186,9 +186,12 @@ def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
         is_partitioned=bool(fork),
         fork_peer=fork_peer,
         cluster_id=lead.cluster,
-        note="; ".join(
-            f"driver_config.lost: {names[key]} is running. Delete {key} from the option, or the member may be removed "
-            "when it is next down"
+        notes=tuple(
+            Finding(
+                f"driver_config.lost: {names[key]} is running",
+                Code.OPTION_STALE,
+                f"Delete {key} from the option, or the member may be removed when it is next down",
+            )
             for key in sorted(snapshot.lost & snapshot.responding_reports.keys())
         ),
         established=lead.proven and not table.foreign_nodes,

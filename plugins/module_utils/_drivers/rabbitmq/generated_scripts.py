@@ -158,8 +158,8 @@ F@listeners = fun (Node, Timeout) -> case rpc:call(Node, ranch, info, [], Timeou
 maps:keys(Listeners); _ -> [] end end,
 
 F@local_data = fun () -> [{Kind, F@qualified(Name, VHost)} || Queue <- F@all_queues(), not F@is_idle(Queue), {Kind,
-VHost, Name} <- [F@queue_label(Queue)]] ++ [{<<"messages of ", Kind/binary>>, F@qualified(Name, Scope)} || {Kind, Scope,
-Name} <- F@plugin_data(node())] ++ [{<<"stopped virtual host">>, VHost} || VHost <- rabbit_vhost:list_names(), not
+VHost, Name} <- [F@queue_label(Queue)]] ++ [{Kind, F@qualified(Name, Scope)} || {Kind, Scope, Name} <-
+F@plugin_data(node())] ++ [{<<"stopped virtual host">>, VHost} || VHost <- rabbit_vhost:list_names(), not
 rabbit_vhost_sup_sup:is_vhost_alive(VHost)] end,
 
 F@local_problem = fun (_, unknown) -> unknown; (Queue, {Registered, States, Streams}) -> case {F@is_stream(Queue),

@@ -89,10 +89,11 @@ def why_rabbitmq_is_not_running(view: RabbitNodeStatus) -> str:
 
 
 def describe_data_lost_by_joining(
-    data: Collection[str], unshared: Collection[Definition], cluster: Iterable[Definition]
+    view: RabbitNodeStatus, unshared: Collection[Definition], cluster: Iterable[Definition]
 ) -> str:
     """Explain which data or definitions a standalone node would lose by joining the cluster."""
-    if any(one.startswith("messages of ") for one in data):
+    data = view.data
+    if view.has_plugin_messages:
         return (
             f"joining would delete the node's data: {abbreviate_names(data)}. The node is added once it holds no "
             "messages. Wait until its delayed messages are due, consume its queues, and publish its retained MQTT "

@@ -18,6 +18,9 @@ from ..._model.member_table import EmbeddedDatabaseReport
 from ..._model.observation import View
 from ..common.beam.table_systems import RABBITMQ
 
+_PLUGIN_DATA_LABELS = {"exchange": "messages of exchange", "plugin": "messages of plugin"}
+"""The kinds that ``plugin_data.erl`` returns, and their names in messages."""
+
 MNESIA, KHEPRI = "mnesia", "khepri"
 RUNNING = "running"
 INACTIVE_STATES = ("absent", "stopped", "booting", "pause_minority", "pause_if_all_down", "autoheal")
@@ -113,6 +116,7 @@ class RabbitNodeStatus(View):
     ``reached``: the peers that the node reached in a quorum check, or None if no check was made.
     ``has_leader``: False if the node failed to reach the Khepri leader in the quorum check.
     ``data``: the data that a standalone node holds, such as queues with messages.
+    ``has_plugin_messages``: whether ``data`` includes messages that a plugin keeps outside any queue.
     ``definitions``: users, policies and so on, or None if not queried. A standalone node omits RabbitMQ's defaults.
     ``fingerprints``: the hashes of a standalone node's definitions, used to detect changes before it joins.
     """
@@ -127,6 +131,7 @@ class RabbitNodeStatus(View):
     reached: Optional[frozenset[str]] = None
     has_leader: bool = True
     data: frozenset[str] = frozenset()
+    has_plugin_messages: bool = False
     definitions: Optional[frozenset[Definition]] = None
     fingerprints: tuple[int, ...] = ()
 
@@ -191,10 +196,14 @@ def merge_standalone_node_data(view: RabbitNodeStatus, answer: Any) -> RabbitNod
         raise UnreachableError("the node has no member list, as while Khepri restarts", code=Code.NO_MEMBER_LIST)
     if not _is_tuple(answer, 3) or not isinstance(answer[2], list):
         raise UnreachableError("the node returned a malformed list of its data and definitions")
-    data = frozenset(
-        f"{_parse_text(kind)} {_parse_text(name)}" for kind, name in _require_tuple_list(answer[0], 2, "data")
+    items = [(_parse_text(kind), _parse_text(name)) for kind, name in _require_tuple_list(answer[0], 2, "data")]
+    return replace(
+        view,
+        data=frozenset(f"{_PLUGIN_DATA_LABELS.get(kind, kind)} {name}" for kind, name in items),
+        has_plugin_messages=any(kind in _PLUGIN_DATA_LABELS for kind, _name in items),
+        definitions=parse_definitions(answer[1]),
+        fingerprints=tuple(answer[2]),
     )
-    return replace(view, data=data, definitions=parse_definitions(answer[1]), fingerprints=tuple(answer[2]))
 
 
 def merge_quorum_check_result(view: RabbitNodeStatus, answer: Any) -> RabbitNodeStatus:

@@ -11,6 +11,7 @@ from __future__ import annotations
 from itertools import combinations
 from typing import Collection, Iterator, Mapping, NamedTuple, Optional
 
+from ..._model.findings import Code, findings_with_code
 from ..._model.member_table import DEAD, RUNS, SILENT, MemberDetails, MemberEntry, MemberTable, quorum_size
 from ..._model.names import abbreviate_names
 from ..._model.reasons import Reason
@@ -97,7 +98,7 @@ def build_member_table(
             *_describe_queue_faults(replicas, main, joinable & desired),
             *settings.describe_setting_faults(inside),
         ),
-        note="; ".join(dict.fromkeys(warnings)),
+        notes=findings_with_code(Code.CLUSTER_RISK, *warnings),
         cluster_id=layout.cluster_id,
         established=bool(main.peers or main.data) and not layout.competing_cluster_node,
         details={
@@ -204,7 +205,7 @@ def _why_node_cannot_join(
         )
     if view.data or layout.definitions_missing_from_cluster(view):
         return Reason.DATA, messages.describe_data_lost_by_joining(
-            view.data, layout.definitions_missing_from_cluster(view), main.definitions or ()
+            view, layout.definitions_missing_from_cluster(view), main.definitions or ()
         )
     if departing and departing.sole_replicas is None:
         return Reason.NO_ANSWER, f"{departing.alive}. {_IF_SLOW}"

@@ -12,7 +12,7 @@ from typing import AbstractSet, Callable, Iterator, Mapping, Optional, Sequence,
 
 from ..._model.endpoints import Endpoint
 from ..._model.errors import OptionError
-from ..._model.findings import Finding
+from ..._model.findings import Code, Finding, findings_with_code
 from ..._model.harm import DataLoss
 from ..._model.member_table import DEAD, MemberTable
 from ..._model.nodes import Node
@@ -191,8 +191,8 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         table = TableBuilder(snapshot, self.desired, self._rules).build_table(table)
         layout = get_layout(table)
         receivers = self._mover.receivers | find_likely_receivers(layout, self._rules.drain, self._rules.rebalance)
-        notes = table.note, describe_unknown_capacity(layout, receivers), *self._mover.warnings
-        return replace(table, note="; ".join(filter(None, notes)))
+        notes = describe_unknown_capacity(layout, receivers), *self._mover.warnings
+        return replace(table, notes=table.notes + findings_with_code(Code.CHECK_SKIPPED, *notes))
 
     async def explain_failed_query(
         self, node: Node, why: Unreachable, reports: Mapping[str, NodeReport]

@@ -16,7 +16,7 @@ from operator import or_
 from typing import Iterable, Iterator, Mapping, Optional, Sequence
 
 from ..._model.endpoints import Endpoint
-from ..._model.findings import Code, Finding
+from ..._model.findings import Code, Finding, findings_with_code
 from ..._model.member_table import DEAD, RUNS, SILENT, MemberEntry, MemberTable, quorum_size
 from ..._model.nodes import Node
 from ..common.member_lists import ClusterSnapshot
@@ -201,7 +201,9 @@ class TableBuilder:
             in_progress=describe_running_change(shards),
             cluster_id="",
             established=bool(shards.slot_counts_by_primary),
-            note="; ".join(filter(None, (self._describe_unused_empty_nodes(shards), *describe_warnings(shards)))),
+            notes=findings_with_code(
+                Code.CLUSTER_RISK, self._describe_unused_empty_nodes(shards), *describe_warnings(shards)
+            ),
             details={
                 name: one._replace(extra={**one.extra, "link": links.get(name)}) for name, one in table.details.items()
             },

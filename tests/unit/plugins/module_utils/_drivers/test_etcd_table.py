@@ -78,9 +78,8 @@ def test_responding_node_is_matched_to_an_etcd_member_by_member_id() -> None:
 
 def test_only_unsupported_versions_cause_a_warning() -> None:
     def note(version: str) -> str:
-        return table(
-            snapshot_of({"a": replace(report(1), details=MemberDetails(version=version)), "b": report(2)})
-        ).note
+        snapshot = snapshot_of({"a": replace(report(1), details=MemberDetails(version=version)), "b": report(2)})
+        return " ".join(one.cause for one in table(snapshot).notes if one.code == "untested_version")
 
     assert [version for version in ("3.3.27", "3.4.23", "3.5.30", "3.6.14", "3.7.1", "3.8.0") if note(version)] == [
         "3.3.27",
@@ -90,12 +89,12 @@ def test_only_unsupported_versions_cause_a_warning() -> None:
 
 
 def test_unknown_member_id_in_driver_config_lost_is_reported() -> None:
-    note = table(snapshot_of({"a": report(1), "b": report(2)}, lost={"3", "2379"})).note
+    note = table(snapshot_of({"a": report(1), "b": report(2)}, lost={"3", "2379"})).notes[0].reason
     assert note.startswith("driver_config.lost: no member has the id 2379,")
 
 
 def test_member_declared_lost_is_reported_if_it_is_still_running() -> None:
-    note = table(snapshot_of({"a": report(1), "b": report(2)}, lost={"2", "3"})).note
+    note = table(snapshot_of({"a": report(1), "b": report(2)}, lost={"2", "3"})).notes[0].reason
     assert note.startswith("driver_config.lost: b is running, so remove 2 ")
 
 

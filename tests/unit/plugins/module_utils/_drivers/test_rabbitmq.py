@@ -29,6 +29,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
     NodesGroupedByCluster,
     Views,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.messages import (
+    describe_data_lost_by_joining,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.observe import ClusterObserver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import (
     KHEPRI,
@@ -332,11 +335,13 @@ def test_member_that_lost_its_disk_rejoins_only_if_no_queue_is_known_to_be_at_ri
 
 def test_rabbitmq_alarms_and_mixed_versions_cause_only_a_warning() -> None:
     views = clustered(A, B)
-    assert not planned(views).observation.member_table.note
+    assert not planned(views).observation.member_table.notes
     views[B] = replace(views[B], version="4.0.6", alarms=frozenset({"disk"}))
     result = planned(views)
     assert result.verdict == "whole"
-    assert re.search("alarm for disk.*4.0.5, 4.0.6", result.observation.member_table.note)
+    assert re.search(
+        "alarm for disk.*4.0.5, 4.0.6", " ".join(one.cause for one in result.observation.member_table.notes)
+    )
 
 
 def test_membership_change_fails_if_the_member_chosen_to_execute_it_has_left() -> None:
@@ -419,3 +424,18 @@ def test_messages_contain_no_raw_erlang_terms() -> None:
         unwrap_query_result(BadRpc(f"the status query failed on {A}", "case_clause"))
     assert A in failure.value.reason
     assert "case_clause" not in failure.value.reason
+
+
+@pytest.mark.parametrize(
+    ("kind", "label", "remedy"),
+    [
+        ("queue", "queue", "all its queues run"),
+        ("exchange", "messages of exchange", "delayed messages are due"),
+        ("plugin", "messages of plugin", "retained MQTT messages"),
+    ],
+)
+def test_remedy_for_data_on_a_standalone_node_follows_from_its_kind(kind: str, label: str, remedy: str) -> None:
+    view = merge_standalone_node_data(parse_node_status(A, STATUS), ([(kind.encode(), b"orders in /")], [], []))
+    text = describe_data_lost_by_joining(view, (), ())
+    assert f"data: {label} orders in /." in text
+    assert remedy in text

@@ -14,9 +14,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import De
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code, Finding
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, REFUSE, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.findings import (
     findings_in_result,
+    refusal_causes,
     warnings_beside_report,
 )
 
@@ -26,6 +28,36 @@ from .test_record import recorded
 
 def rejected(number: int, remedy: str = "check the cookie") -> Unreachable:
     return Unreachable("", Code.LOGIN_FAILED, remedy, (f"cookie rejected by {name(number)}",))
+
+
+def causes_of(details: dict[str, str], unreachable: dict[str, Unreachable]) -> list[tuple[list[str], str]]:
+    plan = Plan(tuple(Action(REFUSE, node, Reason.DATA, None, PRUNE, text) for node, text in details.items()))
+    return [(list(one["nodes"]), one["detail"]) for one in refusal_causes(plan, unreachable)]
+
+
+@pytest.mark.parametrize(
+    ("detail", "shared"),
+    [
+        ("policy.prune is false", "policy.prune is false"),
+        ("{node} ({host}:4371) holds data", "holds data"),
+        ("Run: forget_cluster_node {node}. Then stop {host}", "Run: forget_cluster_node …. Then stop …"),
+        ("{node} has no link to app@10.0.0.100", "has no link to app@10.0.0.100"),
+        ("app@10.0.0.1 cannot reach app@10.0.0.2", "app@10.0.0.1 cannot reach app@10.0.0.2"),
+        ("it is unreachable ({why})", "it is unreachable (nothing listens on the port: start it)"),
+    ],
+)
+def test_fifty_nodes_that_are_refused_for_one_cause_share_an_entry(detail: str, shared: str) -> None:
+    unreachable = {
+        f"app@10.0.0.{number}": Unreachable("", Code.PORT_CLOSED, "start it", (f"refused at port {4000 + number}",))
+        for number in range(1, 51)
+    }
+    details = {node: detail.format(node=node, host=node[4:], why=why.reason) for node, why in unreachable.items()}
+    assert causes_of(details, unreachable) == [(list(details), shared)]
+
+
+def test_node_with_a_cause_of_its_own_keeps_the_whole_detail() -> None:
+    details = {"db1": "db1 holds data", "db2": "db2 holds data", "db3": "db3 has a full disk"}
+    assert causes_of(details, {}) == [(["db1", "db2"], "holds data"), (["db3"], "db3 has a full disk")]
 
 
 def test_no_code_is_also_a_reason() -> None:

@@ -13,7 +13,7 @@
 local_data() ->
     [{Kind, qualified(Name, VHost)}
      || Queue <- all_queues(), not is_idle(Queue), {Kind, VHost, Name} <- [queue_label(Queue)]]
-        ++ [{<<"messages of ", Kind/binary>>, qualified(Name, Scope)} || {Kind, Scope, Name} <- plugin_data(node())]
+        ++ [{Kind, qualified(Name, Scope)} || {Kind, Scope, Name} <- plugin_data(node())]
         ++ [{<<"stopped virtual host">>, VHost}
             || VHost <- rabbit_vhost:list_names(), not rabbit_vhost_sup_sup:is_vhost_alive(VHost)].
 
