@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import changes
+from redis.crc import key_slot
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.redis_cluster import (
@@ -58,7 +59,14 @@ def empty(node: RedisNode) -> None:
 
 
 def test_all_nodes_lost_their_configuration_and_the_advice_keeps_every_key() -> None:
-    with redis_cluster(keys=50_000) as cluster:
+    with redis_cluster(keys=100) as cluster:
+        # redis-cli --cluster fix is slow for each slot without keys, so only a few slots stay empty.
+        by_slot = {key_slot(key.encode()): key for key in map("slot:{}".format, range(200_000))}
+        spread = []
+        for node in cluster[:3]:
+            own = [by_slot[slot] for slot in node.slots[3:] if slot in by_slot]
+            node.pipeline([("SET", key, key) for key in own])
+            spread += own
         assert cluster.heal(cluster)["verdict"] == "whole"
         # In each shard one snapshot is older. In the first, the older one has more keys.
         deleted = keys_in_slots(cluster[0].slots, 50, "deleted")
@@ -102,7 +110,7 @@ def test_all_nodes_lost_their_configuration_and_the_advice_keeps_every_key() -> 
             empty(node)
         cluster.heal_until_whole(cluster, policy, replicas=1)
         assert cluster.heal(cluster, replicas=1)["verdict"] == "whole"
-        assert cluster.missing() + cluster.missing(key for keys in late.values() for key in keys) == []
+        assert cluster.missing() + cluster.missing([*spread, *(key for keys in late.values() for key in keys)]) == []
         assert cluster.missing(deleted) == deleted
 
 
