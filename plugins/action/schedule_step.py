@@ -59,7 +59,9 @@ class ActionModule(ActionBase):
     def _find_files(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> dict[str, Any]:
         config = variables.get("ansible_config_file")
         is_own = config and config not in map(os.path.expanduser, _MACHINE_CONFIGS)
-        controller = Controller(os.getcwd(), str(config) if is_own else None, _vault_password_files(), self._decrypt)
+        ignored = tuple(C.INVENTORY_IGNORE_EXTS)
+        passwords = _vault_password_files()
+        controller = Controller(os.getcwd(), str(config) if is_own else None, passwords, self._decrypt, ignored)
         project = find_project(options["inventories"], options["files"], controller, options["has_vault_password"])
         return {"project": project._asdict(), "warnings": project.warnings}
 

@@ -78,4 +78,4 @@ def _describe_secret(path: str, content: bytes, project: Project) -> str | None:
         return None
     if line := find_secret_line(decode_file(content)):
         return f"line {line}: looks like a plain-text secret"
-    return "seems to be a key or a password" if path in project.private else None
+    return "seems to contain a key or a password" if path in project.private else None

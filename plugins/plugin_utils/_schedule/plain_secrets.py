@@ -6,9 +6,12 @@
 from __future__ import annotations
 
 import re
+from collections import defaultdict
 from collections.abc import Sequence
 from itertools import accumulate
 from typing import Any
+
+from .mentions import Value
 
 _NAME = (
     r"(?:passw(?:or)?d|passphrase|(?<![a-z])pass|[_-]pwd|secret|token|cookie|requirepass|(?:rpc-|master)auth"
@@ -27,6 +30,8 @@ _SECRET = re.compile(
 )
 _COMMENT = re.compile(r"(?:^[ \t]*;|(?<!\S)#).*", re.MULTILINE)
 _TEMPLATE = re.compile(r"\{\{.*?\}\}")
+_SECRET_KEY = re.compile(rf"{_NAME}$", re.IGNORECASE)
+_VARIABLE = re.compile(r"\{\{\s*([\w.]+)\s*[|}]")
 
 
 def find_secret_line(text: str) -> int | None:
@@ -34,6 +39,27 @@ def find_secret_line(text: str) -> int | None:
     scanned = _TEMPLATE.sub("{{}}", _COMMENT.sub("", text))
     found = _SECRET.search(scanned)
     return scanned.count("\n", 0, found.start()) + 1 if found else None
+
+
+def find_files_with_secret_values(values: Sequence[tuple[str, Value]]) -> set[str]:
+    """Return the files that hold the value of a secret under any name, as ``auth`` is for ``password: "{{ auth }}"``.
+
+    :param values: the strings of the project, each with its file.
+    """
+    by_key = defaultdict(list)
+    for file, value in values:
+        by_key[value.key].append((file, value))
+    found = {(file, value) for file, value in values if "schedule_secrets" in value.keys}
+    waiting = [value for _file, value in values if _SECRET_KEY.search(value.key) or "schedule_secrets" in value.keys]
+    followed: set[str] = set()
+    while waiting:
+        for variable in set(_VARIABLE.findall(waiting.pop().text)) - followed:
+            followed.add(variable)
+            keys = tuple(variable.split("."))
+            definitions = [(file, value) for file, value in by_key[keys[-1]] if value.keys[-len(keys) :] == keys]
+            found.update(definitions)
+            waiting += [value for _file, value in definitions]
+    return {file for file, value in found if value.text and not re.search(r"\{[{%]", value.text)}
 
 
 def find_secret_argument(argv: Sequence[Any]) -> int | None:

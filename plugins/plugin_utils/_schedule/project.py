@@ -19,10 +19,12 @@ from typing import Any, NamedTuple
 
 from ...module_utils._config.values import split_list_items
 from ...module_utils._strategies.inventory.settings import IGNORED_BY_DEFAULT
+from .._inventory.cluster_file import VARS_FROM
 from .._inventory.raw_text import VaultEncrypted, is_cluster_file, parse_inventory_text
 from .._inventory.source_options import PluginError
 from .ansible_config import AnsibleConfig
 from .mentions import Value, values_in_data, values_in_ini, values_in_text
+from .plain_secrets import find_files_with_secret_values
 
 VAULT_HEADER = b"$ANSIBLE_VAULT"
 _TASK_FILES = (
@@ -67,12 +69,14 @@ class Controller(NamedTuple):
 
     ``decrypt``: returns the text of a file that is encrypted with Ansible Vault, or nothing if there is no password.
     ``password_files``: the Vault password files, which are never installed as a part of the project.
+    ``ignored_endings``: Ansible's setting ``inventory_ignore_extensions``, or None for its default.
     """
 
     directory: str
     config_file: str | None = None
     password_files: Collection[str] = ()
     decrypt: Callable[[str], str] = lambda _path: ""
+    ignored_endings: tuple[str, ...] | None = None
 
 
 def find_project(
@@ -94,6 +98,7 @@ def find_project(
         finder.add_topologies(path)
     for path in finder.cluster_files:
         finder.add_variables_beside_cluster_file(path, has_vault_password)
+    finder.mark_named_files()
     with _errors_of("schedule_files"):
         for path in map(finder.resolve, extra_files):
             finder.anchors.add(
@@ -117,7 +122,12 @@ class _Finder:
         self._files: dict[str, bool] = {}
         """Whether each file is encrypted."""
         self._topologies: list[str] = []
+        self._with_vars_from: set[str] = set()
+        """The cluster files in which a topology has ``vars_from``."""
+        self._named: set[str] = set()
         self._private: set[str] = set()
+        self._definitions: list[tuple[str, Value]] = []
+        """All strings of the cluster files, inventories and variable files, each with its file."""
         self._expected: set[str] = set()
         self._warnings: list[str] = []
         self._bases = {controller.directory}
@@ -136,7 +146,7 @@ class _Finder:
     def add_inventory(self, path: str, is_source: bool = False) -> None:
         """Add an inventory file or directory, with its variables."""
         is_directory = os.path.isdir(path)
-        files = list(_walk(path, IGNORED_BY_DEFAULT)) if is_directory else [path]
+        files = list(_walk(path, self._is_ignored_source)) if is_directory else [path]
         if not files:
             raise PluginError(f"{path}: has no inventory file")
         directory = path if is_directory else os.path.dirname(path)
@@ -156,6 +166,11 @@ class _Finder:
             for file in _variable_files(directory):
                 self._add_file(file, "variables")
 
+    def _is_ignored_source(self, name: str) -> bool:
+        endings = self._controller.ignored_endings
+        is_configured = endings is None or name.endswith(endings) or name in (*_VARIABLE_DIRECTORIES, "vars_plugins")
+        return is_configured and bool(IGNORED_BY_DEFAULT.fullmatch(name))
+
     def add_topologies(self, path: str) -> None:
         content = parse_inventory_text(text := self._read_text(path))
         topologies = content.get("topologies") if isinstance(content, Mapping) else None
@@ -168,6 +183,8 @@ class _Finder:
         for name, options in topologies.items() if isinstance(topologies, Mapping) else ():
             self._topologies.append(str(name))
             if isinstance(options, Mapping):
+                if options.get(VARS_FROM):
+                    self._with_vars_from.add(path)
                 with _errors_of(f"{os.path.basename(path)}: topology {name!r}"):
                     self._add_topology(directory, options)
 
@@ -238,16 +255,22 @@ class _Finder:
         for file in _variable_files(directory):
             kind, name = Path(file).relative_to(directory).parts[:2]
             is_read = self._has_plain_inventory or re.sub(r"\.(?:ya?ml|json)$", "", name) in owners[kind]
-            if not is_read or file in self._files:
+            # The parents of the group in vars_from are known only when the inventory is parsed.
+            is_needed = kind == "group_vars" and path in self._with_vars_from
+            if not (is_read or is_needed) or file in self._files:
                 continue
             # Such a file often holds the values of schedule_secrets. Without a password, it would fail every run.
-            if not has_vault_password and _read(file).startswith(VAULT_HEADER):
+            if not (has_vault_password or is_needed) and _read(file).startswith(VAULT_HEADER):
                 self._warnings.append(
                     f"{file} is encrypted and is not installed, so scheduled runs lack its variables. If they need "
                     "them, add ANSIBLE_VAULT_PASSWORD to schedule_secrets"
                 )
             else:
                 self._add_file(file, "variables")
+
+    def mark_named_files(self) -> None:
+        """Record that options name the files found so far, so that no mention makes one of them a secret."""
+        self._named = set(self._files)
 
     def add_tree(self, path: str) -> None:
         for file in _walk(path) if os.path.isdir(path) else [path]:
@@ -274,7 +297,7 @@ class _Finder:
     def add_mentioned_files(self) -> None:
         """Add the files that the used strings mention, until no more turn up."""
         mentions: dict[tuple[str, str], bool] = {}
-        tried: set[tuple[str, str]] = set()
+        tried: set[tuple[str, str, bool]] = set()
         if self._has_tasks:  # only the user's tasks connect to hosts
             self._use_variables([name for name in self._variables if name.startswith("ansible_")])
         while True:
@@ -288,8 +311,8 @@ class _Finder:
             known = len(self._bases)
             for (file, word), is_secret in mentions.items():
                 for base in {*_nearby(file), *self._bases}:
-                    if (base, word) not in tried:
-                        tried.add((base, word))
+                    if (base, word, is_secret) not in tried:
+                        tried.add((base, word, is_secret))
                         self._add_mention(base, word, is_secret)
             if not self._values and len(self._bases) == known:
                 return
@@ -329,8 +352,9 @@ class _Finder:
                     continue
                 if path not in self._files:
                     self.anchors.add(base)
-                    if (is_secret or _SECRET_NAME.search(os.path.basename(path))) and not path.endswith(".j2"):
-                        self._private.add(path)
+                is_private = is_secret or _SECRET_NAME.search(os.path.basename(path))
+                if is_private and path not in self._named and not path.endswith(".j2"):
+                    self._private.add(path)
                 self._add_file(path, "text")
             elif "*" not in word and word.strip("./") and os.path.isdir(path):
                 self._bases.add(path)
@@ -360,7 +384,10 @@ class _Finder:
         is_all_used = (
             kind == "text" or is_script or (kind == "inventory" and isinstance(data, Mapping) and "plugin" in data)
         )
+        is_cluster = isinstance(data, Mapping) and "topologies" in data
         for value in values:
+            if kind != "text" or is_cluster:
+                self._definitions.append((path, value))
             name = value.key if kind == "inventory" or not value.keys else value.keys[0]
             self._has_tasks |= name.removeprefix("topology_") in _TASK_FILES
             if is_all_used or name in self._used_names or name.startswith("topology_"):
@@ -392,7 +419,7 @@ class _Finder:
             topologies=self._topologies,
             directory=relative([directory if is_copied else top])[0],
             config=relative([self._config])[0] if self._config else "",
-            private=sorted(relative(self._private)),
+            private=sorted(relative(self._private | find_files_with_secret_values(self._definitions))),
             encrypted=sorted(relative(path for path, is_encrypted in self._files.items() if is_encrypted)),
             expected=sorted(self._expected),
             warnings=list(dict.fromkeys(self._warnings)),
@@ -417,10 +444,12 @@ def _nearby(file: str) -> list[str]:
 
 def _variable_files(directory: str) -> Iterator[str]:
     for folder in filter(os.path.isdir, (os.path.join(directory, name) for name in _VARIABLE_DIRECTORIES)):
-        yield from _walk(folder, IGNORED_BY_DEFAULT)
+        yield from _walk(folder, IGNORED_BY_DEFAULT.fullmatch)
 
 
-def _walk(directory: str, ignored: re.Pattern[str] | None = None, parents: tuple[str, ...] = ()) -> Iterator[str]:
+def _walk(
+    directory: str, is_ignored: Callable[[str], object] | None = None, parents: tuple[str, ...] = ()
+) -> Iterator[str]:
     """Yield the files in a directory tree, following symbolic links. Hidden files are left out."""
     if (real := os.path.realpath(directory)) in parents:
         raise PluginError(f"{directory}: is a symbolic link to a directory that contains it. Remove the link")
@@ -429,9 +458,9 @@ def _walk(directory: str, ignored: re.Pattern[str] | None = None, parents: tuple
     except OSError as error:
         raise PluginError(f"{directory}: cannot be read: {error.strerror}") from None
     for name in names:
-        if not name.startswith(".") and name != "__pycache__" and not (ignored and ignored.fullmatch(name)):
+        if not name.startswith(".") and name != "__pycache__" and not (is_ignored and is_ignored(name)):
             path = os.path.join(directory, name)
-            yield from _walk(path, ignored, (*parents, real)) if os.path.isdir(path) else [path]
+            yield from _walk(path, is_ignored, (*parents, real)) if os.path.isdir(path) else [path]
 
 
 def _read(path: str) -> bytes:

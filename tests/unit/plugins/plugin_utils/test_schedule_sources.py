@@ -178,7 +178,7 @@ def test_file_that_is_used_as_a_secret_stays_out_of_the_config_map_unless_it_is_
         directory, {"sources": ["hosts.yml"]}, driver_config={"cookie": "{{ lookup('file', 'x') }}"}
     )
     write(directory, {"x": "hunter2"})
-    with pytest.raises(AnsibleFilterError, match="x: seems to be a key or a password"):
+    with pytest.raises(AnsibleFilterError, match="x: seems to contain a key or a password"):
         schedule_kubernetes(inventories, "selfheal", "ops", 60)
     write(directory, {"x": VAULT})
     assert schedule_kubernetes(inventories, "selfheal", "ops", 60)["files"]["x"] == VAULT
@@ -273,3 +273,46 @@ def test_program_of_the_driver_external_is_installed_and_its_plain_secrets_are_r
     assert schedule_kubernetes([str(file)], "selfheal", "ops", 60)["topologies"] == 1
     with pytest.raises(AnsibleFilterError, match=r"driver_config\.secrets\.b: is a plain-text secret"):
         schedule_kubernetes([str(with_secret("hunter22"))], "selfheal", "ops", 60)
+
+
+@pytest.mark.parametrize("text", ["keep: [kv3]", VAULT])
+def test_vars_from_gets_the_group_variables_beside_the_cluster_file(directory: Path, text: str) -> None:
+    """Without them, a scheduled run would silently use the inventory's value, and protect no member."""
+    variables = {"sub/group_vars/all.yml": "keep: []", "group_vars/parent_of_kv.yml": text}
+    write(directory, {**variables, "host_vars/kv1.yml": ""})
+    found = project_of(cluster_file(directory, {"sources": ["sub"]}, vars_from="kv", policy={"protect": "{{ keep }}"}))
+    assert set(found.files) == {"app.cluster.yml", "sub/hosts.yml", *variables}
+
+
+def test_hosts_file_is_installed_if_the_project_does_not_ignore_its_extension(directory: Path) -> None:
+    write(directory, dict.fromkeys(("sub/more.txt", "sub/hosts.bak", "sub/.hidden"), "kv3"))
+    found = project_of(cluster_file(directory, {"sources": ["sub"]}), ignored_endings=(".bak",))
+    assert list(found.files) == ["app.cluster.yml", "sub/hosts.yml", "sub/more.txt"]
+
+
+@pytest.mark.parametrize(
+    ("cookie", "file", "text"),
+    [
+        ("{{ magic }}", "group_vars/all.yml", "magic: hunter2"),
+        ("{{ magic | trim }}", "group_vars/all.yml", "{magic: '{{ chat.word }}', chat: {word: hunter2}}"),
+        ("{{ chat_cookie }}", "group_vars/all.yml", "chat_cookie: $hunter2"),
+        ("{{ magic }}", "sub/hosts.ini", "[all:vars]\nmagic=hunter2"),
+        (None, "group_vars/all.yml", "schedule_secrets: {MAGIC: hunter2}"),
+        (None, "group_vars/all.yml", "{schedule_secrets: {MAGIC: '{{ magic }}'}, magic: hunter2}"),
+        ("{{ lookup('file', 'extra/magic') }}", "extra/magic", "hunter2"),
+    ],
+)
+def test_value_of_a_secret_stays_out_of_the_config_map_whatever_its_name(
+    directory: Path, cookie: str | None, file: str, text: str
+) -> None:
+    write(directory, {"extra/other": "", file: text})
+    found = project_of(cluster_file(directory, {"sources": ["sub"]}, driver_config={"cookie": cookie}), "extra")
+    with pytest.raises(AnsibleFilterError, match=f"{file}: seems to contain a key or a password"):
+        kubernetes_filter.schedule_kubernetes(found._asdict(), "selfheal", "ops", 60)
+
+
+def test_variables_that_only_refer_to_a_secret_may_be_in_the_config_map(directory: Path) -> None:
+    text = "magic: '{{ chat.word }}'\nchat:\n  name: a\n  word: !vault |\n    0\nloop_token: '{{ loop_token }}'"
+    write(directory, {"group_vars/all.yml": text})
+    inventories = cluster_file(directory, {"sources": ["sub"]}, driver_config={"cookie": "{{ magic }}"})
+    assert schedule_kubernetes(inventories, "selfheal", "ops", 60)["files"]["all.yml"] == text
