@@ -111,6 +111,7 @@ def match_machines(
     members: Mapping[str, Identity],
     machines: Mapping[str, Identity],
     resolved: Optional[Mapping[str, AbstractSet[str]]] = None,
+    by_first_label: bool = True,
 ) -> dict[str, tuple[str, ...]]:
     """Return the machines that match each member. More than one means that the match is ambiguous.
 
@@ -118,6 +119,7 @@ def match_machines(
     addresses of both sides; a short host name and the first label of a full one.
 
     :param resolved: the IP addresses of the host names. Without them, only the first two rules are tried.
+    :param by_first_label: whether to try the last rule, which is a guess.
     """
 
     def all_names(one: Identity) -> set[str]:
@@ -142,11 +144,9 @@ def match_machines(
 
     rules: list[tuple[Keys, Keys]] = [(all_names, all_names)]
     if resolved is not None:
-        rules += [
-            (ip_addresses, ip_addresses),
-            (of_address(short_names), first_labels),
-            (of_address(first_labels), short_names),
-        ]
+        rules.append((ip_addresses, ip_addresses))
+    if resolved is not None and by_first_label:
+        rules += [(of_address(short_names), first_labels), (of_address(first_labels), short_names)]
     found: dict[str, tuple[str, ...]] = {
         member: tuple(name for name in identity.names if name in machines)[:1] for member, identity in members.items()
     }

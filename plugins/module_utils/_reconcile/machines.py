@@ -26,16 +26,19 @@ class Placement(NamedTuple):
     unresolved: frozenset[str]
 
 
-async def find_machines(members: Mapping[str, Identity], machines: Mapping[str, Sequence[str]]) -> Placement:
+async def find_machines(
+    members: Mapping[str, Identity], machines: Mapping[str, Sequence[str]], by_first_label: bool = True
+) -> Placement:
     """Match the members to inventory hosts, and find out which members share a machine.
 
     :param machines: for each inventory host, the address to which Ansible connects, and then its other names.
+    :param by_first_label: whether a short host name matches the full names that begin with it.
     """
     identities = {host: Identity(names[0], (host, *names)) for host, names in machines.items()}
     hosts = {host for one in members.values() for host in one.hosts}
     if not all(match_machines(members, identities).values()):
         hosts.update(one.address for one in identities.values())
     resolved = await resolve_hosts(hosts, _LOOKUP_TIMEOUT)
-    matches = match_machines(members, identities, resolved)
+    matches = match_machines(members, identities, resolved, by_first_label)
     unresolved = (name for name, one in members.items() if not (one.machine or any(map(resolved.get, one.hosts))))
     return Placement(matches, group_by_machine(members, resolved, matches), frozenset(unresolved))

@@ -82,6 +82,14 @@ def _match_hosts(
     """Return the inventory hosts that match each event's node."""
     # A member that has left and its replacement may have the same name.
     keys = [f"{event.get('node')}@{number}" for number, event in enumerate(events)]
-    members = {key: identity for key, identity in zip(keys, nodes) if identity}
-    found = asyncio.run(find_machines(members, machines)).hosts if machines else {}
+    found: dict[str, tuple[str, ...]] = {}
+    for has_left in (False, True):
+        members = {
+            key: node
+            for key, node, event in zip(keys, nodes, events)
+            if node and (event["event"] == "left") == has_left
+        }
+        if members and machines:
+            # The host of a member that has left is often gone too, so a similar name would be another machine's.
+            found.update(asyncio.run(find_machines(members, machines, by_first_label=not has_left)).hosts)
     return [found.get(key, ()) for key in keys]

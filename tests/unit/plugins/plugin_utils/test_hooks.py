@@ -11,6 +11,7 @@ import pytest
 from ansible.template import Templar
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MemberEntry, MemberTable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import machines
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import build_event
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.identities import (
     identify_changed_nodes,
@@ -69,3 +70,21 @@ def test_loop_keeps_the_identities_that_its_events_need() -> None:
     earlier, later = {"added": {"a": NEW, "b": NEW}, "removed": {}}, {"added": {}, "removed": {"a": OLD}}
     events = [build_event("joined", "a", "")]
     assert merge_identities(earlier, later, events) == {"added": {"a": NEW}, "removed": {"a": OLD}}
+
+
+@pytest.mark.parametrize(("address", "other"), [("kv3.east.test", "kv3"), ("kv3", "kv3.west.test")])
+def test_member_that_left_is_not_matched_by_a_similar_host_name(
+    monkeypatch: pytest.MonkeyPatch, address: str, other: str
+) -> None:
+    """Its own host has usually left the inventory too, so a similar name belongs to another machine."""
+
+    async def resolve_nothing(*_arguments: Any) -> dict[str, set[str]]:
+        return {}
+
+    monkeypatch.setattr(machines, "resolve_hosts", resolve_nothing)
+    for identity in (OLD, NEW):
+        monkeypatch.setitem(identity, "names", [address])
+        monkeypatch.setitem(identity, "hosts", [address])
+    hosts = {other: {"ansible_host": "10.9.0.3"}}
+    assert begin(monkeypatch, hosts, "left", "joined")[0] == [(address, address), (address, other)]
+    assert begin(monkeypatch, {**hosts, "old": {"ansible_host": address}}, "left")[0] == [(address, "old")]
