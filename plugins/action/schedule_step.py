@@ -29,6 +29,7 @@ _SPEC = {
     "has_vault_password": {"type": "bool", "default": False},
     "topologies": _NAMES,
     "output": {"type": "str", "default": ""},
+    "own_playbook": {"type": "str", "default": ""},
     "succeeded": {"type": "bool", "default": False},
     "obstacle": {"type": "str", "default": ""},
     "consequence": {"type": "str", "default": ""},
@@ -93,8 +94,10 @@ def _judge_trial(options: Mapping[str, Any]) -> list[str]:
     tail = options["output"].strip().splitlines()[-_SHOWN_LINES:]
     absent = [name for name in options["topologies"] if outcome and name not in outcome.topologies]
     Display().display("\n".join(outcome.table if outcome and not absent else tail))
+    playbook = options["own_playbook"]
     if outcome:
-        mistakes = {**outcome.mistakes, **dict.fromkeys(absent, "was not loaded, see the output above")}
+        certain = {} if playbook else outcome.mistakes
+        mistakes = {**certain, **dict.fromkeys(absent, "was not loaded, see the output above")}
         problem = "; ".join(f"topology {name!r}: {text.rstrip('.')}" for name, text in mistakes.items())
     else:
         # An older release reports no outcome, and its exit code does not tell a mistake from a failing source.
@@ -108,6 +111,10 @@ def _judge_trial(options: Mapping[str, Any]) -> list[str]:
     if not outcome:
         return ["the schedule has an older release of the collection, so check the output above, and update it"]
     return [
+        f"topology {name!r}: {text.rstrip('.')}. The trial does not run {playbook}. Unless that playbook sets what is "
+        "missing, scheduled runs will fail"
+        for name, text in outcome.mistakes.items()
+    ] + [
         f"topology {name!r}: {text} in the trial run. Scheduled runs cannot heal it until that is resolved"
         for name, text in outcome.warnings.items()
     ]

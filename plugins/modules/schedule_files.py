@@ -156,6 +156,23 @@ def _installed_files(directory: Path) -> set[str]:
     return {name for name in names if (directory / name).is_file()}
 
 
+def _check_nothing_is_replaced(directory: Path, outdated: Mapping[str, _Entry], installed: set[str]) -> None:
+    """Check that these entries would replace only files that the role has installed.
+
+    :raises FileExistsError: a file of the user is in the way.
+    """
+    for name, entry in outdated.items():
+        path = directory / name
+        if path.is_dir() and not path.is_symlink():
+            replaced = [one for one in path.rglob("*") if not one.is_dir()] if entry.content is not None else []
+        else:
+            is_same = path.is_file() and path.read_bytes() == entry.content
+            replaced = [path] if os.path.lexists(path) and not is_same else []
+        for one in replaced:
+            if str(one.relative_to(directory)) not in {*installed, _LIST}:
+                raise FileExistsError(f"{one} is in the way, and the role did not install it. Move or remove it")
+
+
 def _list_entry(names: Iterable[str]) -> _Entry:
     return _Entry("".join(f"{name}\n" for name in sorted(names)).encode(), 0o600, 0, 0)
 
@@ -182,15 +199,16 @@ def _remove(directory: Path, name: str) -> None:
 
 
 def _install(params: Mapping[str, Any], check_mode: bool) -> dict[str, bool]:
-    directory = Path(params["directory"])
+    directory = Path(params["directory"]).resolve()
     wanted = _wanted_entries(params["files"], pwd.getpwnam(params["owner"]))
     names = {file["path"] for file in params["files"]}
     # A file that gives way to a directory, or the other way round, is removed when its successor is written.
-    installed = _installed_files(directory) - wanted.keys()
-    obsolete = {name for name in installed if names.isdisjoint(map(str, Path(name).parents))}
+    installed = _installed_files(directory)
+    obsolete = {name for name in installed - wanted.keys() if names.isdisjoint(map(str, Path(name).parents))}
     # The list is written first, so that it names every file even after a crash.
     wanted = {".": wanted["."], _LIST: _list_entry(names | obsolete), **wanted}
     outdated = [name for name, entry in wanted.items() if not entry.matches(directory / name)]
+    _check_nothing_is_replaced(directory, {name: wanted[name] for name in outdated}, installed)
     removed = obsolete if params["prune"] else set()
     if (outdated or removed) and not check_mode:
         _lock(params["lock"], params["lock_timeout"])

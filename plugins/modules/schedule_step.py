@@ -48,6 +48,12 @@ options:
     description: For V(judge_trial). The output of the run.
     type: str
     default: ""
+  own_playbook:
+    description:
+      - For V(judge_trial). The user's playbook that the schedule runs, if any.
+      - It may set variables that the trial lacks, so a topology's mistake is only a warning.
+    type: str
+    default: ""
   succeeded:
     description: For V(judge_trial). Whether the run exited with 0.
     type: bool

@@ -39,6 +39,7 @@
         name: "{{ schedule_name }}"
         topologies: "{{ __schedule_project.topologies }}"
         output: "{{ __schedule_trial_run.stdout | default('') }}"
+        own_playbook: "{{ '' if schedule_playbook is match('selfheal[.]cluster[.]') else schedule_playbook }}"
         succeeded: "{{ __schedule_trial_run.rc | default(1) == 0 }}"
         obstacle: "{{ __schedule_trial_run.stderr | default(__schedule_trial_run.msg) }}"
         consequence: Nothing was changed on {{ inventory_hostname }}.{{ __schedule_vault_hint }}

@@ -83,6 +83,7 @@
         name: "{{ schedule_name }}"
         topologies: "{{ __schedule_project.topologies }}"
         output: "{{ __schedule_kubernetes_log.log | default('') }}"
+        own_playbook: "{{ '' if schedule_playbook is match('selfheal[.]cluster[.]') else schedule_playbook }}"
         succeeded: "{{ __schedule_kubernetes_exit_code == 0 }}"
         obstacle: >-
           {{ __schedule_kubernetes_started.msg | default(__schedule_kubernetes_pods.msg) | default(__schedule_kubernetes_log.msg)
