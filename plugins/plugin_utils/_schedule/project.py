@@ -189,6 +189,12 @@ class _Finder:
                     self._add_topology(directory, options)
 
     def _add_topology(self, directory: str, options: Mapping[str, Any]) -> None:
+        events_file = str(options.get("events_file") or "")
+        if re.match(r"[^/~${]", _OWN_DIRECTORY.sub("./", events_file)):
+            raise PluginError(
+                f"events_file: {events_file} is in the project, and a schedule's copy of it is read-only or temporary. "
+                "Use an absolute path to which the schedule can write"
+            )
         for option in filter(options.get, _TASK_FILES):
             self._has_tasks = True
             with _errors_of(option):

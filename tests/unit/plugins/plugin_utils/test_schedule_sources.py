@@ -316,3 +316,11 @@ def test_variables_that_only_refer_to_a_secret_may_be_in_the_config_map(director
     write(directory, {"group_vars/all.yml": text})
     inventories = cluster_file(directory, {"sources": ["sub"]}, driver_config={"cookie": "{{ magic }}"})
     assert schedule_kubernetes(inventories, "selfheal", "ops", 60)["files"]["all.yml"] == text
+
+
+@pytest.mark.parametrize("path", ["events.jsonl", "{{ topology_directory }}/events.jsonl"])
+def test_events_file_in_the_project_is_rejected(directory: Path, path: str) -> None:
+    """The trial does not open the file, but every scheduled run would fail on it or discard it."""
+    assert project_of(cluster_file(directory, {"sources": ["sub"]}, events_file=f"/var/log/{path}")).files
+    with pytest.raises(PluginError, match=r"events_file: .* Use an absolute path"):
+        project_of(cluster_file(directory, {"sources": ["sub"]}, events_file=path))
