@@ -6,7 +6,8 @@ minor_changes:
   - schedule role - ``schedule_inventories`` accepts any inventory file or directory beside the cluster files. The role
     installs what a run reads in the project's layout, such as variables, hooks, programs, templates, certificates and
     ``ansible.cfg``. ``schedule_files`` adds other files. If you create the Kubernetes Secret yourself and use
-    ``schedule_kubernetes_sources_in_secret``, check whether the pod's volume lists new keys.
+    ``schedule_kubernetes_sources_in_secret``, check whether the pod's volume lists new keys. The project's
+    ``ansible.cfg`` takes the place of the host's ``/etc/ansible/ansible.cfg``, so copy any SSH settings that hooks need.
   - schedule role - the role runs ``status`` once as the schedule will, and fails if the project has a mistake. With
     systemd and cron, an earlier schedule then stays in place. ``schedule_trial=false`` skips this trial.
   - schedule role - with AWX, the secret ``ANSIBLE_VAULT_PASSWORD`` becomes a Vault credential, and
