@@ -165,6 +165,7 @@ from ..plugin_utils._inventory.layout import find_slips
 from ..plugin_utils._inventory.problems import InventoryProblems
 from ..plugin_utils._inventory.raw_text import is_cluster_file, parse_inventory_text
 from ..plugin_utils._inventory.source_options import (
+    LocatedError,
     PluginError,
     check_discovery,
     export_nodes_and_warn,
@@ -265,7 +266,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             check_defined_in_one_file(topology, self._register_topology_file(topology, path))
             check_keys(topology, options)
             if topology in self._slips:
-                raise PluginError(self._slips[topology])
+                raise LocatedError(self._slips[topology])
         except PluginError as error:
             problem = self._problems.format_with_location(error, topology)
             self._problems.add_error(problem, reported_on_use=True)

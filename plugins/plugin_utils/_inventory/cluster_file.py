@@ -25,7 +25,7 @@ from ...module_utils._model.errors import OptionError
 from ...module_utils._model.options import CALLS, check_known_choice, foreign_options
 from ...module_utils._model.suggestions import unknown_options
 from ...module_utils._strategies import registry as strategies
-from .source_options import PluginError, UnknownOptionsError, find_secret_options
+from .source_options import LocatedError, PluginError, UnknownOptionsError, find_secret_options
 
 FACTS_SPEC: dict[str, dict[str, Any]] = {
     key: {"type": "bool", "default": False} for key in ("reversible", "transitive")
@@ -186,7 +186,7 @@ def check_defined_in_one_file(topology: str, files: Sequence[str]) -> None:
     :raises PluginError: ``files`` has more than one entry.
     """
     if len(files) > 1:
-        raise PluginError(
+        raise LocatedError(
             f"topology {topology!r}: is defined in two files, {' and '.join(files)}. Rename or remove one definition."
         )
 

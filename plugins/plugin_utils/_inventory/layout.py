@@ -21,7 +21,7 @@ from yaml import MappingNode, Node, ScalarNode, SequenceNode
 from ...module_utils._drivers import registry as drivers
 from ...module_utils._model.suggestions import closest_name
 from .cluster_file import TOPOLOGY_KEYS
-from .source_options import PluginError
+from .source_options import LocatedError
 
 _MERGE = "<<"
 _NESTED_KEYS = frozenset(key for option in TOPOLOGY_KEYS.values() for key in option.get("options", ()))
@@ -59,7 +59,7 @@ def find_slips(path: str, text: str, top_level_keys: Collection[str] = ()) -> di
     for slip in chain(
         _find_duplicates(root, ignored="x-"), _find_cycles(topologies), _find_top_level_keys(topologies, top_level_keys)
     ):
-        raise PluginError(f"{slip.text} ({path}:{slip.line + 1})")
+        raise LocatedError(f"{slip.text} ({path}:{slip.line + 1})")
     layout = _Layout(_LINE_BREAK.split(text.removeprefix("\ufeff")))
     for key, value in _entries(root):
         if _name(key).startswith("x-"):

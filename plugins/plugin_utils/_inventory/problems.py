@@ -17,10 +17,10 @@ from pathlib import Path
 
 import yaml
 from ansible import constants, context
-from ansible.errors import AnsibleParserError
+from ansible.errors import AnsibleError, AnsibleParserError
 from ansible.utils.display import Display
 
-from .source_options import PluginError, UnknownOptionsError
+from .source_options import LocatedError, PluginError, UnknownOptionsError
 
 _REPORTING_PLAYBOOKS = frozenset(f"selfheal.cluster.{playbook}" for playbook in ("check", "converge", "status"))
 _MUST_FAIL = ("INVENTORY_ANY_UNPARSED_IS_FAILED", "INVENTORY_UNPARSED_IS_FAILED")
@@ -38,7 +38,9 @@ class InventoryProblems:
         """Return the error's message with the file name and line number appended, unless it already names the file."""
         if isinstance(problem, UnknownOptionsError):
             return "; ".join(self.format_with_location(part, topology) for part in problem.parts)
-        if self._path in str(problem):
+        if isinstance(problem, LocatedError):
+            return str(problem)
+        if isinstance(problem, AnsibleError) and self._path in str(problem):  # only some of Ansible's errors do
             return str(problem)
         keys = ["topologies", topology] if topology else []
         if isinstance(problem, PluginError):

@@ -42,6 +42,10 @@ class PluginError(Exception):
         self.option = option
 
 
+class LocatedError(PluginError):
+    """An error whose message already names the file that has the mistake."""
+
+
 class TopologyError(AnsibleError):
     """An error whose message already starts with the topology's name, and is shown as it is."""
 

@@ -9,7 +9,10 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.problems import InventoryProblems
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import (
+    LocatedError,
+    PluginError,
+)
 
 CONTENT = """plugin: selfheal.cluster.nodes
 topologies:
@@ -45,4 +48,4 @@ def test_error_gives_the_line_of_the_most_specific_key_in_the_file(
 
 def test_error_for_an_unreadable_file_has_no_line_number_and_names_the_file_once() -> None:
     assert InventoryProblems("/none").format_with_location(PluginError("odd", "plugin")) == "odd (/none)"
-    assert InventoryProblems("/none").format_with_location(PluginError("/none and /other")) == "/none and /other"
+    assert InventoryProblems("/none").format_with_location(LocatedError("/none and /other")) == "/none and /other"
