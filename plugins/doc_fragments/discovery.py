@@ -297,6 +297,7 @@ options:
         description:
           - For V(inventory). The host variable with the port on which the driver reaches the node. A host without it
             makes the discovery partial.
+          - If the variable is a list of ports, the host has one node for each port.
         type: str
       query:
         description:

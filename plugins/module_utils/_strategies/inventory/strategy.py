@@ -122,22 +122,44 @@ def discovery_from_hosts(
         # A typing error can turn a variable and its secret value into a host's name.
         is_plain = not re.search(r"[\s:=]", name) or try_parse_endpoint(name)
         label = f"host {name[:100]!r}" if is_plain else f"host number {number}, whose name is not a host name,"
-        host = _Host(name, variables, name in without_own_address)
+        instances = [
+            _Host(name, one, name in without_own_address) for one in _split_by_port(variables, config["port_variable"])
+        ]
         try:
-            entry = host.to_node_entry(config, any_has_address)
+            own_entries = [one.to_node_entry(config, any_has_address) for one in instances]
         except ValueError as error:
             reasons.append(f"{label} is skipped: {error}")
             continue
-        try:
-            entry["state"] = host.read_node_state(config["state_variable"])
-        except ValueError as error:
-            reasons.append(f"{label} counts as {NOT_READY}: {error}")
-            entry["state"] = NOT_READY
-        if others := other_addresses[name].difference(entry["attributes"].values()):
-            entry["attributes"][OTHER_ADDRESSES] = sorted(others)
-        entry["attributes"].update(host.read_optional_attributes(set() if config["address_variable"] else others))
-        entries.append((label, entry))
-    return discovery_from_node_entries(entries, config, reasons)
+        for host, entry in zip(instances, own_entries):
+            try:
+                entry["state"] = host.read_node_state(config["state_variable"])
+            except ValueError as error:
+                reasons.append(f"{label} counts as {NOT_READY}: {error}")
+                entry["state"] = NOT_READY
+            if others := other_addresses[name].difference(entry["attributes"].values()):
+                entry["attributes"][OTHER_ADDRESSES] = sorted(others)
+            entry["attributes"].update(host.read_optional_attributes(set() if config["address_variable"] else others))
+            if len(instances) > 1:  # one name does not fit several members
+                entry["attributes"].pop(ETCD_MEMBER_NAME, None)
+            entries.append((label, entry))
+    return discovery_from_node_entries(entries, config, list(dict.fromkeys(reasons)))
+
+
+def _split_by_port(variables: Mapping[str, Any], port_variable: Optional[str]) -> list[Mapping[str, Any]]:
+    """Return the host's variables once for each port, if ``port_variable`` holds a list of ports."""
+    ports = _look_up(variables, port_variable) if port_variable else None
+    if not (port_variable and isinstance(ports, list)):
+        return [variables]
+    # An empty list counts as a missing value, so that the host's members do not look unlisted.
+    return [{**variables, port_variable: port} for port in ports or [None]]
+
+
+def _look_up(variables: Mapping[str, Any], variable: str) -> Any:
+    """Return a variable's raw value, or None. A dotted name such as ``tags.Name`` selects a key of a dictionary."""
+    value: Any = variables
+    for key in [variable] if variable in variables else variable.split("."):
+        value = value.get(key) if isinstance(value, Mapping) else None
+    return value
 
 
 def _find_aliases_of_ssh_hosts(hosts: Mapping[str, Mapping[str, Any]]) -> set[str]:
@@ -278,10 +300,8 @@ class _Host:
         return str(self._attributes[variable])
 
     def _read_value(self, variable: str) -> Union[str, int]:
-        """Return the value of a host variable. A dotted name such as ``tags.Name`` selects a key of a dictionary."""
-        value: Any = self._variables
-        for key in [variable] if variable in self._variables else variable.split("."):
-            value = value.get(key) if isinstance(value, Mapping) else None
+        """Return the value of a host variable, which must be a plain string or a whole number."""
+        value = _look_up(self._variables, variable)
         if isinstance(value, Mapping) and "__ansible_vault" in value:
             raise ValueError(
                 f"{variable} is an inline Vault value, which stays encrypted. Encrypt the whole file instead of the "

@@ -83,6 +83,21 @@ def test_nodes_on_one_address_are_named_with_their_ports_if_there_is_no_basename
     assert (found.status, found.names) == ("complete", {"10.0.0.1:2379", "10.0.0.1:2479"})
 
 
+def test_host_with_a_list_of_ports_is_one_node_for_each_port() -> None:
+    hosts = {
+        "one": {"ansible_host": "10.0.0.1", "redis": {"ports": [7000, "7001"]}, "etcd_member_name": "shared"},
+        "two": {"ansible_host": "10.0.0.2", "redis": {"ports": 7000}},
+    }
+    found = discovered(hosts, port_variable="redis.ports")
+    assert found.status == "complete"
+    assert {node.name: (node.port, node.attributes["inventory_hostname"]) for node in found.nodes} == {
+        "10.0.0.1:7000": (7000, "one"),
+        "10.0.0.1:7001": (7001, "one"),
+        "10.0.0.2:7000": (7000, "two"),
+    }
+    assert "shared" not in repr(found)
+
+
 def test_inventory_address_variable_may_hold_a_url() -> None:
     (node,) = discovered({"kv": {"url": "https://kv1.example.net:2379"}}, address_variable="url").nodes
     assert (node.address, node.port, node.scheme) == ("kv1.example.net", 2379, "https")
@@ -105,6 +120,9 @@ def test_inventory_address_variable_may_hold_a_url() -> None:
         ({"ansible_host": "10.0.0.1"}, {}, "both refer to the node chat@10.0.0.1"),
         ({"ansible_host": "10.0.0.2"}, {"port_variable": "dist"}, "no value for dist"),
         ({"ansible_host": "10.0.0.2", "dist": 70000}, {"port_variable": "dist"}, "not a port"),
+        ({"ansible_host": "10.0.0.2", "dist": []}, {"port_variable": "dist"}, "no value for dist"),
+        ({"ansible_host": "10.0.0.2", "dist": [1, "{{ port }}"]}, {"port_variable": "dist"}, "template"),
+        ({"ansible_host": "10.0.0.2", "dist": [1, [2]]}, {"port_variable": "dist"}, "not a string"),
         ({"ansible_host": "10.0.0.2:1", "dist": 2}, {"port_variable": "dist"}, "port"),
         ({"ansible_host": "10.0.0.2", "node": "a b"}, {"name_variable": "node"}, "name"),
     ],
