@@ -8,6 +8,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+from ansible import constants as C
 from ansible import context
 from ansible.errors import AnsibleFilterError
 from jinja2 import pass_context
@@ -15,6 +16,7 @@ from jinja2 import pass_context
 from ..plugin_utils._report.host_outcomes import failed_task_result, host_results
 
 _YAML_SUFFIXES = (".yml", ".yaml")
+_CLUSTER_FILE_READERS = {"auto", "ansible.builtin.auto", "ansible.legacy.auto", "selfheal.cluster.nodes"}
 _INVENTORY_HINT = (
     "Pass a file that ends in .cluster.yml with -i, for example 'ansible-playbook -i app.cluster.yml "
     "selfheal.cluster.converge'. If you already passed one, see the errors above."
@@ -49,6 +51,12 @@ def why_play_has_no_topologies(
         return ""
     missing = [source for source in map(str, sources) if "," not in source and not Path(source).exists()]
     absent = f"{', '.join(missing)} {'does' if len(missing) == 1 else 'do'} not exist"
+    if not topologies and _CLUSTER_FILE_READERS.isdisjoint(C.config.get_config_value("INVENTORY_ENABLED")):
+        return (
+            "The inventory has no topologies, because no enabled inventory plugin reads cluster files. Add "
+            "selfheal.cluster.nodes at the start of enable_plugins in the section [inventory] of ansible.cfg, or of "
+            "ANSIBLE_INVENTORY_ENABLED."
+        )
     if not topologies:
         where = f"; {absent}" if missing else ""
         if any(

@@ -84,7 +84,10 @@ def _prefer_state_of_schedule(own: StateFiles, topology: Topology) -> StateLocat
             )
             continue
         if folders is None:
-            warnings.append(f"{subject}, because the schedule has not run yet. Repeat the command after its first run")
+            warnings.append(
+                f"{subject}, because the schedule has not run yet. If the schedule includes this topology, repeat the "
+                "command after its first run"
+            )
         elif folders:
             warnings.append(
                 f"{subject}, whose topology of this name has another source, driver or scope. Use the schedule's "

@@ -30,7 +30,7 @@ from ansible.vars.plugins import get_vars_from_inventory_sources
 from ...module_utils._model.suggestions import did_you_mean
 from ...module_utils._strategies.inventory.settings import NO_SOURCE_FILE
 from .source_options import PluginError
-from .vault import CANNOT_DECRYPT, is_vault_error
+from .vault import describe_missing_password, is_vault_error
 
 IS_READING_GROUPS = ContextVar("is_reading_groups", default=False)
 """Whether the sources are being parsed for their groups. The inventory plugin then skips cluster files."""
@@ -81,7 +81,7 @@ def read_group_variables(loader: DataLoader, sources: tuple[str, ...], directory
             manager = VariableManager(inventory.loader, inventory.manager)
             values, common = manager.get_vars(host=host), manager.get_vars()
     except AnsibleError as error:
-        problem = CANNOT_DECRYPT if is_vault_error(error) else _how_to_see_error(sources)
+        problem = describe_missing_password() if is_vault_error(error) else _how_to_see_error(sources)
         raise PluginError(f"the variables of the group {group!r} cannot be read. {problem}") from None
     values = {name: value for name, value in values.items() if name not in _HOST_ONLY}
     names = frozenset(values.keys() - common.keys() - {"group_names"})
@@ -113,7 +113,7 @@ def _parse_sources(loader: DataLoader, sources: tuple[str, ...], directory: str)
             except AnsibleError as error:
                 errors.append(error)
         if errors:  # one file of a directory is enough, since it may set a variable or a parent group
-            problem = CANNOT_DECRYPT if any(map(is_vault_error, errors)) else _how_to_see_error(sources)
+            problem = describe_missing_password() if any(map(is_vault_error, errors)) else _how_to_see_error(sources)
             raise PluginError(f"the inventory {source} cannot be parsed. {problem}")
         for group in manager.groups:
             directories.setdefault(group, source if os.path.isdir(source) else os.path.dirname(source))

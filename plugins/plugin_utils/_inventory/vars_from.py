@@ -28,7 +28,7 @@ from .controller_paths import with_controller_paths
 from .group_variables import GroupVariables, forget_inventories, read_group_variables
 from .source_options import PluginError
 from .template_errors import UNDEFINED, describe_undefined_variable
-from .vault import CANNOT_DECRYPT, is_vault_error
+from .vault import describe_missing_password, is_vault_error
 
 # The keys are option names, which have been checked.
 _LOOKUP = "{{ query('selfheal.cluster.topology_value', %s) | first | default(omit) }}"
@@ -183,7 +183,8 @@ def _is_name(key: Any) -> bool:
 def _describe_error(error: AnsibleError, name: str, group: GroupVariables, template: str) -> str:
     """Describe why a template failed. Ansible's own message may quote a value."""
     if is_vault_error(error):
-        return CANNOT_DECRYPT[0].lower() + CANNOT_DECRYPT[1:]
+        message = describe_missing_password()
+        return message[0].lower() + message[1:]
     if isinstance(error, AnsibleUndefinedVariable) and (undefined := UNDEFINED.search(str(error))):
         variable = undefined[1]
         is_direct = variable in re.findall(r"\w+", template)

@@ -13,10 +13,8 @@ from functools import cache
 from ansible import context
 from ansible.parsing.vault import PromptVaultSecret, VaultSecretsContext
 
-CANNOT_DECRYPT = (
-    "This run has no Vault password that decrypts a file or value. Pass it with --vault-password-file, --vault-id or "
-    "--ask-vault-pass, or set ANSIBLE_VAULT_PASSWORD_FILE"
-)
+from ...module_utils._state.jobs import SCHEDULE_VARIABLE
+
 _VAULT_ERRORS = ("no vault secrets", "undecryptable", "vault password must be specified")
 _MEMORY = "/dev/shm"  # noqa: S108 - tempfile creates a private file there
 _PROMPTS = ("prompt", "prompt_ask_vault_pass")
@@ -25,6 +23,16 @@ _PROMPTS = ("prompt", "prompt_ask_vault_pass")
 def is_vault_error(error: BaseException) -> bool:
     """Whether an error of Ansible means that a Vault password is missing or wrong."""
     return any(text in str(error).lower() for text in _VAULT_ERRORS)
+
+
+def describe_missing_password() -> str:
+    """Return the message for a Vault error, with the remedy for a run by hand or for a scheduled run."""
+    remedy = (
+        "Give it to the role schedule as ANSIBLE_VAULT_PASSWORD in schedule_secrets"
+        if os.environ.get(SCHEDULE_VARIABLE)
+        else "Pass it with --vault-password-file, --vault-id or --ask-vault-pass, or set ANSIBLE_VAULT_PASSWORD_FILE"
+    )
+    return f"This run has no Vault password that decrypts a file or value. {remedy}"
 
 
 def vault_ids_of_run() -> list[str]:

@@ -60,6 +60,6 @@ def _inventory_arguments(topology: str, variables: Mapping[str, Any]) -> Iterato
         yield from ("-i", str(own.get("topology_file", "INVENTORY")).split("/project/", 1)[-1])
         return
     for source in map(str, variables.get("ansible_inventory_sources", ())):
-        # A schedule has its own copies of the cluster files, which the reader cannot use.
-        path = os.path.basename(source) if context.is_scheduled else source.removeprefix(os.path.join(os.getcwd(), ""))
-        yield from ("-i", path)
+        # A schedule runs in its copy of the project, so only a path within that copy is of use to the reader.
+        path = source.removeprefix(f"{os.getcwd()}/")
+        yield from ("-i", os.path.basename(path) if context.is_scheduled and os.path.isabs(path) else path)

@@ -195,8 +195,8 @@ def _change_and_problem_lines(result: TopologyResult, would: bool, with_quorum: 
     yield from (finding.text for finding in findings.refusal_problems(result))
     reasons = [truncate(finding.text, _MAX_TEXT_LENGTH) for finding in findings.reason_problems(result)]
     yield from reasons[:_MAX_REASONS]
-    if len(reasons) > _MAX_REASONS:
-        yield f"and {len(reasons) - _MAX_REASONS} more reasons"
+    if omitted := len(reasons[_MAX_REASONS:]):
+        yield f"and {omitted} more {'reason' if omitted == 1 else 'reasons'}"
 
 
 def _describe_stop_blockers(result: TopologyResult) -> Iterator[str]:

@@ -22,7 +22,7 @@ from .footer import removal_lines, state_lines
 from .node_explanation import node_explanations, omitted_from_explanation
 from .table import TableLine, diagram_lines, format_report_table, omitted_from_table
 from .topology_result import TopologyResult
-from .trial import TRIAL_VARIABLE, format_trial_line
+from .trial import TRIAL_VARIABLE, explain_stateless_refusals, format_trial_line
 from .words import BAD, GOOD, NOTICE, WARN
 from .writing import absolute_path, write_files
 
@@ -43,6 +43,8 @@ def show_table(
     :returns: the task result of writing these files.
     """
     node, width = options["node"], _terminal_width()
+    if TRIAL_VARIABLE in variables:
+        explain_stateless_refusals(topology_results)
     if node:
         lines = node_explanations(node, topology_results, width)
         _warn_of_omitted_findings(topology_results, omitted_from_explanation)

@@ -10,7 +10,7 @@ import re
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from ...module_utils._model.reasons import Verdict
+from ...module_utils._model.reasons import Reason, Verdict
 from .topology_result import TopologyResult
 from .words import topology_status
 
@@ -27,6 +27,13 @@ class TrialOutcome(NamedTuple):
     topologies: list[str]
     mistakes: dict[str, str]
     warnings: dict[str, str]
+
+
+def explain_stateless_refusals(results: Sequence[TopologyResult]) -> None:
+    """Replace the advice to configure a state directory, because only the trial runs without one."""
+    detail = "the trial stores no state, so only the scheduled runs can decide on this removal"
+    for one in results:
+        one.refused = [row._replace(detail=detail) if row.reason == Reason.NO_MEMORY else row for row in one.refused]
 
 
 def format_trial_line(results: Sequence[TopologyResult], table: Sequence[str]) -> str:

@@ -44,3 +44,9 @@ def test_ansible_limit_option_that_excludes_all_topologies_is_an_error() -> None
 def test_syntax_check_needs_no_inventory(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(context, "CLIARGS", CLIArgs({"syntax": True}))
     assert why_play_has_no_topologies([], ["missing"]) == ""
+
+
+@pytest.mark.parametrize("reader", ["", "auto", "ansible.builtin.auto", "selfheal.cluster.nodes"])
+def test_enable_plugins_is_named_if_it_excludes_cluster_files(monkeypatch: pytest.MonkeyPatch, reader: str) -> None:
+    monkeypatch.setenv("ANSIBLE_INVENTORY_ENABLED", f"ini,yaml,{reader or 'script'}")
+    assert ("enable_plugins" in why_play_has_no_topologies([], [])) == (not reader)

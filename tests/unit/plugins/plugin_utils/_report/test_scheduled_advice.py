@@ -1,0 +1,50 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tests that the advice in a scheduled run or a trial fits the schedule."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.jobs import SCHEDULE_VARIABLE
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.vault import describe_missing_password
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.footer import removal_lines
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import format_report_table
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.trial import explain_stateless_refusals
+
+from tests.harness.report.results import names, result
+
+NAMES = names(3)
+
+
+def test_removal_command_has_the_paths_of_the_project(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.setenv(SCHEDULE_VARIABLE, "selfheal")
+    monkeypatch.chdir(tmp_path)
+    sources = [f"{tmp_path}/inventory/prod/hosts.ini", "/run/elsewhere/app.cluster.yml"]
+    results = [parse_result("chat", result([NAMES], removable=NAMES[:1]))]
+    (line,) = removal_lines(results, {"ansible_inventory_sources": sources})
+    assert "ansible-playbook -i inventory/prod/hosts.ini -i app.cluster.yml --limit chat" in line.text
+
+
+def test_trial_does_not_advise_a_state_directory() -> None:
+    refused = [
+        {"action": "prune", "node": NAMES[0], "reason": "no_memory", "detail": "set the option memory"},
+        {"action": "prune", "node": NAMES[1], "reason": "prune_live", "detail": "the member is still running"},
+    ]
+    causes = [{**one, "nodes": [one["node"]]} for one in refused]
+    results = [parse_result("chat", result([NAMES], refused=refused, refusal_causes=causes))]
+    explain_stateless_refusals(results)
+    text = " ".join(line.text for line in format_report_table(results))
+    assert "the trial stores no state" in text
+    assert "the member is still running" in text
+    assert "option memory" not in text
+
+
+@pytest.mark.parametrize("schedule", ["", "selfheal"])
+def test_remedy_for_a_missing_vault_password_fits_the_run(monkeypatch: pytest.MonkeyPatch, schedule: str) -> None:
+    monkeypatch.setenv(SCHEDULE_VARIABLE, schedule)
+    message = describe_missing_password()
+    assert ("schedule_secrets" in message, "--ask-vault-pass" in message) == (bool(schedule), not schedule)
