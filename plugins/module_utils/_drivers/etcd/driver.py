@@ -15,7 +15,7 @@ from ..._model.display import Column, format_bytes
 from ..._model.endpoints import HTTPS, try_parse_endpoint
 from ..._model.errors import OptionError, UnreachableError
 from ..._model.findings import Code, Finding
-from ..._model.member_table import UNSTARTED, MemberTable
+from ..._model.member_table import DEAD, UNSTARTED, MemberTable
 from ..._model.nodes import Node
 from ..._model.observation import Observation, Unreachable
 from ..._model.options import DriverOptions, Option, Topology, duration_option, port_option, positive_int_option
@@ -32,7 +32,7 @@ from .backup import BackupOptions, save_snapshot
 from .changes import add_learner, classify_error, promote_learner, remove_member, transfer_leadership, update_peer_urls
 from .connection import ANSWER, CONNECTION
 from .divergence import mark_diverged_members
-from .foreign_nodes import describe_founded_cluster, find_cluster_that_added
+from .foreign_nodes import advise_on_isolated_member, describe_founded_cluster, find_cluster_that_added
 from .gateway import EtcdRefusedError
 from .layout import GrpcAndHttpPorts, MemberUrlGuesser
 from .maintenance import build_maintenance_readiness, choose_next_leader, hand_over_leadership
@@ -232,6 +232,10 @@ class EtcdDriver(TableDriver[MemberStatus]):
             )
         )
         unreachable.update(zip((node.name for node in silent), found))
+        for entry, member in zip(table.entries, reading.members):
+            why = unreachable.get(entry.name)
+            if why and why.code == Code.UNRESPONSIVE and entry.state == DEAD:
+                unreachable[entry.name] = replace(why, remedy=advise_on_isolated_member(member))
         founders = {name for name, why in unreachable.items() if why.code == Code.FOUNDED_CLUSTER}
         first = "the node has founded a cluster of its own. Stop it, move its data directory away, and "
         entries = tuple(

@@ -10,6 +10,7 @@ from typing import Iterable, Optional
 
 from ..._model.findings import Code, Finding
 from ..._model.member_table import UNSTARTED, MemberEntry
+from ..common.member_lists import Member
 from .replies import MemberStatus
 
 _KEEP_WRITES = "The node has accepted writes that this cluster lacks, so keep that directory"
@@ -53,7 +54,9 @@ def describe_foreign_node(report: MemberStatus, main: MemberStatus, entry: Optio
             "the node belongs to another cluster, and this cluster was founded with the node in its initial-cluster",
             Code.FOREIGN_NODE,
             "If the node's cluster is the one to keep, the other nodes were wrongly started with "
-            f"initial-cluster-state new: stop them, and move their data directories away. Otherwise: {remedy}",
+            "initial-cluster-state new: stop them, and move their data directories away. Otherwise stop the node, move "
+            "its data directory away, and start it with this cluster's initial-cluster and initial-cluster-state "
+            "existing",
             (_compare_ids(report.cluster, main.cluster),),
         )
     elif len(report.members) == 1 or _awaits(report, main):
@@ -85,6 +88,18 @@ def advise_on_lost_data(member_id: str) -> str:
     return (
         f"If the member's data is gone, add {member_id} to driver_config.lost, and the node is added again as a new "
         "member"
+    )
+
+
+def advise_on_isolated_member(member: Member) -> str:
+    """Return the remedy for a member that accepts connections, but neither replies nor is connected to a peer."""
+    urls = ",".join(member.peers)
+    certificate = ", and that its peer certificate is from their CA and valid for that host" * ("https://" in urls)
+    return (
+        f"The port accepts connections, so etcd is probably running, but no other member is connected to member "
+        f"{member.id}. After a start, etcd serves no clients until it reaches its peers. Read its log, and check that "
+        f"the members can connect to {urls}{certificate}. If the process hangs, restart it. "
+        f"{advise_on_lost_data(member.id)}"
     )
 
 

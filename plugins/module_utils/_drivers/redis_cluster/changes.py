@@ -40,7 +40,7 @@ from .replies import NodeReport
 from .rules import ShardedRules
 from .shards import Migration, describe_slots, format_slot_ranges, slot_count, slot_list, slot_ranges
 from .slot_mover import SlotMover, unfinished_step
-from .table_builder import find_unlinked_member_pairs
+from .table_builder import describe_missing_links, find_unlinked_member_pairs
 
 GOSSIP = 30.0
 """Seconds to wait for gossip to spread a change, which takes up to half of cluster-node-timeout (default: 15 s)."""
@@ -380,9 +380,12 @@ class ClusterChanger:
             names, lambda reports: not find_unlinked_member_pairs({one.id: one for one in reports.values()}), GOSSIP
         ):
             return Done()
+        found = await asyncio.gather(*map(self._reread_member, names))
+        missing = describe_missing_links({name: report for name, report in zip(names, found) if report})
+        links = f" ({missing})" if missing else ""
         return Unknown(
-            f"the nodes have not all reached each other after {GOSSIP:g} s. Check that they can connect to each "
-            "other's cluster bus port, at the addresses that CLUSTER NODES shows"
+            f"the nodes have not all reached each other after {GOSSIP:g} s{links}. Check that no firewall blocks their "
+            "cluster bus ports, and that each cluster-announce-ip is an address that the others can reach"
         )
 
     async def _poll_nodes_until(

@@ -15,6 +15,7 @@ from functools import cached_property, reduce
 from operator import or_
 from typing import Iterable, Iterator, Mapping, Optional, Sequence
 
+from ..._model.addresses import canonical_ip
 from ..._model.endpoints import Endpoint
 from ..._model.findings import Code, Finding, findings_with_code
 from ..._model.member_table import DEAD, RUNS, SILENT, MemberEntry, MemberTable, quorum_size
@@ -127,6 +128,19 @@ def find_unlinked_member_pairs(reports: Mapping[str, NodeReport]) -> list[tuple[
         for other in reports
         if other != number and not (other in report.lines and report.lines[other].has_bus_link)
     ]
+
+
+def describe_missing_links(reports: Mapping[str, NodeReport]) -> str:
+    """Name each node to which others have no cluster bus link, with its bus port. ``reports`` is keyed by name."""
+    names = {report.id: name for name, report in reports.items()}
+    sources: dict[str, list[str]] = {}
+    for one, other in find_unlinked_member_pairs({report.id: report for report in reports.values()}):
+        sources.setdefault(names[other], []).append(names[one])
+    return "; ".join(
+        f"no link from {', '.join(sorted(sources[name]))} to {name} at bus port "
+        f"{reports[name].own_cluster_nodes_line.bus_port}"
+        for name in sorted(sources)
+    )
 
 
 class TableBuilder:
@@ -332,6 +346,13 @@ class TableBuilder:
         check = "If this persists, check that they can connect to each other's cluster bus port"
         if link and link.cause:
             check = f"{link.cause.capitalize()}. If this persists, {link.remedy}"
+        reached, own = self._snapshot.endpoints.get(other), self._reports[other].own_cluster_nodes_line
+        listed = canonical_ip(reached.address or "") if reached else None
+        if line and listed and line.ip == own.ip and canonical_ip(own.ip) not in (None, listed):
+            check += (
+                f". The node responds at {listed}, but announces {own.ip}. If the members cannot reach that address, "
+                "correct the node's cluster-announce-ip"
+            )
         return f"{ends[0]} has no cluster bus link to {self._names[other]}{where}, although both are running. {check}"
 
     def _describe_disagreements(self) -> Iterator[str]:

@@ -16,6 +16,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.m
     choose_trusted_report,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.driver import OPTIONS
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.foreign_nodes import (
+    advise_on_isolated_member,
+    describe_foreign_node,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.layout import MemberUrlGuesser
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.replies import (
     MemberStatus,
@@ -306,3 +310,18 @@ def test_member_is_unreachable_for_its_peers_only_if_no_voter_is_connected_to_it
 def test_learner_is_dead_if_the_single_voter_has_no_connection_to_it() -> None:
     members = (listed(1), listed(2, learner=True))
     assert table(snapshot_of({"a": report(1, members)}, connected={"1": set()})).by_name["etcd-2"].state == DEAD
+
+
+@pytest.mark.parametrize("scheme", ["http", "https"])
+def test_advice_for_an_isolated_member_names_its_peer_url_and_only_with_tls_its_certificate(scheme: str) -> None:
+    advice = advise_on_isolated_member(Member("3", "etcd-3", (f"{scheme}://10.0.0.3:2380",)))
+    assert f"connect to {scheme}://10.0.0.3:2380" in advice
+    assert ("peer certificate" in advice) == (scheme == "https")
+
+
+def test_founding_member_with_data_of_another_cluster_is_told_how_to_start() -> None:
+    """No run prints start options for such a member, because the cluster already lists it by name."""
+    awaited = Member("3", "etcd-3", ("http://10.0.0.3:2380",))
+    alone = report(9, (listed(9, "10.0.0.3"),), OTHER_CLUSTER)
+    remedy = describe_foreign_node(alone, report(1, (*THREE[:2], awaited)), None).remedy
+    assert remedy.endswith("start it with this cluster's initial-cluster and initial-cluster-state existing")
