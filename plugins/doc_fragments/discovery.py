@@ -65,7 +65,8 @@ options:
             it makes the discovery partial.
           - In all options that name a variable, dots select keys of a dictionary, as in V(tags.Name). The value must
             not be a template or an inline Vault value, because C(ansible-inventory) resolves neither. Only these
-            variables, C(inventory_hostname) and C(etcd_member_name) become attributes of the node. The attribute
+            variables, C(inventory_hostname) and C(member_name), from C(etcd_member_name), become attributes of the
+            node. The attribute
             C(other_addresses) lists the IP addresses and host names in the host's other variables. Without this option,
             C(address_candidates) has those of well-known variables such as C(ip), by variable.
           - The default is C(ansible_host), or else the host's name. If other hosts have C(ansible_host), that name must

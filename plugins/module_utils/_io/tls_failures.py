@@ -16,7 +16,7 @@ from .tls import TlsSettings
 
 # X509_V_ERR_… of OpenSSL.
 NOT_YET_VALID, EXPIRED = 9, 10
-UNKNOWN_ISSUER = (2, 18, 19, 20, 21)
+UNKNOWN_ISSUER = (2, 7, 18, 19, 20, 21)  # 7: another CA with the same name
 OTHER_HOST = (62, 64)
 
 NOT_TLS_ERRORS = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "UNKNOWN_PROTOCOL", "HTTP_REQUEST")

@@ -24,8 +24,8 @@ OTHER_ADDRESSES = "other_addresses"
 ADDRESS_CANDIDATES = "address_candidates"
 """The node attribute that maps inventory variables to further addresses, one of which the cluster may use."""
 
-ETCD_MEMBER_NAME = "etcd_member_name"
-"""The node attribute, and the inventory variable, with the name for a new etcd member."""
+MEMBER_NAME = "member_name"
+"""The node attribute with the name that the node gets when it becomes a member."""
 
 PORT_DETAILS = ("port_is_hint", "scheme", "peer_port", "peer_address")
 

@@ -106,7 +106,7 @@ def test_wrong_tls_options_fail_the_run_and_change_nothing(
     with beams(2, tls=NodeTls(authority)) as nodes:
         with pytest.raises(RoundError, match="set driver_config.tls.client_cert and client_key"):
             heal(nodes, driver_config={"tls": {"ca_cert": tls["ca_cert"]}})
-        with pytest.raises(RoundError, match="requires TLS: set driver_config.tls"):
+        with pytest.raises(RoundError, match="requires TLS.*: set driver_config.tls"):
             heal(nodes)
         with pytest.raises(RoundError, match="set driver_config.tls.ca_cert"):
             heal(nodes, driver_config={"tls": {**tls, "ca_cert": None}})

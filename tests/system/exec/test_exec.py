@@ -217,7 +217,7 @@ def test_possible_alias_of_a_desired_member_is_not_pruned(files: FileCluster) ->
     options: dict[str, Any] = {"driver_config": {"reversible": True}, "policy": {"scope": ["*"], "max_prune": "100%"}}
     result = files.heal([*known, "alias"], **options)
     assert result["pruned"] == []
-    assert mentions(" ".join(result["warnings"]), f"{one} was not pruned", "may be a desired node")
+    assert mentions(" ".join(result["warnings"]), f"{one}, {two} were not pruned", "may be a desired node")
     assert f"another name for it ({one} or {two})" in result["unreachable_nodes"]["alias"]
     assert all(files.peers(name) >= set(files.names) for name in files.names)
 

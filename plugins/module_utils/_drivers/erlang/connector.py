@@ -240,9 +240,10 @@ class ErlangConnector:
             return "the connect function returned neither true nor ok"
         # connect_node returns only false, so the member tests how far a connection gets.
         failure = await explain_failed_link(self._members, observer, name)
-        if failure:
-            return failure
         own_error = self._members.why_unreachable(name)
+        # If the driver fails at the same stage, the cause is at the node, not between the two.
+        if failure and not (own_error and own_error.code == failure.code):
+            return failure
         if own_error:
             evidence = f"{observer} could not reach the node, and the driver could not connect to the node either"
             seen = ": ".join((evidence, *own_error.evidence))

@@ -10,7 +10,7 @@ from typing import AbstractSet, Any, Callable, Iterable, Mapping, NamedTuple, Op
 
 from ..._model.addresses import canonical_ip, normalize_host
 from ..._model.endpoints import HTTP, HTTPS, Endpoint, parse_port, try_parse_endpoint
-from ..._model.nodes import ETCD_MEMBER_NAME, Node
+from ..._model.nodes import MEMBER_NAME, Node
 from ..common.member_lists import (
     Member,
     PortsAndHostsForMatching,
@@ -131,7 +131,7 @@ class MemberUrlGuesser:
 
         :param members: the whole member list.
         """
-        name = str((node and node.attributes.get(ETCD_MEMBER_NAME)) or name)
+        name = str((node and node.attributes.get(MEMBER_NAME)) or name)
         if any(one.name == name for one in members):
             name = f"{name}-{member.id}"  # etcd would take two entries of one name for one member
         cluster = [f"{one.name or one.id}={url}" for one in members if one.id != member.id for url in one.peers]

@@ -18,7 +18,7 @@ from ..._model.endpoints import Endpoint, parse_endpoint, parse_port, try_parse_
 from ..._model.errors import DiscoveryError, OptionError
 from ..._model.nodes import (
     ADDRESS_CANDIDATES,
-    ETCD_MEMBER_NAME,
+    MEMBER_NAME,
     NODE_STATES,
     NOT_READY,
     OTHER_ADDRESSES,
@@ -31,6 +31,7 @@ from .listing import list_hosts
 
 _DEFAULT_ADDRESS = "ansible_host"
 _OLD_ADDRESS = "ansible_ssh_host"
+_MEMBER_NAME_VARIABLE = "etcd_member_name"
 _CLUSTER_ADDRESSES = (
     *("ip", "access_ip", "node_ip", "private_ip", "private_ip_address", "ec2_private_ip_address", "private_ipv4"),
     *("api_interface_address", "bind_address", "ip6", "access_ip6"),
@@ -140,7 +141,7 @@ def discovery_from_hosts(
                 entry["attributes"][OTHER_ADDRESSES] = sorted(others)
             entry["attributes"].update(host.read_optional_attributes(set() if config["address_variable"] else others))
             if len(instances) > 1:  # one name does not fit several members
-                entry["attributes"].pop(ETCD_MEMBER_NAME, None)
+                entry["attributes"].pop(MEMBER_NAME, None)
             entries.append((label, entry))
     return discovery_from_node_entries(entries, config, list(dict.fromkeys(reasons)))
 
@@ -252,13 +253,13 @@ class _Host:
     def read_optional_attributes(self, other_addresses: set[str]) -> dict[str, Any]:
         """Return the name for a new etcd member, and the well-known variables that hold one of these addresses."""
         values = {}
-        for variable in (ETCD_MEMBER_NAME, *_CLUSTER_ADDRESSES):
+        for variable in (_MEMBER_NAME_VARIABLE, *_CLUSTER_ADDRESSES):
             with suppress(ValueError):
                 values[variable] = str(self._read_value(variable))
-        name = values.pop(ETCD_MEMBER_NAME, "")
+        name = values.pop(_MEMBER_NAME_VARIABLE, "")
         candidates = {key: text for key, text in values.items() if canonical_ip(text) in other_addresses}
         return {
-            **({ETCD_MEMBER_NAME: name} if re.fullmatch(r"[\w.-]+", name) else {}),
+            **({MEMBER_NAME: name} if re.fullmatch(r"[\w.-]+", name) else {}),
             **({ADDRESS_CANDIDATES: candidates} if candidates else {}),
         }
 

@@ -115,8 +115,8 @@ def test_start_options_list_every_member_and_bracket_ipv6_addresses() -> None:
     assert options["ETCD_LISTEN_CLIENT_URLS"] == options["ETCD_ADVERTISE_CLIENT_URLS"] == "http://[fd00::4]:2379"
 
 
-def test_new_member_is_named_after_the_attribute_etcd_member_name() -> None:
-    options = start_options(layout(), Node("10.0.0.4", "10.0.0.4", attributes={"etcd_member_name": "etcd4"}))
+def test_new_member_is_named_after_the_attribute_member_name() -> None:
+    options = start_options(layout(), Node("10.0.0.4", "10.0.0.4", attributes={"member_name": "etcd4"}))
     assert options["ETCD_NAME"] == "etcd4"
     assert options["ETCD_INITIAL_CLUSTER"].endswith(",etcd4=http://10.0.0.4:2380")
 

@@ -190,6 +190,6 @@ def test_etcd_name_and_second_addresses_become_attributes_without_renaming_the_n
         "two": {"ansible_host": "10.0.0.2", "ip": "10.0.0.2", "etcd_member_name": "{{ name }}", "node_ip": "10.0.0.9"},
     }
     assert {
-        node.name: (node.attributes.get("etcd_member_name"), node.attributes.get("address_candidates"))
+        node.name: (node.attributes.get("member_name"), node.attributes.get("address_candidates"))
         for node in discovered(hosts).nodes
     } == {"203.0.113.1": ("etcd1", {"ip": "10.0.0.1"}), "10.0.0.2": (None, None)}
