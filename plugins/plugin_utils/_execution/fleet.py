@@ -125,8 +125,9 @@ class PlayRunner:
             if not requests:
                 return
             if any(options.loops for _host, options in hosts) and self._converges:
-                for name, result in self.results.items():  # the final table may be hours away
-                    report_failure(path, name, result["msg"], is_final=True)
+                with follow_event_files([path]):
+                    for name, result in self.results.items():  # the final table may be hours away
+                        report_failure(path, name, result["msg"], is_final=True)
             files = [path, *(one.params["events_file"] for one in requests.values() if self._converges)]
             events = follow_event_files(files)
             self.results.update(run_topologies(self._command, requests, directory, events, restart_loops=True))

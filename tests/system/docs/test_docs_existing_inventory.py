@@ -48,6 +48,7 @@ class Reader:
         self._controller = controller
         self._environment = {name: ansible.environment[name] for name in ("PATH", "HOME", "LANG")}
         self._environment["ANSIBLE_COLLECTIONS_PATH"] = ansible.environment["ANSIBLE_COLLECTIONS_PATH"]
+        self._environment["ANSIBLE_SSH_CONTROL_PATH_DIR"] = "/run/ssh-control"  # HOME is too long for a socket
 
     def write(self, name: str, text: str) -> None:
         path = self.project / name
