@@ -98,7 +98,7 @@ def test_role_file_and_plugin_docs_have_the_same_options() -> None:
         assert {name for name in entry["options"] if not name.startswith("converge_")} == {
             "topology_name",
             "topology_directory",
-            *(f"topology_{key}" for key in TOPOLOGY_KEYS),
+            *(f"topology_{key}" for key in TOPOLOGY_KEYS if key != "vars_from"),  # it exists only in cluster files
         }
     facts = entries["main"]["options"]["topology_facts"]["options"]
     assert set(facts) == set(TOPOLOGY_KEYS["facts"]["options"])
