@@ -183,10 +183,17 @@ def test_copy_that_a_timed_out_call_left_behind_is_replaced_by_the_next_run(clus
     assert target.call("LRANGE", key, 0, -1) == ["first", "second"]
 
 
+def tolerate_stalls(cluster: Cluster) -> None:
+    """Keep the cluster up while a large key blocks a server for seconds, as it can on a busy machine."""
+    for node in cluster:
+        node.call("CONFIG", "SET", "cluster-node-timeout", 30_000)
+
+
 @pytest.mark.parametrize("how", ["interrupted", "accepted"])
 def test_evictions_by_a_key_that_grew_at_the_last_moment_are_reported(cluster: Cluster, losses, how: str) -> None:
     (key,) = fill_slot_with_lists(cluster[0], 599, 1)
     leave_room(cluster, 10, keys=6000)
+    tolerate_stalls(cluster)
 
     def grow() -> None:
         make_list_large(cluster[0], key, 13)
@@ -210,9 +217,10 @@ def test_drain_that_evicted_keys_fails_and_is_not_repeated(cluster: Cluster) -> 
     source = cluster[0]
     (key,) = fill_slot_with_lists(source, 599, 1)
     leave_room(cluster, 10, keys=6000)
+    tolerate_stalls(cluster)
     with at_call("MIGRATE", lambda: make_list_large(source, key, 13), is_after=False):
         result = cluster.heal(cluster[1:], LIVE)
-    assert result["failed"]
+    assert result.get("failed"), messages(result)
     assert re.search(f"did harm: {cluster[1].name} evicted [0-9,]+ keys", result["msg"]), messages(result)
 
     for node in cluster:

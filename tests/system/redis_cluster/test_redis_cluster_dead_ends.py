@@ -199,7 +199,15 @@ def test_moved_primary_is_left_out_while_its_replica_has_a_newer_snapshot() -> N
         assert not cluster.heal(cluster)["changed"]
 
         replica.call("CLUSTER", "FAILOVER", "TAKEOVER")
-        cluster.heal_until_whole(cluster)
+
+        def is_whole() -> bool:
+            # The old primary may hear of the takeover before it has the new primary's address. The run then asks.
+            later = cluster.heal(cluster)
+            if f"run CLUSTER REPLICATE {replica.id} on {stale.name}" in messages(later):
+                stale.call("CLUSTER", "REPLICATE", replica.id)
+            return bool(later["verdict"] == "whole")
+
+        wait_until(is_whole, 2 * PATIENCE, "a whole cluster")
         assert (stale.primary_id, cluster.missing()) == (replica.id, [])
 
 
