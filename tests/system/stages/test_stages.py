@@ -262,7 +262,8 @@ def test_redis_cluster(authorities: Sequence[CertificateAuthority]) -> None:
         entry = {"name": foreign.name, "address": foreign.address}
         subject.expect("foreign_node", [foreign.name], "not a member", [*subject.nodes, entry])
 
-        from_members = [(one.address, last.address) for one in (first, second)]
+        # Redis shows a link as connected while it still dials, and suspects no node from which it receives data.
+        from_members = both_ways(last.address, [first.address, second.address])
         from_all = [*from_members, (CONTROLLER, last.address)]
         with dropping(from_all, spare_port=last.port, verdict=RESET):
             last.kill()
