@@ -21,7 +21,7 @@ _NOT_AT_THIS_ADDRESS = (
 def with_address_advice(observation: Observation, nodes: Iterable[Node]) -> Observation:
     """Add the advice to set ``address_variable`` to each unreachable node whose host has a second address.
 
-    There is no advice if another such node has answered, because the default address is then the right one.
+    Add nothing if any host with a second address has responded at its default address, which is then correct.
     """
     candidates = {node.name: node.attributes.get(ADDRESS_CANDIDATES) for node in nodes}
     variables = {name: next(iter(found)) for name, found in candidates.items() if found and isinstance(found, Mapping)}

@@ -43,7 +43,7 @@ _MESSAGE_METHODS = ("warning", "error", "error_as_warning", "deprecated")
 class GroupVariables(NamedTuple):
     """The unevaluated variables of a group.
 
-    ``values`` includes Ansible's own variables and the extra variables. ``names`` has only those of the inventory.
+    ``values`` includes Ansible's own variables and the extra variables. ``names`` lists only inventory variables.
     ``loader`` resolves relative paths from the project's directory.
     """
 
