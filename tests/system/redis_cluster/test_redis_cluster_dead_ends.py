@@ -193,10 +193,19 @@ def test_moved_primary_is_left_out_while_its_replica_has_a_newer_snapshot() -> N
         result = cluster.heal(cluster)
         assert (result["verdict"], replica.call("DBSIZE")) == ("partitioned", keys), messages(result)
         assert f"CLUSTER FAILOVER TAKEOVER on {replica.name}" in messages(result)
+
+        def found_by(node: RedisNode) -> list[RedisNode]:
+            return [one for one in cluster if node.lines()[one.id][1].startswith(f"{one.address}:") and one != node]
+
+        def have_others_met() -> bool:
+            # While a node dials an old address, it shows the link as connected. A run that sees this changes nothing.
+            changed = cluster.heal(cluster)["changed"]
+            return not changed and all(len(found_by(node)) >= len(others) - 1 for node in others)
+
+        wait_until(have_others_met, PATIENCE, "links among the other members")
+        assert replica.call("DBSIZE") == keys
         for node in cluster:
-            found = [one for one in cluster if node.lines()[one.id][1].startswith(f"{one.address}:") and one != node]
-            assert found == [one for one in others if node in others and one != node]
-        assert not cluster.heal(cluster)["changed"]
+            assert found_by(node) == [one for one in others if node in others and one != node]
 
         replica.call("CLUSTER", "FAILOVER", "TAKEOVER")
 
