@@ -39,6 +39,7 @@ _CLUSTER_ADDRESSES = (
 """The variables in which common inventories keep the address that a host's services use, the likeliest first."""
 _MAX_CONCURRENT_LOOKUPS = 32
 _HOST_NAME = "inventory_hostname"
+_SHORT_HOST_NAME = "inventory_hostname_short"
 _TEMPLATE = re.compile(r"\{[{%#]")
 _HOST_NAME_VARIABLE = re.compile(r"^ansible_(?:ssh_)?host$|(?:dns_?name|host_?name|fqdn)$", re.IGNORECASE)
 _MAY_HAVE_IP = re.compile(r"\d\.\d+\.\d|:[0-9A-Fa-f]*:").search
@@ -56,6 +57,22 @@ def _validate_variable_name(option: str, name: str) -> None:
         raise OptionError(option, "must be the name of a host variable, such as private_ip_address or tags.Name")
 
 
+def _advise_on_host(config: Mapping[str, Any], node: Node, host: str) -> str:
+    """Return the setting that names the nodes after the host variable that has this value."""
+    known = {**node.attributes, **node.attributes.get(ADDRESS_CANDIDATES, {})}
+    known[_SHORT_HOST_NAME] = _shorten(known.get(_HOST_NAME, ""))
+    variable = next((key for key, value in known.items() if value == host and key != MEMBER_NAME), None)
+    if variable and config["node_basename"]:
+        return f"set config.name_variable: {variable}"
+    if config["name_variable"] and not config["node_basename"]:
+        return f"put that name into its host variable {config['name_variable']}"
+    return "put each node's name into a host variable, and set config.name_variable to that variable"
+
+
+def _shorten(host: str) -> str:
+    return host if canonical_ip(host) else host.partition(".")[0]
+
+
 OPTIONS = StrategyOptions(
     {
         "sources": Option("list", elements="str", required=True),
@@ -70,6 +87,7 @@ OPTIONS = StrategyOptions(
     },
     source=("sources", "hosts", "name_variable", "address_variable", "node_basename"),
     lists_full_names=lambda config: bool(config["name_variable"]),
+    advise_on_host=_advise_on_host,
 )
 
 
@@ -215,7 +233,7 @@ class _Host:
     def __init__(self, name: str, variables: Mapping[str, Any], is_alias: bool) -> None:
         self._is_alias = is_alias
         self._name = name
-        self._variables = {**variables, _HOST_NAME: name}
+        self._variables = {_SHORT_HOST_NAME: _shorten(name), **variables, _HOST_NAME: name}
         self._attributes: dict[str, Any] = {} if "=" in name else {_HOST_NAME: name}
 
     def to_node_entry(self, config: Mapping[str, Any], any_has_address: bool) -> dict[str, Any]:

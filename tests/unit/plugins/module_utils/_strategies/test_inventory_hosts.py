@@ -184,6 +184,28 @@ def test_older_ssh_host_is_the_address_only_if_the_name_does_not_resolve(monkeyp
     }
 
 
+@pytest.mark.parametrize(
+    ("variables", "host", "variable"),
+    [
+        ({"ansible_ssh_host": "10.0.0.1"}, "10.0.0.1", "ansible_ssh_host"),
+        ({"ansible_host": "10.0.0.1"}, "mq1.example.net", "inventory_hostname"),
+        ({"ansible_host": "10.0.0.1"}, "mq1", "inventory_hostname_short"),
+        ({"ansible_host": "203.0.113.1", "ip": "10.0.0.1"}, "10.0.0.1", "ip"),
+    ],
+)
+def test_advised_variable_gives_a_node_the_name_with_which_it_answers(
+    monkeypatch: pytest.MonkeyPatch, variables: dict[str, str], host: str, variable: str
+) -> None:
+    monkeypatch.setattr(socket, "getaddrinfo", lambda *_arguments: [])
+    hosts = {"mq1.example.net": variables}
+    source = parse_source({"strategy": "inventory", "config": {"sources": ["hosts"], "node_basename": "rabbit"}})
+    (node,) = discovered(hosts, node_basename="rabbit").nodes
+    assert source.advise_on_name(node, f"rabbit@{host}") == f"set config.name_variable: {variable}"
+    assert "into a host variable" in source.advise_on_name(node, "rabbit@other")
+    (renamed,) = discovered(hosts, node_basename="rabbit", name_variable=variable).nodes
+    assert (renamed.name, renamed.address) == (f"rabbit@{host}", node.address)
+
+
 def test_etcd_name_and_second_addresses_become_attributes_without_renaming_the_node() -> None:
     hosts = {
         "one": {"ansible_host": "203.0.113.1", "ip": "10.0.0.1", "etcd_member_name": "etcd1", "node_ip": "10.0.0.9"},
