@@ -40,6 +40,27 @@ def print_only_warnings(callback: Any, result: Any) -> bool:
 
 
 @contextmanager
+def hide_messages(display: Any) -> Iterator[list[BaseException]]:
+    """Hide the warnings and errors that Ansible prints during the block, and yield the exceptions that they report.
+
+    Ansible has no API for this, so the methods of its one ``Display`` object are replaced.
+    """
+    methods, errors = ("warning", "error", "error_as_warning", "deprecated"), []
+
+    def record(*_args: Any, exception: BaseException | None = None, **_kwargs: Any) -> None:
+        if exception:
+            errors.append(exception)
+
+    for method in methods:
+        setattr(display, method, record)
+    try:
+        yield errors
+    finally:
+        for method in methods:
+            delattr(display, method)
+
+
+@contextmanager
 def remove_kubernetes_key_files(directory: str) -> Iterator[None]:
     """Delete the kubernetes client's temporary files after the block. Its atexit handler does not run in a fork.
 

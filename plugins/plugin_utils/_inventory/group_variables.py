@@ -4,7 +4,7 @@
 """Reads the variables of a group in the user's inventory, without evaluating any of them.
 
 Ansible's variable manager applies the precedence. It is queried for a host that is only in that group, and that has no
-variables, ``host_vars`` or facts.
+variables, ``host_vars`` or facts. Ansible's warnings are hidden, because they quote lines that may hold secrets.
 """
 
 from __future__ import annotations
@@ -12,8 +12,8 @@ from __future__ import annotations
 import copy
 import os
 import shlex
-from collections.abc import Iterator, Mapping
-from contextlib import ExitStack, contextmanager
+from collections.abc import Mapping
+from contextlib import ExitStack
 from contextvars import ContextVar
 from functools import lru_cache
 from typing import Any, NamedTuple
@@ -28,6 +28,7 @@ from ansible.vars.manager import VariableManager
 from ansible.vars.plugins import get_vars_from_inventory_sources
 
 from ...module_utils._model.suggestions import did_you_mean
+from ...module_utils._private_api import hide_messages
 from ...module_utils._strategies.inventory.settings import NO_SOURCE_FILE
 from .source_options import PluginError
 from .vault import describe_missing_password, is_vault_error
@@ -37,7 +38,6 @@ IS_READING_GROUPS = ContextVar("is_reading_groups", default=False)
 _NO_HOST = "/vars_from"
 """Ansible loads no ``host_vars`` for a name that starts with a slash."""
 _HOST_ONLY = ("inventory_hostname", "inventory_hostname_short", "ansible_facts", "ansible_local", "vars")
-_MESSAGE_METHODS = ("warning", "error", "error_as_warning", "deprecated")
 
 
 class GroupVariables(NamedTuple):
@@ -74,7 +74,7 @@ def read_group_variables(loader: DataLoader, sources: tuple[str, ...], directory
     host = Host(_NO_HOST)
     host.add_group(groups[group])
     try:
-        with _hide_messages():
+        with hide_messages(Display()):
             for one in host.get_groups():  # for the vars plugins that run when an inventory is parsed
                 early = get_vars_from_inventory_sources(inventory.loader, sources, [one], "inventory")
                 one.vars = combine_vars(one.vars, early)
@@ -106,7 +106,7 @@ def _parse_sources(loader: DataLoader, sources: tuple[str, ...], directory: str)
             raise PluginError(f"the inventory {source} does not exist")
         with ExitStack() as stack:
             stack.callback(IS_READING_GROUPS.reset, IS_READING_GROUPS.set(True))
-            errors = stack.enter_context(_hide_messages())
+            errors = stack.enter_context(hide_messages(Display()))
             try:
                 if not manager.parse_source(source, cache=True) and not errors and os.path.isdir(source):
                     raise PluginError(f"the directory {source} {NO_SOURCE_FILE}")
@@ -119,24 +119,6 @@ def _parse_sources(loader: DataLoader, sources: tuple[str, ...], directory: str)
             directories.setdefault(group, source if os.path.isdir(source) else os.path.dirname(source))
     manager.reconcile_inventory()
     return _Inventory(manager, loader, directories)
-
-
-@contextmanager
-def _hide_messages() -> Iterator[list[BaseException]]:
-    """Hide Ansible's warnings, which quote lines that may hold secrets. Yield the errors that they would report."""
-    display, errors = Display(), []
-
-    def record(*_args: Any, exception: BaseException | None = None, **_kwargs: Any) -> None:
-        if exception:
-            errors.append(exception)
-
-    for method in _MESSAGE_METHODS:
-        setattr(display, method, record)
-    try:
-        yield errors
-    finally:
-        for method in _MESSAGE_METHODS:
-            delattr(display, method)
 
 
 def _how_to_see_error(sources: tuple[str, ...]) -> str:
