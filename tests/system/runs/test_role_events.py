@@ -90,10 +90,12 @@ def test_failed_hook_or_failed_run_does_not_skip_other_hooks(ansible: Ansible, t
         fails = {
             "ansible.builtin.fail": {"msg": "the balancer is away"},
             "when": f"converge_event.node == '{first.name}'",
+            "loop": [1, 2],
         }
+        hidden = {"ansible.builtin.fail": {"msg": "token hunter2 has expired"}, "no_log": True}
         # fmt: off
         topology = _topology(
-            nodes, policy={"on_unreachable": "fail"}, on_join=_logging_hook(tmp_path, "joined.yml", fails)
+            nodes, policy={"on_unreachable": "fail"}, on_join=_logging_hook(tmp_path, "joined.yml", fails, hidden)
         )
         # fmt: on
         play = {
@@ -113,7 +115,9 @@ def test_failed_hook_or_failed_run_does_not_skip_other_hooks(ansible: Ansible, t
         assert sorted(_logged_events(tmp_path)) == sorted(f"joined {node.name} {hub.name}" for node in (first, second))
         run_error, role_error = run.of("localhost", "ansible.builtin.debug")["msg"]
         assert "policy.on_unreachable is 'fail'" in run_error
-        assert f"on_join for {first.name} failed: the balancer is away" in role_error
+        assert f"on_join for {first.name} failed: the balancer is away; on_join for {second.name}" in role_error
+        assert f"{second.name} failed: a task with no_log failed" in role_error
+        assert "hunter2" not in role_error
         assert is_whole([hub, first, second])
 
 

@@ -10,8 +10,7 @@
   rescue:
     - name: Record that the hook failed
       ansible.builtin.set_fact:
-        __converge_failed: "{{ __converge_failed + [__converge_task_file ~ ' for ' ~ __converge_about ~ ' failed: ' ~ __converge_reason] }}"
+        __converge_failed: "{{ __converge_failed + [__converge_task_file ~ ' for ' ~ __converge_about ~ ' failed: ' ~ __converge_failure] }}"
       vars:
         __converge_task_file: "{{ __converge_hook_options[converge_event.event] }}"
         __converge_about: "{{ converge_event.node or converge_event.after }}"
-        __converge_reason: "{{ ansible_failed_result.msg | default('a task failed', true) }}"

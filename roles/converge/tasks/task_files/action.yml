@@ -14,4 +14,4 @@
   rescue:
     - name: Record that the action failed
       ansible.builtin.set_fact:
-        __converge_outcomes: "{{ __converge_outcomes + [ansible_failed_result.msg | default('a task failed', true)] }}"
+        __converge_outcomes: "{{ __converge_outcomes + [__converge_failure] }}"

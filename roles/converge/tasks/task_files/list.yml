@@ -33,4 +33,4 @@
   rescue:
     - name: Record that the task file failed
       ansible.builtin.set_fact:
-        __converge_log: "{{ __converge_log + [{'step': 'list', 'problem': ansible_failed_result.msg | default('a task failed', true)}] }}"
+        __converge_log: "{{ __converge_log + [{'step': 'list', 'problem': __converge_failure}] }}"
