@@ -9,8 +9,13 @@ minor_changes:
   - The etcd driver prints a new member's settings as flags, variables or configuration keys, whichever the voters use.
   - The new page "Your existing inventory" leads from ``status`` to a schedule that replaces etcd members.
   - A certificate, a key or a cookie file in ``driver_config`` can be named relative to the cluster file.
+  - With the strategy ``inventory``, a node that answers under another name gets the ``name_variable`` that would match it.
+    That option can be ``inventory_hostname_short``.
 bugfixes:
   - >-
-    A run calls ``on_awaiting_start`` only once for each member, and fails if the member has not started about 30
-    seconds later. The result now includes the changes that the run made before it called the hook.
+    A run calls ``on_awaiting_start`` only once for each member, and fails if the member has not started 30 seconds
+    later. The new option ``start_timeout`` changes that time; with ``0`` the run neither waits nor fails. The result now
+    includes the changes that the run made before it called the hook.
+  - The message of a hook or task file that failed with ``no_log`` is no longer printed. For a loop, the message names the
+    causes of the items that failed.
   - The manual's hook for starting an etcd member keeps the server's TLS settings, and works on a schedule.

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterator, Mapping
+from itertools import chain
 from typing import Any
 
 from ansible.errors import AnsibleUndefinedVariable, AnsibleValueOmittedError
@@ -53,7 +54,8 @@ class RoleOptions:
         :param needs_fork: whether the topology runs as its own Ansible task. A reconciliation loop then occupies one of
             Ansible's forks until it ends.
         """
-        problems = "; ".join((*self._missing_files(), *self._option_conflicts(), *self._loop_problems(needs_fork)))
+        checks = self._missing_files(), self._option_conflicts(), self._bad_durations(), self._loop_problems(needs_fork)
+        problems = "; ".join(chain(*checks))
         name = self._option_value("name") or self._variables["inventory_hostname"]
         return f"topology {str(name)!r}: {problems}" if problems else None
 
@@ -90,11 +92,14 @@ class RoleOptions:
                 " for the lock, and ends without changes if another run holds it"
             )
 
+    def _bad_durations(self) -> Iterator[str]:
+        for option in ("duration", "start_timeout"):
+            try:
+                parse_duration(option, self._option_value(option) or 0)
+            except OptionError as error:
+                yield str(error)
+
     def _loop_problems(self, needs_fork: bool) -> Iterator[str]:
-        try:
-            parse_duration("duration", self._option_value("duration") or 0)
-        except OptionError as error:
-            yield str(error)
         if not self.loops:
             return
         advice = "Remove duration and run the playbook periodically, for example with selfheal.cluster.schedule"

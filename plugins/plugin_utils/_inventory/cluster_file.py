@@ -51,6 +51,7 @@ _ROLE_OPTIONS: dict[str, dict[str, Any]] = {
     "on_leave": {"type": "str"},
     "on_verdict": {"type": "str"},
     "own_variables": {"type": "list", "elements": "str"},
+    "start_timeout": {"type": "str"},
     "watch": {"type": "str"},
 }
 _TASK_FILE_OPTIONS = ("list_nodes_tasks", "connect_tasks", "disconnect_tasks")

@@ -124,8 +124,14 @@ argument_specs:
           - For clusters with a member table, such as etcd. A task file that starts a member that has just been added.
           - It is included once for each such member. C(converge_event) has the member's name in C(node), its
             C(address), its inventory C(host), and its environment variables in C(start).
-          - The cluster is then converged again, and the role fails if the member has not started.
+          - The cluster is converged again once the member has started. See O(topology_start_timeout).
           - It is not included in check mode, and cannot be combined with O(topology_duration).
+        type: str
+      topology_start_timeout:
+        description:
+          - How long to wait for a member to start after O(topology_on_awaiting_start), such as V(5m). The role fails if
+            it has not started by then. The default is 30 seconds.
+          - With V(0) the role neither waits nor fails, which suits a hook that only orders a server or notifies someone.
         type: str
       topology_list_nodes_tasks:
         description:

@@ -115,9 +115,13 @@ def test_start_hook_gets_the_users_host_and_is_called_once_if_it_does_not_help(a
         }
         file = home / "kv.cluster.yml"
         file.write_text(yaml.safe_dump({"plugin": "selfheal.cluster.nodes", "topologies": {"kv": topology}}))
-        command = ("selfheal.cluster.converge", "-i", str(file), "-e", "__converge_start_polls=2")
+        command = ("selfheal.cluster.converge", "-i", str(file), "-e", "topology_start_timeout=1")
         without_hosts = ansible.playbook(*command, ANSIBLE_SSH_EXECUTABLE=str(home / "ssh"))
         run = ansible.playbook(*command, "-i", "hosts", ANSIBLE_PYTHON_INTERPRETER=sys.executable)
+        calls = (home / "calls").read_text()
+        patient = ansible.playbook(
+            *command, "-i", "hosts", "-e", "topology_start_timeout=0", ANSIBLE_PYTHON_INTERPRETER=sys.executable
+        )
         rolling = ("selfheal.cluster.rolling", "-i", str(file), "-e", "rolling_tasks=ping.yml rolling_force=true")
         (home / "ping.yml").write_text(json.dumps([{"ping": {}, "delegate_to": "{{ rolling_node.host }}"}]))
         rolled = ansible.playbook(*rolling, ANSIBLE_SSH_EXECUTABLE=str(home / "ssh"))
@@ -125,6 +129,7 @@ def test_start_hook_gets_the_users_host_and_is_called_once_if_it_does_not_help(a
         assert unreachable.code == 4, unreachable.output
         assert "Add your inventory to the command: -i hosts" in unreachable.text
     assert "kv: the hook on_awaiting_start did not finish" in without_hosts.text
-    assert (run.code, (home / "calls").read_text()) == (2, f"db2 {newcomer.address}\n"), run.output
+    assert (run.code, calls) == (2, f"db2 {newcomer.address}\n"), run.output
+    assert (patient.code, (home / "calls").read_text()) == (0, 2 * calls), patient.output
     assert f"{newcomer.address} did not start, although the hook on_awaiting_start has run" in run.text
     assert "did not finish" not in run.text

@@ -48,6 +48,7 @@
   # The next run reports what is wrong.
   failed_when: false
   ignore_unreachable: true
+  when: __converge_start_timeout > 0
 
 - name: Keep the changes so far
   ansible.builtin.set_fact:
@@ -72,12 +73,13 @@
 - name: Fail if a member did not start
   ansible.builtin.fail:
     msg: >-
-      topology '{{ __converge_name }}': {{ __converge_member.node }} did not start, although the hook on_awaiting_start has run.
-      Check the server's log on {{ __converge_member.host }}. The next run calls the hook again
-  vars:
-    __converge_member: "{{ __converge_starting.events | selectattr('node', 'in', __converge_unstarted) | first }}"
-  when: __converge_starting.events | selectattr('node', 'in', __converge_unstarted) | length > 0
+      topology '{{ __converge_name }}': {{ __converge_not_started[0].node }} did not start, although the hook on_awaiting_start has run.
+      Check the server's log on {{ __converge_not_started[0].host }}. If it needs more than {{ __converge_start_timeout }} s, raise start_timeout.
+      The next run calls the hook again
+  when: __converge_not_started | length > 0 and __converge_start_timeout > 0
 
 - name: Start the next member
   ansible.builtin.include_tasks: hooks/start_members.yml
-  when: __converge_awaiting | length > 0 and __converge_starts | int < topology_max_rounds | default(5, true) | int
+  when:
+    - __converge_awaiting | length > 0 and __converge_not_started | length == 0
+    - __converge_starts | int < topology_max_rounds | default(5, true) | int
