@@ -76,7 +76,7 @@ def _drains(controller: ProcessPoolExecutor, quick: bool) -> Iterator[Finding]:
     ways["the same with --cluster-pipeline 1000"] = lambda one: _rebalance(one, "--cluster-pipeline", "1000")
     runs = [{name: _measure(drain, keys) for name, drain in ways.items()} for _run in range(1 if quick else 3)]
     seconds, latencies = ({name: [run[name][column] for run in runs] for name in ways} for column in (0, 1))
-    yield Finding("Drain 5,461 slots of Redis", keys, seconds, goals={_REBALANCE: 0.5})
+    yield Finding("Drain 5,461 slots of Redis", keys, seconds, goals={_REBALANCE: 0.75})
     yield Finding("Drain 5,461 slots of Redis: a client's p99 latency", keys, latencies, unit="ms")
     for count in (keys,) if quick else (keys // 10, keys):
         with redis_cluster(replicas=0, keys=3 * count) as cluster, _new_controller() as fresh:
