@@ -11,4 +11,7 @@ bugfixes:
   - status, converge - if no node can be queried, the report no longer says that adding the members was refused, and it
     no longer says "no answer" of a node that rejected the login.
   - status - MAY STOP says ``needed for quorum`` instead of ``no_quorum`` in a cluster that has its quorum.
-  - status, converge - the line with which a topology's host fails names the cause.
+  - status, converge, check - the fatal line of a topology names the cause in a few words, in the key ``cause``. The
+    details are printed once, in the report.
+  - membership, membership_info - a warning no longer repeats a refusal, and no longer says that a node of another cluster
+    did not respond. A command in a refusal always has the node's real name.

@@ -18,12 +18,6 @@ def add_topology_prefix(topology: str, problem: str) -> str:
     return f"topology {str(topology)!r}: {problem}"
 
 
-def remove_topology_prefix(topology: str, message: str) -> str:
-    """Shorten a failed task's ``msg`` for an output that already names the topology. Any task may have written it."""
-    prefix = add_topology_prefix(topology, "")
-    return message[len(prefix) :] if message.startswith(prefix) else message
-
-
 class ClusterError(Exception):
     """The base class of the collection's errors. The message is meant for users and never contains a secret."""
 

@@ -8,7 +8,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 from functools import cached_property
 from types import MappingProxyType
-from typing import Any, Mapping, NamedTuple, Optional, Sequence
+from typing import Any, Mapping, NamedTuple, Optional, Sequence, Union
+
+from .findings import Code, Finding
 
 READY = "ready"
 NOT_READY = "not_ready"
@@ -90,6 +92,7 @@ class Discovery:
 
     If several nodes have the same name, the first is kept.
 
+    ``problems``: why the discovery failed or is partial. The constructors accept a cause in place of a finding.
     ``ttl``: the time to live in seconds, if the source gives one.
     ``answers``: the raw answers of a source that may be cached, such as DNS.
     ``still_running``: nodes that the source omits but that a second query (the cross-check) finds running. That query
@@ -100,7 +103,7 @@ class Discovery:
 
     nodes: tuple[Node, ...]
     status: str
-    reasons: tuple[str, ...] = ()
+    problems: tuple[Finding, ...] = ()
     authoritative: bool = True
     ttl: Optional[float] = None
     answers: tuple[DnsAnswerMetadata, ...] = ()
@@ -114,22 +117,35 @@ class Discovery:
         return cls(_deduplicate_nodes_by_name(nodes), COMPLETE, (), authoritative)
 
     @classmethod
-    def partial(cls, nodes: Sequence[Node], reasons: Sequence[str], authoritative: bool = True) -> Discovery:
+    def partial(
+        cls, nodes: Sequence[Node], reasons: Sequence[Union[Finding, str]], authoritative: bool = True
+    ) -> Discovery:
         """Build a discovery with an incomplete node list. It allows adding members, but never removing them."""
         if not reasons:
             raise ValueError("a partial discovery needs at least one reason")
-        return cls(_deduplicate_nodes_by_name(nodes), PARTIAL, tuple(reasons), authoritative)
+        return cls(
+            _deduplicate_nodes_by_name(nodes), PARTIAL, _as_findings(reasons, Code.DISCOVERY_PARTIAL), authoritative
+        )
 
     @classmethod
-    def failed(cls, reasons: Sequence[str], authoritative: bool = True) -> Discovery:
+    def failed(cls, reasons: Sequence[Union[Finding, str]], authoritative: bool = True) -> Discovery:
         """Build the result of a failed discovery. The result has no nodes, and the planner rejects it."""
         if not reasons:
             raise ValueError("a failed discovery needs at least one reason")
-        return cls((), FAILED, tuple(reasons), authoritative)
+        return cls((), FAILED, _as_findings(reasons, Code.DISCOVERY_FAILED), authoritative)
+
+    @property
+    def reasons(self) -> tuple[str, ...]:
+        """The text of each problem."""
+        return tuple(one.reason for one in self.problems)
 
     @cached_property
     def names(self) -> frozenset[str]:
         return frozenset(node.name for node in self.nodes)
+
+
+def _as_findings(reasons: Sequence[Union[Finding, str]], code: Code) -> tuple[Finding, ...]:
+    return tuple(one if isinstance(one, Finding) else Finding(one, code) for one in reasons)
 
 
 def _deduplicate_nodes_by_name(nodes: Sequence[Node]) -> tuple[Node, ...]:

@@ -27,6 +27,7 @@ class Action(NamedTuple):
     ``rejoin``: the node must drop all its links before it is connected.
     ``operation``: the operation on the member table, if the cluster has one.
     ``is_replaced``: the prune removes a dead member whose node is a member again, so ``max_prune`` does not count it.
+    ``finding``: a refusal's ``detail`` as data, if it has evidence that differs between nodes with the same cause.
     """
 
     kind: str
@@ -38,6 +39,7 @@ class Action(NamedTuple):
     rejoin: bool = False
     operation: Optional[BaseOperation] = None
     is_replaced: bool = False
+    finding: Optional[Finding] = None
 
     @property
     def operation_name(self) -> Optional[str]:

@@ -105,11 +105,12 @@ def _plan_connects(
         connects = [action for action in additions if action.kind == CONNECT]
         members = observation.member_table.by_name if observation.member_table else {}
         new = (action for action in connects if action.node not in members)
+        held = _find_held_actions(new, observation, rules, gates)
         kept_out = {
             **find_nodes_to_keep_out(connects, observation, gates.broken_paths, gates.holds, gates.is_mesh),
-            **_find_held_actions(new, observation, rules, gates),
+            **{name: refuse_connect(name, *why) for name, why in held.items()},
         }
-        yield from (refuse_connect(name, *kept_out[name]) for name in sorted(wanted.intersection(kept_out)))
+        yield from (kept_out[name] for name in sorted(wanted.intersection(kept_out)))
         wanted.difference_update(kept_out)
     yield from rules.plan_additions(discovery, observation, frozenset(wanted), staying)
 

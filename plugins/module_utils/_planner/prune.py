@@ -183,12 +183,7 @@ def _refuse_if_absence_unproven(
     if discovery.samples or absence.samples:
         return _refuse_prune(name, Reason.SAMPLES, absence.samples or "; ".join(discovery.reasons))
     if discovery.status != COMPLETE:
-        return _refuse_prune(
-            name,
-            Reason.PARTIAL,
-            f"the discovery is {discovery.status}, and pruning waits for a complete one: "
-            f"{'; '.join(discovery.reasons)}",
-        )
+        return _refuse_prune(name, Reason.PARTIAL, "pruning waits for a complete discovery")
     if listed_as in absence.claimed:
         return _refuse_prune(name, Reason.CLAIMED, absence.claimed[listed_as])
     if listed_as in discovery.still_running:
@@ -245,12 +240,11 @@ def _refuse_if_cluster_state_forbids_prune(
             name, Reason.PRUNE_LIVE, "the member is still running. Stop it, or set policy.prune_live: true"
         )
     if rules.leaves_itself and name not in observation.views:
-        why = observation.unreachable.get(name)
         return _refuse_prune(
             name,
             Reason.NO_ANSWER,
-            f"the member is unreachable ({why.reason if why else 'it was not queried'}), and making the other members "
-            "disconnect it would break healthy links. This clears when it responds or the other members drop it",
+            "the member is unreachable, and making the other members disconnect it would break healthy links. "
+            "This clears when it responds or the other members drop it",
         )
     return None
 

@@ -10,12 +10,13 @@ from __future__ import annotations
 
 from typing import AbstractSet, Iterator, Mapping, Optional, Sequence
 
+from .._model.findings import Finding
 from .._model.graph import find_connected_groups
 from .._model.harm import BrokenPath, HoldStatus
 from .._model.observation import Observation
 from .._model.plan import Action
 from .._model.reasons import Reason
-from .._rules.base import ReasonToRefuse
+from .._rules.base import refuse_connect
 
 _MAX_PATHS_SHOWN = 3
 
@@ -37,8 +38,8 @@ def find_nodes_to_keep_out(
     broken: Sequence[BrokenPath],
     holds: Sequence[HoldStatus],
     is_mesh: bool,
-) -> Mapping[str, ReasonToRefuse]:
-    """Return the nodes that the connects may not bring into the cluster, each with the reason.
+) -> Mapping[str, Action]:
+    """Return the nodes that the connects may not bring into the cluster, each with its refusal.
 
     :param holds: of the islands whose hold is over, only one is accepted, so that a new loss shows its cause.
     :param is_mesh: whether any island can be the cluster. Otherwise nodes join the island of the connects' observer.
@@ -51,13 +52,14 @@ def find_nodes_to_keep_out(
         return observers.isdisjoint(island), not held.isdisjoint(island), -len(island), paths
 
     accepted: set[str] = set()
-    kept_out: dict[str, ReasonToRefuse] = {}
+    kept_out: dict[str, Action] = {}
     on_trial = ""
     for island in sorted(map(frozenset, _find_islands_to_merge(connects, observation)), key=rank):
         separating = [one for one in holds if _are_split(one.hold.nodes, one.hold.mesh, island, accepted)]
         obstacle = _why_hold_applies(separating, on_trial) or _why_paths_are_broken(broken, island, accepted)
         if obstacle:
-            kept_out.update(dict.fromkeys(island, obstacle))
+            refusal = refuse_connect("", Reason(obstacle.code), obstacle.reason)._replace(finding=obstacle)
+            kept_out.update((name, refusal._replace(node=name)) for name in island)
         else:
             accepted |= island
             on_trial = min(island) if separating else on_trial
@@ -79,18 +81,18 @@ def _are_split(some: Sequence[str], others: Sequence[str], island: AbstractSet[s
     return any(not island.isdisjoint(one) and not rest.isdisjoint(two) for one, two in ((some, others), (others, some)))
 
 
-def _why_hold_applies(separating: Sequence[HoldStatus], on_trial: str) -> Optional[ReasonToRefuse]:
+def _why_hold_applies(separating: Sequence[HoldStatus], on_trial: str) -> Optional[Finding]:
     for status in separating:
         if not status.is_due:
-            return ReasonToRefuse(Reason.HELD, status.detail)
+            return Finding(status.detail, Reason.HELD)
     if separating and on_trial:
-        return ReasonToRefuse(Reason.HELD, f"held nodes are connected one at a time, and {on_trial} is first")
+        return Finding(f"held nodes are connected one at a time, and {on_trial} is first", Reason.HELD)
     return None
 
 
 def _why_paths_are_broken(
     broken: Sequence[BrokenPath], island: AbstractSet[str], accepted: AbstractSet[str]
-) -> Optional[ReasonToRefuse]:
+) -> Optional[Finding]:
     paths = [path for path in broken if _are_split([path.one], [path.other], island, accepted)]
     if not paths:
         return None
@@ -98,9 +100,5 @@ def _why_paths_are_broken(
     if len(paths) > len(shown):
         shown.append(f"{len(paths) - len(shown)} more pairs fail too")
     remedies = dict.fromkeys(one.remedy for path in paths for one in path.findings if one.remedy)
-    remedy = f": {'; '.join(remedies)}" if remedies else ""
-    return ReasonToRefuse(
-        Reason.NO_PATH,
-        f"{'; '.join(shown)}. Connecting could split the cluster. This clears when these nodes can connect to each "
-        f"other{remedy}",
-    )
+    cause = "Connecting could split the cluster. This clears when these nodes can connect to each other"
+    return Finding(cause, Reason.NO_PATH, "; ".join(remedies), ("; ".join(shown),))

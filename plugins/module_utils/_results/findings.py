@@ -5,13 +5,12 @@
 
 from __future__ import annotations
 
-import re
 from dataclasses import replace
-from typing import Any, Iterable, Iterator, Mapping, Optional, Sequence, Union
+from typing import Any, Iterable, Iterator, Mapping, Sequence, Union
 
-from .._model.findings import NO_ANSWER_CODES, NODE_CODES, Code, Finding
+from .._model.findings import NO_ANSWER_CODES, NODE_CODES, OUTSIDE_CODES, Code, Finding
 from .._model.names import abbreviate_names, natural_sorted
-from .._model.nodes import COMPLETE, FAILED, Discovery
+from .._model.nodes import FAILED, Discovery
 from .._model.observation import Observation
 from .._model.outcomes import Failed, Pending, Unknown
 from .._model.plan import CONNECT, PRUNE, Action, Plan
@@ -23,8 +22,6 @@ REPORTED_VARIABLE = "SELFHEAL_CLUSTER_REPORTED"
 """A playbook sets this environment variable to signal to modules that it will print a report."""
 
 _CODES: Mapping[str, Union[Code, Reason]] = {**{one.value: one for one in Reason}, **{one.value: one for one in Code}}
-_EACH_NODE = "…"
-"""Stands for each node's own name in the detail of a refusal that several nodes share."""
 _IN_EVERY_REPORT = (Code.DISCOVERY_PARTIAL, Code.CLUSTER_FAULT)
 
 
@@ -45,9 +42,9 @@ def group_findings(findings: Iterable[Finding]) -> list[Finding]:
 
 def discovery_findings(discovery: Discovery) -> Iterator[Finding]:
     """Yield why a discovery failed or is partial, and what the strategy could not check."""
-    if discovery.status != COMPLETE:
-        code = Code.DISCOVERY_FAILED if discovery.status == FAILED else Code.DISCOVERY_PARTIAL
-        yield Finding("; ".join(discovery.reasons), code, is_fatal=discovery.status == FAILED)
+    is_failed = discovery.status == FAILED
+    code = Code.DISCOVERY_FAILED if is_failed else Code.DISCOVERY_PARTIAL
+    yield from (replace(one, code=code, is_fatal=is_failed) for one in discovery.problems)
     yield from (Finding(note, Code.DISCOVERY_LIMITED) for note in sorted(discovery.notes))
 
 
@@ -57,39 +54,18 @@ def unreachable_findings(observation: Observation) -> list[Finding]:
     return group_findings(Finding.from_finding(why[name], nodes=(name,)) for name in natural_sorted(why))
 
 
-def refusal_findings(plan: Plan, unreachable: Mapping[str, Finding]) -> list[Finding]:
-    """Return one finding for each cause for which steps were refused.
-
-    Refusals have the same cause if their details differ only in the refused node's own name, host and evidence.
-    """
-    identical = group_findings(
-        Finding(one.detail, one.reason, nodes=(one.node,), action=one.refused) for one in plan.refusals
+def refusal_findings(plan: Plan) -> list[Finding]:
+    """Return one finding for each cause for which steps were refused."""
+    return group_findings(
+        replace(one.finding or Finding(one.detail, one.reason), nodes=(one.node,), action=one.refused)
+        for one in plan.refusals
     )
-    groups: dict[Finding, list[Finding]] = {}
-    for one in identical:
-        node, *others = one.nodes
-        cause = one.cause if others else _without_node(one.cause, node, unreachable.get(node))
-        groups.setdefault(replace(one, cause=cause, nodes=()), []).append(one)
+
+
+def refusal_causes(plan: Plan) -> list[RefusalCause]:
     return [
-        replace(shared if group[1:] else group[0], nodes=natural_sorted({node for one in group for node in one.nodes}))
-        for shared, group in groups.items()
-    ]
-
-
-def _without_node(detail: str, node: str, why: Optional[Finding]) -> str:
-    """Return a refusal's detail without the node's name, its host, and the evidence that the node is unreachable."""
-    if why and why.evidence:
-        detail = detail.replace(why.reason, Finding(why.cause_or_summary, why.code, why.remedy).reason)
-    own = "|".join(map(re.escape, filter(None, (node, node.partition("@")[2]))))
-    detail = re.sub(rf"(?<![\w.@-])(?:{own})(?![\w@-]|\.\w)", _EACH_NODE, detail)
-    detail = re.sub(rf" \({_EACH_NODE}(?::[0-9]+)?\)", "", detail)
-    return re.sub(f"^{_EACH_NODE} ", "", detail)
-
-
-def refusal_causes(plan: Plan, unreachable: Mapping[str, Finding]) -> list[RefusalCause]:
-    return [
-        {"action": one.action, "reason": one.code.value, "nodes": list(one.nodes), "detail": one.cause}
-        for one in refusal_findings(plan, unreachable)
+        {"action": one.action, "reason": one.code.value, "nodes": list(one.nodes), "detail": one.reason}
+        for one in refusal_findings(plan)
     ]
 
 
@@ -120,6 +96,11 @@ def is_about_broken_link(finding: Finding) -> bool:
     return finding.code in (Code.PEER_UNREACHABLE, *NODE_CODES) and bool(finding.observer) and not finding.action
 
 
+def is_repeated_by_refusal(finding: Finding, refused_as_foreign: set[str]) -> bool:
+    """Return True if the finding is about nodes outside the cluster, whose refusals have the same cause and remedy."""
+    return finding.code in OUTSIDE_CODES and not finding.action and refused_as_foreign.issuperset(finding.nodes)
+
+
 def describe_finding(finding: Finding) -> str:
     """Return the message of a finding: its subject, then its evidence, cause and remedy."""
     subject = _describe_step(finding, finding.action) if finding.action else _describe_subject(finding)
@@ -129,6 +110,8 @@ def describe_finding(finding: Finding) -> str:
 def _describe_subject(finding: Finding) -> str:
     names = abbreviate_names(finding.nodes)
     if is_about_unreachable_nodes(finding):
+        if finding.code in OUTSIDE_CODES:
+            return f"{names} cannot be used"
         return f"{names} did not respond" if finding.code in NO_ANSWER_CODES else f"{names} could not be queried"
     if is_about_broken_link(finding):
         return f"from {finding.observer} to {names}" if len(finding.evidence) > 1 else ""
@@ -183,11 +166,36 @@ def findings_in_result(entries: Iterable[FindingResult]) -> Iterator[Finding]:
             )
 
 
-def format_warnings(topology: str, findings: Iterable[Finding]) -> list[str]:
+def format_warnings(topology: str, findings: Sequence[Finding]) -> list[str]:
     """Return a module's warnings. They omit what the task's error, the key ``busy`` or another warning says."""
-    shown = (one for one in findings if not (one.is_fatal or one.code == Code.BUSY or is_about_broken_link(one)))
-    texts = dict.fromkeys(map(describe_finding, shown))
-    return [f"topology {topology!r}: {text}" for text in texts]
+    return _format_findings(topology, _findings_to_warn_of(findings))
+
+
+def _findings_to_warn_of(findings: Sequence[Finding]) -> Iterator[Finding]:
+    unreachable = {node: one for one in findings if is_about_unreachable_nodes(one) for node in one.nodes}
+    findings = [one for one in findings if not _follows_from_unreachable_nodes(one, unreachable)]
+    foreign = {node for one in findings if one.code == Reason.OTHER_CLUSTER for node in one.nodes}
+    causes_of_refusals = {one.cause for one in findings if isinstance(one.code, Reason)}
+
+    def is_repeated(one: Finding) -> bool:
+        if one.code in (Code.CLUSTER_FAULT, Code.DISCOVERY_PARTIAL):
+            return one.cause in causes_of_refusals
+        return is_about_broken_link(one) or is_repeated_by_refusal(one, foreign)
+
+    return (one for one in findings if not (one.is_fatal or one.code == Code.BUSY or is_repeated(one)))
+
+
+def _follows_from_unreachable_nodes(finding: Finding, unreachable: Mapping[str, Finding]) -> bool:
+    """Return True for a connect that was refused, or that failed, only because its nodes cannot be queried."""
+    if finding.action != CONNECT or not all(node in unreachable for node in finding.nodes):
+        return False
+    of_nodes = {(unreachable[node].cause, unreachable[node].remedy) for node in finding.nodes}
+    has_same_cause = finding.code == Code.PEER_UNREACHABLE and of_nodes == {(finding.cause, finding.remedy)}
+    return has_same_cause or finding.code == Reason.NO_ANSWER
+
+
+def _format_findings(topology: str, findings: Iterable[Finding]) -> list[str]:
+    return [f"topology {topology!r}: {text}" for text in dict.fromkeys(map(describe_finding, findings))]
 
 
 def warnings_beside_report(topology: str, result: Mapping[str, Any], warnings: Sequence[str]) -> Sequence[str]:
@@ -208,4 +216,4 @@ def warnings_beside_report(topology: str, result: Mapping[str, Any], warnings: S
             return unreachable.issuperset(one.nodes)
         return isinstance(one.code, Reason) or one.code in _IN_EVERY_REPORT or is_about_unreachable_nodes(one)
 
-    return format_warnings(topology, (one for one in findings if not is_in_report(one)))
+    return _format_findings(topology, (one for one in _findings_to_warn_of(findings) if not is_in_report(one)))

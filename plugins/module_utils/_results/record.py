@@ -353,7 +353,7 @@ class RunRecord:
         ]
         # If no node could be queried, the refusals follow from that and say nothing about the cluster.
         is_observed = self.observation.peer_lists or not self.observation.unreachable
-        refusals = refusal_findings(plan, self.observation.unreachable) if is_observed else []
+        refusals = refusal_findings(plan) if is_observed else []
         unreachable = unreachable_findings(self.observation)
         return [
             *group_findings(found),
@@ -438,7 +438,7 @@ class RunRecord:
                 }
                 for action in plan.refusals
             ],
-            "refusal_causes": refusal_causes(plan, self.observation.unreachable),
+            "refusal_causes": refusal_causes(plan),
             "removable": self.removable,
             "unreachable_nodes": self._unreachable_reasons(),
             "findings": [finding_to_result(one) for one in self.findings],

@@ -12,6 +12,7 @@ from dataclasses import replace
 from typing import Any, Mapping
 
 from .._model.errors import OptionError
+from .._model.findings import Code, Finding
 from .._model.host_templates import check_host_template, derive_host_template, parse_host_form
 from .._model.names import build_node_name
 from .._model.nodes import PARTIAL, Discovery, Node
@@ -77,8 +78,9 @@ def _apply_node_host(found: Discovery, config: Mapping[str, Any], query: str) ->
                 raise OptionError("SRV", f"the target {target!r} is not a pod of the Service")
             name = build_node_name("SRV", config["node_basename"], template.render({**config, "hostname": hostname}))
         except OptionError as error:
-            problems.append(f"DNS record SRV: config.node_host cannot be applied: {error.problem}")
+            cause = "config.node_host cannot be applied to the SRV record"
+            problems.append(Finding(cause, Code.DISCOVERY_PARTIAL, evidence=(error.problem,)))
         else:
             nodes.append(node._replace(name=name, attributes={**node.attributes, "hostname": hostname}))
     status = PARTIAL if problems else found.status
-    return replace(found, nodes=tuple(nodes), status=status, reasons=(*found.reasons, *problems))
+    return replace(found, nodes=tuple(nodes), status=status, problems=(*found.problems, *problems))

@@ -27,6 +27,7 @@ from ...module_utils._private_api import inventory_host
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.source_options import TopologyError
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
+from .._report.topology_result import parse_result
 from .._report.trial import TRIAL_VARIABLE
 from .arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
 from .event_tail import follow_event_files, with_absolute_events_file
@@ -127,7 +128,7 @@ class PlayRunner:
             if any(options.loops for _host, options in hosts) and self._converges:
                 with follow_event_files([path]):
                     for name, result in self.results.items():  # the final table may be hours away
-                        report_failure(path, name, result["msg"], is_final=True)
+                        report_failure(path, name, parse_result(name, result).failure, is_final=True)
             files = [path, *(one.params["events_file"] for one in requests.values() if self._converges)]
             events = follow_event_files(files)
             self.results.update(run_topologies(self._command, requests, directory, events, restart_loops=True))

@@ -10,14 +10,15 @@ down and unreported for hours.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
 from ...module_utils._config.topology import parse_fail_on, parse_topology
 from ...module_utils._config.values import parse_duration
-from ...module_utils._model.errors import ClusterError, remove_topology_prefix
-from ...module_utils._module import CommandRequest
+from ...module_utils._model.errors import ClusterError
+from ...module_utils._model.results import ModuleResult
+from ...module_utils._module import CommandRequest, CommandResult
 from ...module_utils._reconcile.runs import check_max_rounds
 from ...module_utils._reconcile.timing import Backoff, LoopTiming, parse_loop_timing
 from ...module_utils._results.events import add_timestamp, build_event
@@ -39,27 +40,26 @@ def total_loop_duration_seconds(duration: Any) -> float:
 
 
 def supervise_loop(
-    run: Callable[[CommandRequest], dict[str, Any]], request: CommandRequest, is_interrupted: Callable[[], bool]
-) -> dict[str, Any]:
+    run: Callable[[CommandRequest], CommandResult], request: CommandRequest, is_interrupted: Callable[[], bool]
+) -> CommandResult:
     """Run a topology's reconciliation loop and return its result. If the loop fails, report that and restart it.
 
     The cause may be temporary, such as a missing file. A loop with an invalid option is not restarted.
     """
     end = time.monotonic() + total_loop_duration_seconds(request.params["duration"])
     retries, params = Backoff(), request.params
-    earlier: dict[str, Any] = {}
+    earlier: CommandResult | None = None
     while True:
         began = time.monotonic()
         again = request._replace(params={**params, "duration": max(end - began, _MIN_DURATION)})
         result = _merge_results(earlier, run(again))
-        if not result.get("failed") or is_interrupted() or (time.monotonic() >= end and not earlier):
+        if result.problem is None or is_interrupted() or (time.monotonic() >= end and not earlier):
             return result
         timing = _parse_timing_or_none(request)
         due = max(time.monotonic(), began + retries.pause(False, timing.pause(None))) if timing else end
-        if due >= end or result["msg"] != earlier.get("msg"):
-            report_failure(
-                request.params["events_file"], request.params["topology"], result["msg"], is_final=due >= end
-            )
+        if due >= end or not earlier or result.problem != earlier.problem:
+            problem = request.mask_secrets(result.problem)
+            report_failure(request.params["events_file"], request.params["topology"], problem, is_final=due >= end)
         while time.monotonic() < due < end and not is_interrupted():
             time.sleep(_POLL_SECONDS)
         if due >= end or is_interrupted():
@@ -68,18 +68,19 @@ def supervise_loop(
         earlier, params = result, {**params, "memory_settle": False, "clear_holds": False}
 
 
-def _merge_results(earlier: Mapping[str, Any], result: Mapping[str, Any]) -> dict[str, Any]:
+def _merge_results(earlier: CommandResult | None, result: CommandResult) -> CommandResult:
     """Return the result of a loop's latest attempt, extended with the changes that earlier attempts made."""
-    done = {key: [*earlier[key], *result.get(key, ())] for key in _ACCUMULATED_KEYS if earlier.get(key)}
-    return {**result, **done, **({"changed": True} if earlier.get("changed") else {})}
+    before, (values, warnings) = earlier.returned.values if earlier else {}, result.returned
+    done = {key: [*before[key], *values.get(key, ())] for key in _ACCUMULATED_KEYS if before.get(key)}
+    merged = {**values, **done, **({"changed": True} if before.get("changed") else {})}
+    return result._replace(returned=ModuleResult(merged, warnings))
 
 
-def report_failure(events_file: str, topology: str, message: str, is_final: bool) -> None:
+def report_failure(events_file: str, topology: str, problem: str, is_final: bool) -> None:
     """Write a loop's failure to the events file, which is being tailed to the terminal.
 
-    The caller must already have masked any secrets in the message.
+    The caller must already have masked any secrets in the problem.
     """
-    problem = remove_topology_prefix(topology, message)
     event, reason = ("ended", f"the loop failed: {problem}") if is_final else ("round_failed", f"{problem}; retrying")
     described = add_timestamp(build_event(event, None, reason))
     with suppress(ClusterError):  # the message is in the result too

@@ -25,7 +25,7 @@ from ansible import constants as C
 from ansible.utils.display import Display
 
 from ...module_utils._io.sharing import share_instances
-from ...module_utils._module import Command, CommandRequest, execute_command
+from ...module_utils._module import Command, CommandRequest, CommandResult, execute_command
 from ...module_utils._reconcile.signals import cancel_threads_on_signal
 from .child_process import ChildProcess, Send
 from .interruption import forward_interrupts_to_runner
@@ -93,7 +93,7 @@ def run_in_threads(
             if is_interrupted():
                 return _failed_result(request, "interrupted before the run started")
             if restart_loops and _is_loop_request(request):
-                return supervise_loop(partial(run_command, command), request, is_interrupted)
+                return task_result(request, supervise_loop(partial(execute_command, command), request, is_interrupted))
             return run_command(command, request)
 
         def run_worker(key: str, request: CommandRequest) -> None:
@@ -107,11 +107,9 @@ def run_in_threads(
             except RuntimeError as error:
                 if restart_loops and _is_loop_request(request):
                     advice = "Raise the process or memory limit, or select fewer topologies"
-                    failed = _failed_result(
-                        request, f"a thread for the reconciliation loop could not start: {error}. {advice}"
-                    )
-                    report_failure(request.params["events_file"], request.topology, failed["msg"], is_final=True)
-                    send(key, failed)
+                    problem = f"a thread for the reconciliation loop could not start: {error}. {advice}"
+                    report_failure(request.params["events_file"], request.topology, problem, is_final=True)
+                    send(key, _failed_result(request, problem))
                 else:
                     without_thread.append((key, request))
                     limit = limit if has_loops else max(1, len(threads.running))
@@ -122,7 +120,11 @@ def run_in_threads(
 
 def run_command(command: Command, request: CommandRequest) -> dict[str, Any]:
     """Run a module's logic in this process, and return its Ansible result with secrets masked."""
-    done = execute_command(command, request)
+    return task_result(request, execute_command(command, request))
+
+
+def task_result(request: CommandRequest, done: CommandResult) -> dict[str, Any]:
+    """Return a command's result as Ansible expects it, with secrets masked."""
     values, warnings = done.returned
     result: dict[str, Any] = request.mask_secrets(values)
     if warnings:

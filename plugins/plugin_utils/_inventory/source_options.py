@@ -22,6 +22,7 @@ from ...module_utils._config.topology import parse_source
 from ...module_utils._io.secrets import mask
 from ...module_utils._kubernetes.auth import api_server_key
 from ...module_utils._model.errors import ClusterError, OptionError
+from ...module_utils._model.findings import Finding
 from ...module_utils._model.nodes import COMPLETE, FAILED, Discovery
 from ...module_utils._model.options import Source
 from ...module_utils._model.suggestions import join_problems, unknown_options
@@ -102,8 +103,8 @@ def check_discovery(source: Source, discovery: Discovery, find_secrets: Callable
     """
     if discovery.reasons or discovery.notes:
         secrets = {*resolve_secrets({"config": source.config}), *find_secrets()}
-        reasons, notes = (tuple(mask(texts, secrets)) for texts in (discovery.reasons, discovery.notes))
-        discovery = replace(discovery, reasons=reasons, notes=notes)
+        problems = tuple(Finding(mask(one.reason, secrets), one.code) for one in discovery.problems)
+        discovery = replace(discovery, problems=problems, notes=tuple(mask(discovery.notes, secrets)))
     if discovery.status == FAILED:
         raise PluginError(f"topology {str(source.topology)!r}: the discovery failed: {'; '.join(discovery.reasons)}")
     return discovery

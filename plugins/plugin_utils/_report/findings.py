@@ -11,6 +11,7 @@ from typing import NamedTuple
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.findings import NO_ANSWER_CODES, OUTSIDE_CODES
 from ...module_utils._model.reasons import Reason
+from ...module_utils._results.findings import is_repeated_by_refusal
 from ...module_utils._results.operations import verb_for_action
 from .markup import format_time
 from .topology_result import ActionRow, TopologyResult
@@ -32,9 +33,7 @@ def unreachable_problems(result: TopologyResult, with_fatal: bool = True) -> Ite
     failed = {one["node"] for one in result.data["steps"] if (one["verb"], one["state"]) == ("connect", "failed")}
     refused = {row.node for row in result.refusals_to_show if row.reason == Reason.OTHER_CLUSTER}
     for one in result.unreachable_findings:
-        if one.code in OUTSIDE_CODES and refused.issuperset(one.nodes):
-            continue  # the refusal has the same text
-        if with_fatal or not one.is_fatal:
+        if (with_fatal or not one.is_fatal) and not is_repeated_by_refusal(one, refused):
             tried = "" if failed.isdisjoint(one.nodes) else " (a member also failed to connect)"
             subject = "no answer from" if one.code in NO_ANSWER_CODES else "cannot query"
             subject = "cannot use" if one.code in OUTSIDE_CODES else subject

@@ -15,9 +15,8 @@ from .._inventory.escaping import escape_templates
 from .check import OK, UNDETERMINED, topology_exit_code
 from .markup import truncate
 from .topology_result import TopologyResult, latest_results_by_name, parse_result
-from .words import topology_status
 
-_MAX_CAUSE_LENGTH = 160
+_MAX_CAUSE_LENGTH = 80
 
 
 def host_results(hosts: Iterable[str], hostvars: Any) -> list[TopologyResult]:
@@ -42,30 +41,33 @@ def failed_task_result(one: TopologyResult, allow: Collection[str] | None) -> di
     :param allow: the verdicts that pass a health check, besides the healthy verdict ``whole``. If None, the verdict is
         ignored and the host fails only if its run failed.
     """
-    status = topology_status(one)
     if allow is None:
-        fails, is_unknown = bool(one.failure), one.data["unreachable"]
-        message = f"topology {one.topology!r}: the run failed{_summarize_failure(one)}"
+        fails, is_unknown, what = bool(one.failure), one.data["unreachable"], "run"
     else:
-        fails, is_unknown = topology_exit_code(one, allow) != OK, topology_exit_code(one, allow) == UNDETERMINED
-        message = f"{one.topology}: {status.label}"
-    # "shown" tells the callback summary that the cause is already printed.
-    return {"unreachable" if is_unknown else "failed": True, "shown": True, "msg": message} if fails else {}
+        code = topology_exit_code(one, allow)
+        fails, is_unknown, what = code != OK, code == UNDETERMINED, "check"
+    if not fails:
+        return {}
+    return {
+        "unreachable" if is_unknown else "failed": True,
+        # Ansible prints msg twice, as an error and in the fatal line, so the cause has its own key.
+        "msg": f"topology {one.topology!r}: the {what} failed",
+        "cause": _summarize_failure(one),
+        "shown": True,  # tells the callback summary that the failure is already printed
+    }
 
 
 def _summarize_failure(one: TopologyResult) -> str:
-    """Return the cause of a failure in a few words. The report has it in full, and Ansible prints this text twice."""
+    """Return the cause of a failure in a few words. The report has the evidence and the remedy."""
     fatal = [found for found in one.findings if found.is_fatal]
     causes = dict.fromkeys(
         f"{found.code.summary} ({found.code})"
         for found in (one.unreachable_findings if one.verdict == Verdict.NO_NODE_ANSWERS else fatal)
         if isinstance(found.code, Code) and found.code.summary
     )
-    if causes and one.verdict:
-        return f": {'; '.join(causes)}"
-    if one.verdict:
-        return f": {truncate(make_printable(one.failure, ' '), _MAX_CAUSE_LENGTH)}"
-    return " before it read the cluster. The report above has the error"
+    if causes:
+        return "; ".join(causes)
+    return truncate(make_printable(one.failure, " "), _MAX_CAUSE_LENGTH) or f"the verdict is {one.verdict}"
 
 
 def custom_stats(results: Sequence[TopologyResult]) -> dict[str, Any]:

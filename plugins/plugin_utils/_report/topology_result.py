@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from ...module_utils._drivers.registry import DISPLAYS
 from ...module_utils._model.display import TableDisplay
-from ...module_utils._model.errors import remove_topology_prefix
+from ...module_utils._model.errors import add_topology_prefix
 from ...module_utils._model.findings import Code, Finding
 from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.names import abbreviate_names, natural_sorted
@@ -213,7 +213,8 @@ def parse_result(topology: str, result: Any, failure: str = "") -> TopologyResul
         failure = data["msg"] or failure or "the run failed without a reason"
     elif not raw:
         failure = failure or "there is no result"
-    return TopologyResult(topology, data, frozenset(raw), remove_topology_prefix(topology, failure))
+    # ``msg`` is all that Ansible keeps of a failed task, and any task may have failed. The reports name the topology.
+    return TopologyResult(topology, data, frozenset(raw), failure.removeprefix(add_topology_prefix(topology, "")))
 
 
 def latest_results_by_name(results: Sequence[TopologyResult]) -> list[TopologyResult]:

@@ -62,13 +62,15 @@ def summarize_cluster(result: TopologyResult, with_causes: bool = True) -> str:
     status = topology_status(result)
     if status == HOST_UNREACHABLE:
         return f"Ansible could not reach this topology's host, so the cluster's state is unknown: {result.failure}"
-    if not result.has_queried_members and (
-        result.failure or status in (STATUSES[Verdict.DISCOVERY_FAILED], RUN_FAILED)
-    ):
+    if status == STATUSES[Verdict.DISCOVERY_FAILED] and result.data["reasons"] and not result.has_queried_members:
+        return f"The cluster's state is unknown: {'; '.join(result.data['reasons'])}"
+    if not result.has_queried_members and (result.failure or status == RUN_FAILED):
         return f"The cluster's state is unknown: {result.failure or '; '.join(result.data['reasons'])}"
     if status == STATUSES[Verdict.NO_NODE_ANSWERS]:
         is_silent = all(one.code in NO_ANSWER_CODES for one in result.unreachable_findings)
-        fact = f"No node {'answers' if is_silent else 'can be queried'} ({len(result.desired)} desired)."
+        fact = (
+            f"The source lists {format_count(result.desired, 'node')}{'' if is_silent else ', and none can be used'}."
+        )
         return f"{fact} {_describe_unreachable(result, with_causes)}".rstrip()
     if status == STATUSES[Verdict.EMPTY]:
         known = f"{format_count(result.members, 'member')} known" if result.members else "no member could be queried"

@@ -223,7 +223,7 @@ class NodeRemover:
 
 def _is_connection_error(answer: Any) -> bool:
     """Return True for ``{error, {no_ping, Member}}``, with which ejabberd refuses a join before it changes anything."""
-    return _summarize_reply_without_user_data(answer).startswith("error no_ping")
+    return _leading_atoms(answer)[:2] == ["error", "no_ping"]
 
 
 def parse_join_error(answer: Any) -> Optional[str]:
@@ -268,10 +268,13 @@ def parse_forget_error(answer: Any) -> Optional[str]:
 
 def _summarize_reply_without_user_data(answer: Any) -> str:
     """Summarise a reply for a message, using only its first Erlang atoms, as other values could contain user data."""
+    return " ".join(_leading_atoms(answer)) or "an unexpected value"
+
+
+def _leading_atoms(answer: Any) -> list[str]:
     words = []
     while isinstance(answer, tuple) and answer:
         words.append(answer[0])
         answer = answer[1] if len(answer) > 1 else None
     words.append(answer)
-    atoms = [str(word) for word in words[:3] if isinstance(word, Atom) and word.isprintable()]
-    return " ".join(atoms) or "an unexpected value"
+    return [str(word) for word in words[:3] if isinstance(word, Atom) and word.isprintable()]

@@ -11,7 +11,7 @@ from typing import Iterator, Mapping, NamedTuple, Optional, Sequence
 from ..._model.display import Bar, BarSegment, Column, Sample, TableDisplay, format_bytes
 from ..._model.member_table import RUNS
 from ..._model.results import MemberResult, MemberTableResult, ShardResult
-from .shards import ALL_SLOTS, SLOT_COUNT, describe_slots, slot_count, slot_ranges, slot_set
+from .shards import ALL_SLOTS, SLOT_COUNT, abbreviate_slot_ranges, slot_count, slot_ranges, slot_set
 
 _LETTERS = ascii_uppercase + ascii_lowercase
 _UNSERVED = "!"
@@ -59,7 +59,7 @@ def build_display(table: MemberTableResult, display_names: Mapping[str, str]) ->
         for name in (shard.primary, *shard.replicas):
             cells.setdefault(name, {})["Shard"] = shard.letter
             ranks[name] = 2 * shard.number + (name != shard.primary)  # each primary is followed by its replicas
-        cells[shard.primary]["Slots"] = describe_slots(shard.slots).partition(" ")[2]
+        cells[shard.primary]["Slots"] = abbreviate_slot_ranges(shard.slots)
         if shard.primary in serving:
             unserved &= ~shard.slots
     primaries = {one["name"] for one in members if one["voter"]}

@@ -57,9 +57,14 @@ def format_slot_ranges(slots: int) -> list[str]:
 
 def describe_slots(slots: int) -> str:
     """Describe a set of slots for a message."""
+    return f"{'slot' if slot_count(slots) == 1 else 'slots'} {abbreviate_slot_ranges(slots)}"
+
+
+def abbreviate_slot_ranges(slots: int) -> str:
+    """List the first ranges of a set of slots, and count the others."""
     names = format_slot_ranges(slots)
     more = f" and {len(names) - _MAX_RANGES} more ranges" if len(names) > _MAX_RANGES else ""
-    return f"{'slot' if slot_count(slots) == 1 else 'slots'} {', '.join(names[:_MAX_RANGES])}{more}"
+    return f"{', '.join(names[:_MAX_RANGES])}{more}"
 
 
 class ShardMember(NamedTuple):

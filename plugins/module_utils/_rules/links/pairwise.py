@@ -66,7 +66,7 @@ def plan_connects_for_unreachable_node(
     """
     why = observation.unreachable.get(node)
     if why and why.silent and observers:
-        yield refuse_connect(node, Reason.NO_ANSWER, why.reason)
+        yield refuse_connect(node, Reason.NO_ANSWER, "the node accepts connections, but does not respond")
         return
     for observer in observers:
         yield _build_connect_action(node, observer, observation.views[observer])

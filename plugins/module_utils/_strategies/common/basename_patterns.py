@@ -12,6 +12,7 @@ from typing import Any, Callable, Mapping, Sequence, Tuple, Union
 
 from ..._erldist import epmd
 from ..._model.errors import UnreachableError
+from ..._model.findings import Code, Finding
 from ..._model.names import is_basename
 from ..._model.nodes import PARTIAL, Discovery, Node
 
@@ -38,12 +39,12 @@ def discover_with_pattern(config: Mapping[str, Any], discover: Callable[[Mapping
     answers = dict(zip(hosts, asyncio.run(query_epmds(hosts, config["epmd_port"], timeout))))
     nodes, problems = _resolve_node_names(found.nodes, pattern, answers)
     still_running, more_problems = _resolve_node_names(unlisted, pattern, answers)
-    reasons = [*(reason.replace(_PLACEHOLDER, pattern) for reason in found.reasons), *problems, *more_problems]
+    of_source = (replace(one, cause=one.cause.replace(_PLACEHOLDER, pattern)) for one in found.problems)
     return replace(
         found,
         nodes=Discovery.complete(nodes).nodes,
         status=PARTIAL if problems or more_problems else found.status,
-        reasons=tuple(reasons),
+        problems=(*of_source, *problems, *more_problems),
         still_running=frozenset(node.name for node in still_running),
         notes=tuple(note.replace(_PLACEHOLDER, pattern) for note in found.notes),
     )
@@ -65,23 +66,21 @@ async def query_epmds(hosts: Sequence[str], epmd_port: int, timeout: float) -> l
 
 def _resolve_node_names(
     nodes: Sequence[Node], pattern: str, answers: Mapping[str, EpmdAnswer]
-) -> tuple[list[Node], list[str]]:
+) -> tuple[list[Node], list[Finding]]:
     """Replace each node's placeholder name with the names on its host's epmd that match ``pattern``.
 
-    :returns: the named nodes, and a message for each node whose name was not found.
+    :returns: the named nodes, and a finding for each node whose name was not found.
     """
     named: list[Node] = []
-    problems: list[str] = []
+    problems: list[Finding] = []
     for node in nodes:
         if not _has_placeholder_name(node):
             named.append(node)
             continue
         host, answer = node.name.partition("@")[2], answers[_node_host(node)]
         if isinstance(answer, str):
-            problems.append(
-                f"cannot query epmd for the node that matches {pattern}@{host}: {answer}. Check the host and "
-                "config.epmd_port"
-            )
+            cause, remedy = "epmd cannot be queried for the node's name", "Check the host and config.epmd_port"
+            problems.append(Finding(cause, Code.DISCOVERY_PARTIAL, remedy, (f"{pattern}@{host} ({answer})",)))
             continue
         matching = [
             base
@@ -90,10 +89,9 @@ def _resolve_node_names(
         ]
         if not matching:
             on_port = f" on port {node.known_port}" if node.known_port else ""
-            problems.append(
-                f"no node matches {pattern}@{host}{on_port} ({epmd.describe_names(answer)}). Start the node, or "
-                "correct config.node_basename"
-            )
+            evidence = f"{pattern}@{host}{on_port} ({epmd.describe_names(answer)})"
+            remedy = "Start the node, or correct config.node_basename"
+            problems.append(Finding("no node matches the pattern", Code.DISCOVERY_PARTIAL, remedy, (evidence,)))
         named += [node._replace(name=f"{base}@{host}") for base in matching]
     return named, problems
 

@@ -54,9 +54,10 @@ def explain_missing_service(discovery: Discovery, result: QueryResult) -> Discov
     if discovery.status != FAILED or not result.is_name_missing:
         return discovery
     advice = (
-        "a headless Service has no DNS name while none of its pods is ready. If the pods become ready only after they "
+        "A headless Service has no DNS name while none of its pods is ready. If the pods become ready only after they "
         "have joined, set publishNotReadyAddresses: true on the Service"
         if service_from_dns_name(result.name)
-        else "outside a pod, write config.service as <service>.<namespace>.svc.<cluster domain>"
+        else "Outside a pod, write config.service as <service>.<namespace>.svc.<cluster domain>"
     )
-    return replace(discovery, reasons=(*discovery.reasons[:-1], f"{discovery.reasons[-1]}; {advice}"))
+    *others, last = discovery.problems
+    return replace(discovery, problems=(*others, replace(last, remedy=advice)))

@@ -12,16 +12,17 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ErrorWithModuleResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
-from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest
+from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest, execute_command
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import Backoff
 from ansible_collections.selfheal.cluster.plugins.modules.membership import COMMAND
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import loop_supervisor
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import build_validated_request
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import run_command
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import task_result
 
 
 def result_of_loop(command, request, is_interrupted):
-    return loop_supervisor.supervise_loop(lambda again: run_command(command, again), request, is_interrupted)
+    done = loop_supervisor.supervise_loop(lambda again: execute_command(command, again), request, is_interrupted)
+    return task_result(request, done)
 
 
 class _Clock:

@@ -182,7 +182,7 @@ def _discovery(given: dict[str, Any]) -> Discovery:
     return Discovery(
         found.nodes,
         found.status,
-        found.reasons,
+        found.problems,
         found.authoritative,
         still_running=_names(given["still_running"]),
         samples=given["samples"],

@@ -85,7 +85,9 @@ DISCOVERY_OBSTACLES: dict[str, Callable[[Any, Discovery, list[str]], Discovery]]
     "still running": lambda draw, found, gone: dataclasses.replace(
         found, still_running=frozenset(draw(st.sets(st.sampled_from(gone), min_size=1)))
     ),
-    "samples": lambda draw, found, _gone: dataclasses.replace(found, samples=True, reasons=("a reason",)),
+    "samples": lambda draw, found, _gone: dataclasses.replace(
+        found, samples=True, problems=Discovery.partial((), ["a reason"]).problems
+    ),
     "partial": lambda draw, found, _gone: Discovery.partial(found.nodes, ["a reason"]),
     "empty": lambda draw, found, _gone: Discovery.complete([]),
 }

@@ -7,18 +7,23 @@ from __future__ import annotations
 
 import errno
 import socket
-from dataclasses import replace
+from itertools import combinations
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import DeadlinePassed, classify_connect_error
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import Code, Finding
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.findings import OUTSIDE_CODES, Code, Finding
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import BrokenPath
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, REFUSE, Action, Plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.separation import find_nodes_to_keep_out
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.findings import (
     findings_in_result,
+    format_warnings,
     refusal_causes,
+    refusal_findings,
     warnings_beside_report,
 )
 
@@ -30,34 +35,54 @@ def rejected(number: int, remedy: str = "check the cookie") -> Unreachable:
     return Unreachable("", Code.LOGIN_FAILED, remedy, (f"cookie rejected by {name(number)}",))
 
 
-def causes_of(details: dict[str, str], unreachable: dict[str, Unreachable]) -> list[tuple[list[str], str]]:
+def test_refusals_with_one_cause_share_an_entry_whatever_their_evidence() -> None:
+    paths = [BrokenPath(name(1), name(number), f"{name(1)} cannot reach {name(number)}") for number in range(2, 52)]
+    found, observation = discovered(*range(1, 52)), mesh(*((number,) for number in range(1, 52)))
+    connects = [Action(CONNECT, path.other, Reason.MISSING, path.one) for path in paths]
+    paths += [BrokenPath(one.other, two.other, f"{two.other} is cut off") for one, two in combinations(paths, 2)]
+    (shared,) = refusal_findings(Plan(tuple(find_nodes_to_keep_out(connects, observation, paths, (), True).values())))
+    assert (shared.code, len(shared.nodes), len(shared.evidence)) == (Reason.NO_PATH, len(found.nodes) - 1, 50)
+
+
+def test_refusal_keeps_the_name_of_its_node_in_a_command() -> None:
+    details = {"db1": "Run: forget db1", "db2": "Run: forget db2", "db3": "it has data", "db4": "it has data"}
     plan = Plan(tuple(Action(REFUSE, node, Reason.DATA, None, PRUNE, text) for node, text in details.items()))
-    return [(list(one["nodes"]), one["detail"]) for one in refusal_causes(plan, unreachable)]
+    assert [(one["nodes"], one["detail"]) for one in refusal_causes(plan)] == [
+        (["db1"], "Run: forget db1"),
+        (["db2"], "Run: forget db2"),
+        (["db3", "db4"], "it has data"),
+    ]
 
 
-@pytest.mark.parametrize(
-    ("detail", "shared"),
-    [
-        ("policy.prune is false", "policy.prune is false"),
-        ("{node} ({host}:4371) holds data", "holds data"),
-        ("Run: forget_cluster_node {node}. Then stop {host}", "Run: forget_cluster_node …. Then stop …"),
-        ("{node} has no link to app@10.0.0.100", "has no link to app@10.0.0.100"),
-        ("app@10.0.0.1 cannot reach app@10.0.0.2", "app@10.0.0.1 cannot reach app@10.0.0.2"),
-        ("it is unreachable ({why})", "it is unreachable (nothing listens on the port: start it)"),
-    ],
-)
-def test_fifty_nodes_that_are_refused_for_one_cause_share_an_entry(detail: str, shared: str) -> None:
-    unreachable = {
-        f"app@10.0.0.{number}": Unreachable("", Code.PORT_CLOSED, "start it", (f"refused at port {4000 + number}",))
-        for number in range(1, 51)
-    }
-    details = {node: detail.format(node=node, host=node[4:], why=why.reason) for node, why in unreachable.items()}
-    assert causes_of(details, unreachable) == [(list(details), shared)]
+@pytest.mark.parametrize("code", sorted(OUTSIDE_CODES))
+def test_node_outside_the_cluster_gets_one_warning(code: Code) -> None:
+    outside = Finding("it has another cluster id", code, nodes=("kv3",))
+    refusal = Finding(outside.reason, Reason.OTHER_CLUSTER, nodes=("kv3",), action=CONNECT)
+    assert format_warnings("kv", [outside]) == ["topology 'kv': kv3 cannot be used: it has another cluster id"]
+    assert format_warnings("kv", [refusal, outside]) == format_warnings("kv", [refusal])
 
 
-def test_node_with_a_cause_of_its_own_keeps_the_whole_detail() -> None:
-    details = {"db1": "db1 holds data", "db2": "db2 holds data", "db3": "db3 has a full disk"}
-    assert causes_of(details, {}) == [(["db1", "db2"], "holds data"), (["db3"], "db3 has a full disk")]
+def test_warnings_give_each_cause_once() -> None:
+    frozen = Finding("it hangs", Code.UNRESPONSIVE, nodes=("kv3",))
+    connect = Finding("it does not respond", Reason.NO_ANSWER, nodes=("kv3",), action=CONNECT)
+    step = Finding(frozen.cause, Code.PEER_UNREACHABLE, nodes=("kv3",), observer="kv1", action=CONNECT)
+    fault = Finding("there is no leader", Code.CLUSTER_FAULT)
+    prune = Finding(fault.cause, Reason.NO_QUORUM, nodes=("kv4",), action=PRUNE)
+    assert format_warnings("kv", [fault, connect, step, prune, frozen]) == [
+        "topology 'kv': prune of kv4 refused (no_quorum): there is no leader",
+        "topology 'kv': kv3 did not respond: it hangs",
+    ]
+
+
+def test_problems_of_a_discovery_are_grouped_by_cause() -> None:
+    hosts = [Finding("no node matches", Code.DISCOVERY_PARTIAL, "start it", (host,)) for host in ("h1", "h2")]
+    record, _planned = recorded(Discovery.partial(discovered(1).nodes, [*hosts, "no address"]), mesh((1,)))
+    result = record.info_result()
+    assert [(one["cause"], one["evidence"], one["remedy"]) for one in result["findings"]] == [
+        ("no node matches", ["h1", "h2"], "start it"),
+        ("no address", [], ""),
+    ]
+    assert result["reasons"] == ["h1: no node matches: start it", "h2: no node matches: start it", "no address"]
 
 
 def test_no_code_is_also_a_reason() -> None:
@@ -107,6 +132,6 @@ def test_refusals_are_no_findings_if_no_node_can_be_queried() -> None:
 
 def test_failed_discovery_is_a_finding_and_no_warning() -> None:
     record, _planned = recorded(discovered(1), mesh((1,)))
-    record.discovery = replace(discovered(), status="failed", reasons=("no such name",))
+    record.discovery = Discovery.failed(["no such name"])
     assert [(one["code"], one["fatal"]) for one in record.info_result()["findings"]] == [("discovery_failed", True)]
     assert record.warnings == []

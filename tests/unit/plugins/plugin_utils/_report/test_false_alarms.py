@@ -22,8 +22,9 @@ def test_rejected_password_is_neither_a_missing_answer_nor_a_refused_learner() -
     given = result([], desired=["kv1"], unreachable=REJECTED, verdict="no_node_answers", refused=refused)
     kv = parse_result("kv", {**given, "findings": FATAL, "failed": True, "msg": "none answered"})
     assert detail_lines(kv) == ["kv: cannot query kv1: kv1 rejected the password"]
-    assert "No node can be queried" in format_check_line(kv)
-    assert failed_task_result(kv, None)["msg"].endswith("the run failed: the node rejected the login (login_failed)")
+    assert "and none can be used" in format_check_line(kv)
+    for allow in (None, ()):
+        assert failed_task_result(kv, allow)["cause"] == "the node rejected the login (login_failed)"
 
 
 def test_foreign_node_that_answered_is_reported_once_and_not_as_silent() -> None:
@@ -43,7 +44,16 @@ def test_cause_with_which_the_run_failed_is_shown_once() -> None:
 
 def test_fatal_line_of_a_whole_cluster_has_the_cause() -> None:
     chat = parse_result("chat", {**result([["a"]]), "failed": True, "msg": "remove: no member is named b"})
-    assert failed_task_result(chat, None)["msg"] == "topology 'chat': the run failed: remove: no member is named b"
+    fatal = failed_task_result(chat, None)
+    assert (fatal["msg"], fatal["cause"]) == ("topology 'chat': the run failed", "remove: no member is named b")
+
+
+def test_check_names_the_verdict_once() -> None:
+    given = result([], desired=["kv1"], unreachable={"kv1": "refused"}, verdict="no_node_answers", failed=True)
+    kv = parse_result("kv", given)
+    assert f"{format_check_line(kv)} {failed_task_result(kv, ())}".lower().count("no node answers") == 1
+    web = parse_result("web", result([["a"], ["b"]], verdict="split"))
+    assert failed_task_result(web, ())["cause"] == "the verdict is split"
 
 
 @pytest.mark.parametrize(

@@ -186,7 +186,7 @@ def test_summary_groups_unreachable_nodes_by_cause() -> None:
         return summarize_cluster(parse_result("app", {**given, "findings": found}))
 
     refused = {name: f"no epmd on {name.partition('@')[2]}:4369: Connection refused" for name in names(4)}
-    prefix = "No node answers (4 desired). Unreachable:"
+    prefix = "The source lists 4 nodes. Unreachable:"
     first, *others = names(4)
     closed = "(nothing listens on the port (for example, {}))".format
     assert sentence(refused, finding("port_closed", refused)) == (
