@@ -175,9 +175,12 @@ def _findings_to_warn_of(findings: Sequence[Finding]) -> Iterator[Finding]:
     unreachable = {node: one for one in findings if is_about_unreachable_nodes(one) for node in one.nodes}
     findings = [one for one in findings if not _follows_from_unreachable_nodes(one, unreachable)]
     foreign = {node for one in findings if one.code == Reason.OTHER_CLUSTER for node in one.nodes}
+    unstarted = {node for one in findings if one.code == Reason.AWAITING_START for node in one.nodes}
     causes_of_refusals = {one.cause for one in findings if isinstance(one.code, Reason)}
 
     def is_repeated(one: Finding) -> bool:
+        if one.code == Code.STEP_PENDING:  # the refusal that follows the step has the same instructions
+            return unstarted.issuperset(one.nodes)
         if one.code in (Code.CLUSTER_FAULT, Code.DISCOVERY_PARTIAL):
             return one.cause in causes_of_refusals
         return is_about_broken_link(one) or is_repeated_by_refusal(one, foreign)
@@ -207,11 +210,8 @@ def warnings_beside_report(topology: str, result: Mapping[str, Any], warnings: S
     if "findings" not in result or len(findings) < len(result["findings"]):
         return warnings
     unreachable = {node for one in findings if is_about_unreachable_nodes(one) for node in one.nodes}
-    unstarted = {node for one in findings if one.code == Reason.AWAITING_START for node in one.nodes}
 
     def is_in_report(one: Finding) -> bool:
-        if one.code == Code.STEP_PENDING:  # the refusal that follows the step has the same instructions
-            return unstarted.issuperset(one.nodes)
         if one.action == CONNECT and one.code in (Code.PEER_UNREACHABLE, *NODE_CODES):
             return unreachable.issuperset(one.nodes)
         return isinstance(one.code, Reason) or one.code in _IN_EVERY_REPORT or is_about_unreachable_nodes(one)

@@ -10,6 +10,7 @@ from collections.abc import Collection, Sequence
 from typing import Any, NamedTuple
 
 from ...module_utils._io.text import make_printable
+from ...module_utils._model.findings import OUTSIDE_CODES
 from ...module_utils._model.reasons import STATE_UNKNOWN, Verdict
 from .findings import format_omitted, reason_problems, refusal_problems, unreachable_problems
 from .markup import truncate
@@ -46,10 +47,12 @@ def omitted_from_check_line(result: TopologyResult) -> list[str]:
     """Return a warning for each problem that the topology's line omits."""
     line = _fit_line(result)
     has_causes = line.has_causes and len(result.unreachable_findings) <= MAX_CAUSES
+    # The refusal of a node outside the cluster has the same cause as the line.
+    outside = {node for one in result.unreachable_findings if one.code in OUTSIDE_CODES for node in one.nodes}
     return format_omitted(
         result,
         *(() if line.has_reasons else reason_problems(result)),
-        *refusal_problems(result),
+        *(one for one in refusal_problems(result) if not (has_causes and outside.issuperset(one.nodes))),
         *(() if has_causes else unreachable_problems(result)),
     )
 

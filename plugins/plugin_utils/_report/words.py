@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sized
 from typing import NamedTuple
 
-from ...module_utils._model.findings import NO_ANSWER_CODES
+from ...module_utils._model.findings import NO_ANSWER_CODES, OUTSIDE_CODES
 from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.reasons import STATE_UNKNOWN, Operation, Reason, Role, Verdict
 from .topology_result import UNDER_WAY, ActionRow, MemberList, TopologyResult
@@ -150,14 +150,17 @@ def _describe_faults(result: TopologyResult) -> Iterator[tuple[str, Iterable[str
 
 def _describe_unreachable(result: TopologyResult, with_causes: bool) -> str:
     """List the unreachable nodes, grouped by cause."""
-    problems = result.unreachable
-    if not problems:
-        return ""
     causes = sorted(result.unreachable_findings, key=lambda one: -len(one.nodes))
-    if not with_causes or len(causes) > MAX_CAUSES:
-        return f"Unreachable: {result.abbreviate_display_names(problems)}."
-    texts = (f"{result.abbreviate_display_names(one.nodes)} ({one.reason})" for one in causes)
-    return f"Unreachable: {'; '.join(texts)}."
+    sentences = []
+    for label, is_outside in (("Unreachable", False), ("Cannot be used", True)):
+        found = [one for one in causes if (one.code in OUTSIDE_CODES) == is_outside]
+        if with_causes and len(causes) <= MAX_CAUSES:
+            text = "; ".join(f"{result.abbreviate_display_names(one.nodes)} ({one.reason})" for one in found)
+        else:
+            text = result.abbreviate_display_names(node for one in found for node in one.nodes)
+        if found:
+            sentences.append(f"{label}: {text}.")
+    return " ".join(sentences)
 
 
 def _membership_summary(result: TopologyResult) -> str:

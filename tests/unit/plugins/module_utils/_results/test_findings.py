@@ -74,6 +74,12 @@ def test_warnings_give_each_cause_once() -> None:
     ]
 
 
+def test_start_instructions_are_given_once() -> None:
+    step = Finding("start it", Code.STEP_PENDING, nodes=("kv3",), action=CONNECT)
+    refusal = Finding("start it", Reason.AWAITING_START, nodes=("kv3",), action=CONNECT)
+    assert format_warnings("kv", [step, refusal]) == format_warnings("kv", [refusal]) != format_warnings("kv", [step])
+
+
 def test_problems_of_a_discovery_are_grouped_by_cause() -> None:
     hosts = [Finding("no node matches", Code.DISCOVERY_PARTIAL, "start it", (host,)) for host in ("h1", "h2")]
     record, _planned = recorded(Discovery.partial(discovered(1).nodes, [*hosts, "no address"]), mesh((1,)))

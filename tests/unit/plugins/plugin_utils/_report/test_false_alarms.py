@@ -6,7 +6,10 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import format_check_line
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import (
+    format_check_line,
+    omitted_from_check_line,
+)
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import failed_task_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import detail_lines, format_report_table
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
@@ -34,6 +37,9 @@ def test_foreign_node_that_answered_is_reported_once_and_not_as_silent() -> None
     refused = [{"action": "connect", "node": "kv3", "reason": "other_cluster"}]
     lines = [line for line in detail_lines(parse_result("kv", {**given, "refused": refused})) if "kv3" in line]
     assert [line.partition(" kv3")[0] for line in lines] == ["kv: refused to connect"]
+    kv = parse_result("kv", {**given, "refused": refused})
+    assert format_check_line(kv).endswith("Cannot be used: kv3 (it has another cluster id).")
+    assert omitted_from_check_line(kv) == []
 
 
 def test_cause_with_which_the_run_failed_is_shown_once() -> None:
