@@ -28,6 +28,7 @@ def test_join_and_stop_account_for_resources_plugins_and_temporary_queues(rabbit
         check_plugin_data_is_not_deleted(nodes, tmp_path)
         check_peer_discovery_cleanup_blocks_a_stop(nodes, tmp_path)
         check_stop_deletes_messages_only_if_that_is_accepted(nodes, tmp_path)
+        check_unresponsive_auto_delete_queue_is_a_risk(nodes, tmp_path)
         check_queue_with_one_replica_is_a_warning(nodes, tmp_path)
         check_stopped_virtual_host_is_a_fault(nodes, tmp_path)
         check_dead_member_may_hold_retained_messages(nodes, tmp_path)
@@ -141,6 +142,21 @@ def check_stop_deletes_messages_only_if_that_is_accepted(nodes: list[Rabbit], me
     ):
         assert any(expected in warning for warning in warnings), (expected, warnings)
     assert "msg" not in maintain(nodes, first, memory, False)
+
+
+def check_unresponsive_auto_delete_queue_is_a_risk(nodes: list[Rabbit], memory: Path) -> None:
+    """The queue is on one node, and is deleted with its consumer on another."""
+    first, second, third = nodes
+    queue = 'element(2, rabbit_amqqueue:lookup(rabbit_misc:r(<<"/">>, queue, <<"busy">>)))'
+    with client(second.address) as owner, client(third.address) as consumer:
+        owner.declare_temporary("busy", durable=True, auto_delete=True)
+        owner.publish("busy", b"1")
+        consumer.subscribe("busy")
+        second.eval(f"sys:suspend(amqqueue:get_pid({queue}))")
+        assert "queue://busy did not respond" in wait_for_stop_answer(nodes, third, "last_copy")
+        removal = heal([first, second], memory, check=True, policy=LIVE)
+        assert (refusals(removal), "queue://busy" in text_of(removal)) == ({third.name: "last_copy"}, True)
+        second.eval(f"sys:resume(amqqueue:get_pid({queue}))")
 
 
 def check_queue_with_one_replica_is_a_warning(nodes: list[Rabbit], memory: Path) -> None:

@@ -27,7 +27,10 @@ _PAUSE = 0.2
 async def mark_diverged_members(
     members: EtcdMembers, responding: Mapping[str, tuple[Node, MemberStatus]]
 ) -> dict[str, MemberStatus]:
-    """Return the reports of the voters whose data differs from another's, by id, with ``has_diverged`` set."""
+    """Return the reports of the voters whose data differs from another's, by id, with ``has_diverged`` set.
+
+    If the data seems to differ and cannot be read again, return all voters' reports with ``is_unconfirmed`` set.
+    """
     voters = {number: one for number, one in responding.items() if one[1].proven}
     pairs = permutations((report for _node, report in voters.values()), 2)
     if not any(one.applied_index >= other.applied_index and one.revision < other.revision for one, other in pairs):
@@ -42,7 +45,7 @@ async def mark_diverged_members(
     try:
         first, second = await read_positions(), await read_positions()
     except (UnreachableError, EtcdRefusedError, ValueError, KeyError):
-        return {}
+        return {number: replace(report, is_unconfirmed=True) for number, (_node, report) in voters.items()}
     steady = {number: position for number, position in second.items() if first.get(number) == position}
     return {
         number: replace(voters[number][1], revision=revision, has_diverged=True)

@@ -56,6 +56,7 @@ class MemberStatus(MemberReport):
     ``alarms``: the alarms of all members, as returned by that request.
     ``applied_index``, ``revision``: as in :class:`Status`.
     ``has_diverged``: whether another member has a different revision after the same log entries.
+    ``is_unconfirmed``: whether the revisions seemed to differ, and could not be read again.
     """
 
     alarms: frozenset[Alarm] = frozenset()
@@ -63,6 +64,7 @@ class MemberStatus(MemberReport):
     applied_index: int = 0
     revision: int = 0
     has_diverged: bool = False
+    is_unconfirmed: bool = False
 
 
 Snapshot = ClusterSnapshot[MemberStatus]

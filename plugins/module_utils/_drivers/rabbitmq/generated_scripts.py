@@ -13,11 +13,14 @@ rabbit_db_queue:get_all_durable() ++ rabbit_db_queue:get_all(); false -> lists:f
 rabbit_vhost:list_names()) ++ rabbit_amqqueue:list() end, maps:values(maps:from_list([{amqqueue:get_name(Queue), Queue}
 || Queue <- Queues])) end,
 
-F@begin_maintenance = fun (Node, Timeout) -> DrainResult = F@drain(Node, Timeout), ClientPlugins = [rabbitmq_shovel,
-rabbitmq_federation, rabbitmq_exchange_federation, rabbitmq_queue_federation, rabbitmq_tracing], Applications =
-F@list_or_empty(rpc:call(Node, application, which_applications, [], Timeout)), Plugins = [Name || {Name, _, _} <-
-Applications, lists:member(Name, ClientPlugins)], Plugins =:= [] orelse rpc:call(Node, rabbit, stop_apps, [Plugins],
-Timeout), #{drain_result => DrainResult, stopped_plugins => Plugins} end,
+F@auto_delete_costs = fun (Queue, Counts, Running, Timeout) -> Messages = maps:get(messages, Counts, unknown), case
+F@is_deleted_with_consumers(Queue) andalso Messages =/= 0 andalso F@consumer_nodes(Queue, Timeout) of false -> [];
+unknown -> [{auto_delete_unread, Node} || Node <- Running]; [Node] when Messages =:= unknown -> [{auto_delete_unread,
+Node}]; [Node] -> [{auto_delete, Node}]; Nodes when is_list(Nodes) -> [] end end,
+
+F@begin_maintenance = fun (Node, Timeout) -> DrainResult = F@drain(Node, Timeout), Plugins = try F@client_plugins(Node,
+Timeout) catch _:_ -> [] end, Plugins =:= [] orelse rpc:call(Node, rabbit, stop_apps, [Plugins], Timeout),
+#{drain_result => DrainResult, stopped_plugins => Plugins} end,
 
 F@bytes_to_receive = fun (Node, Queues, #{nodes := Running} = Survey, Grow) -> Joins = not lists:member(Node, Running),
 Receives = fun(Queue) -> case {F@needs_majority(Queue), F@has_replica_on(Node, Queue)} of {true, true} -> Joins orelse
@@ -25,6 +28,10 @@ F@replica_problem(Node, Queue, Survey) =:= missing; {true, false} -> Grow; {fals
 F@is_synchronised_to_new_nodes(Queue) end end, Deadline = erlang:monotonic_time(millisecond) + 10000, lists:sum([try
 true = lists:member(amqqueue:qnode(Queue), Running), F@queue_bytes(Queue) catch _:_ -> 0 end || Queue <- Queues,
 Receives(Queue), erlang:monotonic_time(millisecond) < Deadline]) end,
+
+F@call_all = fun (Members, Function, Arguments) -> Unwrap = fun(Node, {ok, Result}) -> {Node, Result}; (_, {error,
+{erpc, Reason}}) -> error(Reason) end, lists:zipwith(Unwrap, Members, erpc:multicall(Members, rabbit_amqqueue, Function,
+Arguments, 10000)) end,
 
 F@call_if_connected = fun (Node, Call) -> lists:member(Node, [node() | nodes()]) andalso Call() end,
 
@@ -37,7 +44,15 @@ List]); F@canonical({Key, Value}) -> {F@canonical(Key), F@canonical(Value)}; F@c
 is_binary(Key), is_atom(Type) -> {Key, F@canonical(Value)}; F@canonical(Atom) when is_atom(Atom) -> atom_to_binary(Atom,
 utf8); F@canonical(Other) -> Other end,
 
+F@client_plugins = fun (Node, Timeout) -> Known = [rabbitmq_shovel, rabbitmq_federation, rabbitmq_exchange_federation,
+rabbitmq_queue_federation, rabbitmq_tracing], [Name || {Name, _, _} <- erpc:call(Node, application, which_applications,
+[], Timeout), lists:member(Name, Known)] end,
+
 F@connected_members = fun (Members) -> [node() | [Node || Node <- nodes(), lists:member(Node, Members)]] end,
+
+F@consumer_nodes = fun (Queue, Timeout) -> case rpc:call(node(), rabbit_amqqueue, consumers, [Queue], Timeout) of
+Consumers when is_list(Consumers) -> lists:usort([node(element(1, Consumer)) || Consumer <- Consumers]); {badrpc,
+{'EXIT', {noproc, _}}} -> []; _ -> unknown end end,
 
 F@definition = fun (Kind, Name, Value) -> {Kind, Name, erlang:phash2(F@canonical(Value), 1 bsl 32)} end,
 
@@ -58,9 +73,9 @@ F@has_replica_on(Node, Queue), {ok, Servers, _} <- [ra:members(amqqueue:get_pid(
 F@delete_stream_replica = fun (Stream, Node) -> rabbit_stream_coordinator:delete_replica(maps:get(name,
 amqqueue:get_type_state(Stream)), Node) end,
 
-F@deleted_with_consumers = fun (Node, Queues, Timeout) -> [F@queue_label(Queue) || Queue <- Queues,
-amqqueue:is_classic(Queue), F@only_consumer_node(Queue, Timeout) =:= [Node], maps:get(messages, F@queue_info(Queue,
-[messages], Timeout), 0) > 0] end,
+F@deleted_with_consumers = fun (Node, Queues, Running, Timeout) -> [F@queue_label(Queue) || Queue <- Queues,
+amqqueue:is_classic(Queue), F@is_deleted_with_consumers(Queue), lists:member(amqqueue:qnode(Queue), Running), {_,
+Costly} <- F@auto_delete_costs(Queue, F@queue_info(Queue, [messages], Timeout), Running, Timeout), Costly =:= Node] end,
 
 F@deleted_with_owners = fun (Node, Queues, Timeout) -> [setelement(1, F@queue_label(Queue), <<"transient">>) || Queue <-
 Queues, amqqueue:is_classic(Queue), amqqueue:get_exclusive_owner(Queue) =/= none, amqqueue:qnode(Queue) =:= Node,
@@ -71,27 +86,27 @@ rpc:call(Node, rabbit_khepri, is_enabled, [], 5000) =/= false, Server = {rabbitm
 F@wait_until(fun() -> case catch {ra:members({local, Server}, 1000), ra:members(Server, 1000)} of {_, {ok, [Server],
 Server}} -> true; {{ok, [Server], _}, _} -> catch ra:trigger_election(Server), false; _ -> false end end) end,
 
-F@disconnect_clients = fun (Node, #{drain_result := DrainResult}, Timeout) -> [rpc:call(Node, ranch, suspend_listener,
-[Listener], Timeout) || Listener <- F@listeners(Node, Timeout)], case F@kill_connections(Node, Timeout, 200) of ok ->
-DrainResult =:= ok orelse F@drain(Node, Timeout), ok; Error -> Error end end,
+F@disconnect_clients = fun (Node, #{drain_result := DrainResult}, Timeout) -> case F@kill_until_none_is_left(Node,
+Timeout, 200) of ok -> DrainResult =:= ok orelse F@drain(Node, Timeout), ok; Error -> Error end end,
 
 F@diverged_queues = fun (Members, Queues) -> Homes = maps:from_list([{amqqueue:get_name(Queue), catch
-amqqueue:qnode(Queue)} || Queue <- Queues]), Replies = lists:zip(Members, erpc:multicall(Members, rabbit_amqqueue,
-list_local_names, [], 10000)), lists:keymember({error, {erpc, timeout}}, 2, Replies) andalso error(timeout), Disputed =
-lists:usort([Name || {Node, {ok, Names}} <- Replies, Name <- Names, maps:get(Name, Homes, Node) =/= Node]), case [Name
-|| Name <- Disputed, F@outvoted_members(Name, Members) =/= []] of [] -> []; Suspects -> timer:sleep(2000),
+amqqueue:qnode(Queue)} || Queue <- Queues]), Replies = F@call_all(Members, list_local_names, []), Disputed =
+lists:usort([Name || {Node, Names} <- Replies, Name <- Names, maps:get(Name, Homes, Node) =/= Node]), case [Name || Name
+<- Disputed, F@outvoted_members(Name, Members) =/= []] of [] -> []; Suspects -> timer:sleep(2000),
 lists:append([F@outvoted_members(Name, Members) || Name <- Suspects]) end end,
+
+F@doubtful_logs = fun (Node, States) -> Servers = [{RaName, Node} || {RaName, follower} <- maps:to_list(States)], case
+erlang:function_exported(ra, key_metrics, 1) andalso rpc:call(Node, lists, map, [fun ra:key_metrics/1, Servers], 2000)
+of Metrics when is_list(Metrics) -> [{RaName, F@log_state(Server)} || {{RaName, _} = Server, #{last_index := 0}} <-
+lists:zip(Servers, Metrics)]; false -> []; {badrpc, {'EXIT', {undef, _}}} -> []; _ -> [{RaName, unknown} || {RaName, _}
+<- Servers] end end,
 
 F@drain = fun (Node, Timeout) -> rpc:call(Node, rabbit_maintenance, drain, [], Timeout) end,
 
-F@empty_voters = fun (Node, States) -> Servers = [{RaName, Node} || {RaName, follower} <- maps:to_list(States)], case
-erlang:function_exported(ra, key_metrics, 1) andalso rpc:call(Node, lists, map, [fun ra:key_metrics/1, Servers], 2000)
-of Metrics when is_list(Metrics) -> [RaName || {{RaName, _} = Server, #{last_index := 0}} <- lists:zip(Servers,
-Metrics), F@has_empty_log(Server)]; _ -> [] end end,
-
 F@end_maintenance = fun (Node, #{stopped_plugins := Plugins}, Timeout) -> rpc:call(Node, rabbit_maintenance, revive, [],
-Timeout), [rpc:call(Node, ranch, resume_listener, [Listener], Timeout) || Listener <- F@listeners(Node, Timeout)],
-Plugins =:= [] orelse rpc:call(Node, rabbit, start_apps, [Plugins], Timeout) end,
+Timeout), Listeners = try F@listeners(Node, Timeout) catch _:_ -> [] end, [rpc:call(Node, ranch, resume_listener,
+[Listener], Timeout) || Listener <- Listeners], Plugins =:= [] orelse rpc:call(Node, rabbit, start_apps, [Plugins],
+Timeout) end,
 
 F@field = fun (Key, Properties) -> proplists:get_value(Key, Properties) end,
 
@@ -108,8 +123,7 @@ rabbit_disk_monitor, get_disk_free_limit, [], 1000), case is_number(Free) andals
 
 F@has_db_cluster = fun () -> erlang:function_exported(rabbit_db_cluster, join, 2) end,
 
-F@has_empty_log = fun (Server) -> erlang:function_exported(ra, member_overview, 2) andalso case
-ra:member_overview(Server, 1000) of {ok, #{log := #{last_index := 0}}, _} -> true; _ -> false end end,
+F@has_empty_log = fun (Server) -> F@log_state(Server) =:= empty end,
 
 F@has_quorum = fun (Queue, Survey) -> Counted = [Node || Node <- F@replica_nodes(Queue), F@replica_problem(Node, Queue,
 Survey) =/= learner], 2 * length(F@voters(Queue, Survey)) > length(Counted) end,
@@ -118,6 +132,9 @@ F@has_quorum_without = fun (Node, Queue, Survey) -> 2 * length(F@voters(Queue, S
 length(F@replica_nodes(Queue)) end,
 
 F@has_replica_on = fun (Node, Queue) -> lists:member(Node, F@replica_nodes(Queue)) end,
+
+F@is_deleted_with_consumers = fun (Queue) -> amqqueue:is_auto_delete(Queue) andalso amqqueue:get_exclusive_owner(Queue)
+=:= none end,
 
 F@is_empty_stream = fun (Stream) -> try osiris_writer:query_replication_state(amqqueue:get_pid(Stream)) of Replicas ->
 element(1, maps:get(node(), Replicas)) =:= -1 catch exit:{noproc, _} -> Directory =
@@ -145,17 +162,18 @@ F@is_stream = fun (Queue) -> amqqueue:get_type(Queue) =:= rabbit_stream_queue en
 F@is_synchronised_to_new_nodes = fun (Queue) -> F@is_mirrored(Queue) andalso rabbit_policy:get(<<"ha-mode">>, Queue) =:=
 <<"all">> andalso rabbit_policy:get(<<"ha-sync-mode">>, Queue) =:= <<"automatic">> end,
 
-F@kill_connections = fun F@kill_connections(Node, Timeout, Retries) -> Network = [Pid || Listener <- F@listeners(Node,
-Timeout), Pid <- F@list_or_empty(rpc:call(Node, ranch, procs, [Listener, connections], Timeout))], Connections = Network
-++ F@list_or_empty(rpc:call(Node, rabbit_direct, list_local, [], Timeout)), [exit(Pid, kill) || Pid <- Connections],
-case {Connections, rpc:call(Node, rabbit_channel, list_local, [], Timeout)} of {[], []} -> ok; {_, {badrpc, _} = Error}
--> Error; {_, Channels} when Retries =:= 0 -> {clients, length(Connections ++ Channels)}; _ -> timer:sleep(50),
-F@kill_connections(Node, Timeout, Retries - 1) end end,
+F@kill_clients = fun (Node, Timeout) -> Listeners = F@listeners(Node, Timeout), [erpc:call(Node, ranch,
+suspend_listener, [Listener], Timeout) || Listener <- Listeners], Network = [Pid || Listener <- Listeners, Pid <-
+erpc:call(Node, ranch, procs, [Listener, connections], Timeout)], Connections = Network ++ erpc:call(Node,
+rabbit_direct, list_local, [], Timeout), [exit(Pid, kill) || Pid <- Connections], length(Connections ++ erpc:call(Node,
+rabbit_channel, list_local, [], Timeout) ++ F@client_plugins(Node, Timeout)) end,
 
-F@list_or_empty = fun ([_ | _] = List) -> List; (_) -> [] end,
+F@kill_until_none_is_left = fun F@kill_until_none_is_left(Node, Timeout, Retries) -> Result = try F@kill_clients(Node,
+Timeout) of 0 -> ok; Count -> {clients, Count} catch error:{erpc, Reason} -> {badrpc, Reason}; _:Reason -> {badrpc,
+{'EXIT', Reason}} end, case Result of {Kind, Detail} when Retries > 0, Kind =:= clients orelse is_tuple(Detail) ->
+timer:sleep(50), F@kill_until_none_is_left(Node, Timeout, Retries - 1); _ -> Result end end,
 
-F@listeners = fun (Node, Timeout) -> case rpc:call(Node, ranch, info, [], Timeout) of #{} = Listeners ->
-maps:keys(Listeners); _ -> [] end end,
+F@listeners = fun (Node, Timeout) -> maps:keys(erpc:call(Node, ranch, info, [], Timeout)) end,
 
 F@local_data = fun () -> [{Kind, F@qualified(Name, VHost)} || Queue <- F@all_queues(), not F@is_idle(Queue), {Kind,
 VHost, Name} <- [F@queue_label(Queue)]] ++ [{Kind, F@qualified(Name, Scope)} || {Kind, Scope, Name} <-
@@ -167,14 +185,19 @@ amqqueue:get_pid(Queue)} of {true, _} -> StreamId = unicode:characters_to_binary
 amqqueue:get_type_state(Queue))), case is_map_key(StreamId, Streams) of true -> none; false -> stopped end; {false,
 {RaName, _}} when is_map_key(RaName, Registered) -> case maps:get(RaName, States, stopped) of State when State =:=
 promotable; State =:= non_voter -> learner; State when State =:= stopped; State =:= recover; State =:= recovered ->
-stopped; _ -> none end; {false, _} -> missing end end,
+stopped; unknown -> unknown; _ -> none end; {false, _} -> missing end end,
 
-F@local_replicas = fun (Nodes) -> Combine = fun ({ok, Registered}, {ok, {Node, States}}, {ok, Streams}) ->
-{maps:without(F@empty_voters(Node, States), maps:from_list(Registered)), States,
+F@local_replicas = fun (Nodes) -> Combine = fun ({ok, Registered}, {ok, {Node, States}}, {ok, Streams}) -> Logs =
+F@doubtful_logs(Node, States), {maps:without([RaName || {RaName, empty} <- Logs], maps:from_list(Registered)),
+maps:merge(States, maps:from_list([Log || {_, unknown} = Log <- Logs])),
 maps:from_list([{unicode:characters_to_binary(Id), Pid} || {Id, Pid, _, _} <- Streams, is_pid(Pid)])}; (_, _, _) ->
 unknown end, lists:zipwith3(Combine, erpc:multicall(Nodes, ra_directory, list_registered, [quorum_queues], 2000),
 erpc:multicall(Nodes, rabbit_quorum_queue, all_replica_states, [], 2000), erpc:multicall(Nodes, supervisor,
 which_children, [osiris_server_sup], 2000)) end,
+
+F@log_state = fun (Server) -> case erlang:function_exported(ra, member_overview, 2) andalso ra:member_overview(Server,
+1000) of false -> unsupported; {ok, #{log := #{last_index := 0}}, _} -> empty; {ok, _, _} -> filled; _ -> unknown end
+end,
 
 F@members = fun (Store) -> case Store of mnesia -> mnesia:system_info(db_nodes); khepri -> rabbit_nodes:list_members()
 end end,
@@ -211,11 +234,6 @@ mnesia:table_info(schema, disc_copies)}; khepri -> {[], []} end, Alarms = [atom_
 {{resource_limit, Resource, Node}, _} <- rabbit_alarm:get_alarms(), Node =:= node()], {Preferred, DiscNodes,
 F@node_cleanup(), Alarms, F@free_bytes(), F@can_drain()} end,
 
-F@only_consumer_node = fun (Queue, Timeout) -> Consumers = amqqueue:is_auto_delete(Queue) andalso
-amqqueue:get_exclusive_owner(Queue) =:= none andalso rpc:call(node(), rabbit_amqqueue, consumers, [Queue], Timeout),
-case is_list(Consumers) andalso lists:usort([node(element(1, Consumer)) || Consumer <- Consumers]) of [Node] -> [Node];
-_ -> [] end end,
-
 F@only_copy_costs = fun (Queue, MirrorState, Counts) -> IsEmpty = maps:get(messages, Counts, unknown) =:= 0, IsExclusive
 = amqqueue:get_exclusive_owner(Queue) =/= none, case {amqqueue:is_durable(Queue), Counts} of _ when IsExclusive ->
 [exclusive || not IsEmpty]; _ when not IsEmpty, MirrorState =:= unsynchronised orelse MirrorState =:= mirror_down ->
@@ -225,10 +243,10 @@ messages_persistent := Persistent}} -> [transient || All > Persistent]; {true, _
 F@others_hold_all_messages = fun (Node, Queue, Survey) -> 2 * length(F@voters(Queue, Survey) -- [Node]) >=
 length(F@replica_nodes(Queue)) end,
 
-F@outvoted_members = fun (Name, Members) -> Replies = lists:zip(Members, erpc:multicall(Members, rabbit_amqqueue,
-lookup, [Name], 2000)), Records = [{Node, Queue} || {Node, {ok, {ok, Queue}}} <- Replies], Lists = [catch
-F@replica_nodes(Queue) || {_, Queue} <- Records], [{Node, F@queue_label(Queue)} || {{Node, Queue}, [Only]} <-
-lists:zip(Records, Lists), Only =:= Node, 2 * length([List || List <- Lists, List =:= [Node]]) =< length(Lists)] end,
+F@outvoted_members = fun (Name, Members) -> Replies = F@call_all(Members, lookup, [Name]), Records = [{Node, Queue} ||
+{Node, {ok, Queue}} <- Replies], Lists = [catch F@replica_nodes(Queue) || {_, Queue} <- Records], [{Node,
+F@queue_label(Queue)} || {{Node, Queue}, [Only]} <- lists:zip(Records, Lists), Only =:= Node, 2 * length([List || List
+<- Lists, List =:= [Node]]) =< length(Lists)] end,
 
 F@parameter_definitions = fun () -> Internal = [internal_cluster_id, imported_definition_hash_value,
 selfheal_cluster_copies], [F@definition(<<"policy">>, F@qualified(F@field(name, Policy), F@field(vhost, Policy)),
@@ -308,9 +326,8 @@ F@stop_costs = fun (Queue, Members, Running, Timeout) -> Leader = amqqueue:qnode
 F@replica_nodes(Queue), lists:member(Node, Running)] =:= [Leader], Costs = case lists:member(Leader, Running) andalso
 (IsOnlyCopy orelse amqqueue:is_auto_delete(Queue)) of true -> Counts = F@queue_info(Queue, [messages,
 messages_persistent], Timeout), MirrorState = F@mirror_state(Queue, Members, Running), [{Cost, Leader} || IsOnlyCopy,
-Cost <- F@only_copy_costs(Queue, MirrorState, Counts)] ++ [{auto_delete, Node} || #{messages := Count} <- [Counts],
-Count > 0, Node <- F@only_consumer_node(Queue, Timeout)]; false -> [] end, [{Cost, Node, F@queue_label(Queue)} || {Cost,
-Node} <- Costs] end,
+Cost <- F@only_copy_costs(Queue, MirrorState, Counts)] ++ F@auto_delete_costs(Queue, Counts, Running, Timeout); false ->
+[] end, [{Cost, Node, F@queue_label(Queue)} || {Cost, Node} <- Costs] end,
 
 F@stream_coordinators = fun (Members, Node) -> F@raft_servers(rabbit_stream_coordinator, Members, Node) end,
 
@@ -368,10 +385,10 @@ def _link(text: str) -> str:
 
 ADD_REPLICAS = _link(r"""
 F@raft_servers F@stream_coordinators F@with_change_lock F@connected_members F@all_queues F@is_quorum_queue F@is_stream
-F@needs_majority F@has_empty_log F@empty_voters F@local_replicas F@mirror_nodes F@replica_nodes F@local_problem
+F@needs_majority F@log_state F@doubtful_logs F@local_replicas F@mirror_nodes F@replica_nodes F@local_problem
 F@replica_problems F@survey_replicas F@poll F@wait_until F@quorum_queues F@replica_problem F@voters F@has_quorum
 F@save_pending_replicas F@pending_replicas F@add_pending_replicas F@find_queue F@find_quorum_queue
-F@others_hold_all_messages F@has_replica_on F@delete_queue_replica F@delete_stream_replica F@members
+F@others_hold_all_messages F@has_replica_on F@delete_queue_replica F@has_empty_log F@delete_stream_replica F@members
 
 F@fill_empty_replicas = fun (Node, Survey) -> [spawn(fun() -> catch rabbit_quorum_queue:policy_changed(Queue) end) ||
 Queue <- F@quorum_queues(), F@replica_problem(Node, Queue, Survey) =:= missing, not F@has_quorum(Queue, Survey)] end,
@@ -410,14 +427,14 @@ F@main(Script@inputs)
 """)
 
 AT_RISK = _link(r"""
-F@all_queues F@is_stream F@queue_label F@only_consumer_node F@queue_info F@deleted_with_consumers F@deleted_with_owners
-F@mirror_nodes F@replica_nodes F@is_quorum_queue F@replica_problem F@voters F@needs_majority F@others_hold_all_messages
-F@has_quorum F@survives F@call_if_connected F@delayed_exchanges F@retained_tables F@retained_messages F@plugin_data
-F@queues_at_risk F@connected_members F@has_empty_log F@empty_voters F@local_replicas F@local_problem F@replica_problems
-F@survey_replicas
+F@all_queues F@is_stream F@queue_label F@is_deleted_with_consumers F@consumer_nodes F@auto_delete_costs F@queue_info
+F@deleted_with_consumers F@deleted_with_owners F@mirror_nodes F@replica_nodes F@is_quorum_queue F@replica_problem
+F@voters F@needs_majority F@others_hold_all_messages F@has_quorum F@survives F@call_if_connected F@delayed_exchanges
+F@retained_tables F@retained_messages F@plugin_data F@queues_at_risk F@connected_members F@log_state F@doubtful_logs
+F@local_replicas F@local_problem F@replica_problems F@survey_replicas
 
 F@main = fun (#{node := Node, members := Members, is_emptied := IsEmptied}) -> Queues = [Queue || lists:member(Node,
-Members), Queue <- F@all_queues()], Consumed = F@deleted_with_consumers(Node, Queues, 1000) ++
+Members), Queue <- F@all_queues()], Consumed = F@deleted_with_consumers(Node, Queues, Members, 1000) ++
 F@deleted_with_owners(Node, Queues, 1000), lists:usort(F@queues_at_risk(Node, IsEmptied, F@survey_replicas(Members)) ++
 Consumed) end, F@main(Script@inputs)
 """)
@@ -439,7 +456,8 @@ F@main = fun (#{}) -> F@definitions() end, F@main(Script@inputs)
 
 CURRENT_REPLICAS = _link(r"""
 F@connected_members F@all_queues F@is_stream F@queue_label F@mirror_nodes F@replica_nodes F@is_quorum_queue F@poll
-F@members F@queue_info F@is_mirrored F@why_no_mirror F@mirror_state F@only_copy_costs F@only_consumer_node F@stop_costs
+F@members F@queue_info F@is_mirrored F@why_no_mirror F@mirror_state F@only_copy_costs F@is_deleted_with_consumers
+F@consumer_nodes F@auto_delete_costs F@stop_costs
 
 F@running_streams = fun (Nodes, Timeout) -> Replies = erpc:multicall(Nodes, supervisor, which_children,
 [osiris_server_sup], Timeout), maps:from_list([{Node, [unicode:characters_to_binary(Id) || {Id, Pid, _, _} <- Children,
@@ -468,22 +486,23 @@ F@current_in_stream(Leader, Running, Timeout)}; _ -> {<<"classic">>, VHost, Name
 F@running_replicas = fun (Queue, Nodes, Streams) -> StreamId = F@is_stream(Queue) andalso
 unicode:characters_to_binary(maps:get(name, amqqueue:get_type_state(Queue))), [Node || Node <- F@replica_nodes(Queue),
 lists:member(Node, Nodes), StreamId =:= false orelse lists:member(StreamId, maps:get(Node, Streams, []))] end,
-F@check_service = fun (Kind, RaName, Nodes, Timeout) -> Lists = [Servers || Node <- Nodes, {ok, Servers, _} <- [catch
-ra:members({local, {RaName, Node}}, Timeout)]], Replicas = lists:usort([Node || {_, Node} <- lists:append(Lists)]),
-Running = [Node || Node <- Replicas, lists:member(Node, Nodes)], [{Kind, <<>>, <<>>, Replicas, F@current_in_raft(RaName,
-Running, Timeout)} || Replicas =/= []] end, F@run_concurrently = fun (Checks) -> Monitors = maps:from_list([{Monitor,
-Pid} || Check <- Checks, {Pid, Monitor} <- [spawn_monitor(fun() -> exit({ok, Check()}) end)]]), lists:append([receive
-{'DOWN', Monitor, process, _, Reason} when is_map_key(Monitor, Monitors) -> {ok, Groups} = Reason, Groups end || _ <-
-Checks]) end, F@suspended_nodes = fun (Nodes, Timeout) -> [Node || {Node, {ok, #{} = Listeners}} <- lists:zip(Nodes,
-erpc:multicall(Nodes, ranch, info, [], Timeout)), lists:member(suspended, [Status || #{status := Status} <-
-maps:values(Listeners)])] end, F@main = fun (#{members := Members, store := Store, timeout := Timeout}) -> Nodes =
-F@connected_members(Members), Streams = F@running_streams(Nodes, Timeout), Services = [{<<"coordinator">>,
-rabbit_stream_coordinator}] ++ [{<<"metadata">>, rabbitmq_metadata} || Store =:= khepri], Queues = F@all_queues(),
-Checks = [fun() -> [F@check_queue(Queue, Running, Timeout)] end || Queue <- Queues, amqqueue:get_exclusive_owner(Queue)
-=:= none, Running <- [F@running_replicas(Queue, Nodes, Streams)]] ++ [fun() -> F@check_service(Kind, RaName, Nodes,
-Timeout) end || {Kind, RaName} <- Services], Listed = F@members(Store), Costs = [fun() -> F@stop_costs(Queue, Listed,
-Nodes, Timeout) end || Queue <- Queues, amqqueue:is_classic(Queue)], {F@run_concurrently(Checks),
-F@run_concurrently(Costs), F@suspended_nodes(Nodes, Timeout)} end, F@main(Script@inputs)
+F@check_service = fun (Kind, RaName, Nodes, Timeout) -> Replies = [{Node, catch ra:members({local, {RaName, Node}},
+Timeout)} || Node <- Nodes], Replicas = case lists:usort([Node || {_, {ok, Servers, _}} <- Replies, {_, Node} <-
+Servers]) of [] -> [Node || {Node, Reply} <- Replies, Reply =/= {error, noproc}]; Listed -> Listed end, Running = [Node
+|| Node <- Replicas, lists:member(Node, Nodes)], [{Kind, <<>>, <<>>, Replicas, F@current_in_raft(RaName, Running,
+Timeout)} || Replicas =/= []] end, F@run_concurrently = fun (Checks) -> Monitors = maps:from_list([{Monitor, Pid} ||
+Check <- Checks, {Pid, Monitor} <- [spawn_monitor(fun() -> exit({ok, Check()}) end)]]), lists:append([receive {'DOWN',
+Monitor, process, _, Reason} when is_map_key(Monitor, Monitors) -> {ok, Groups} = Reason, Groups end || _ <- Checks])
+end, F@suspended_nodes = fun (Nodes) -> IsSuspended = fun({ok, Listeners}) -> lists:member(suspended, [Status ||
+#{status := Status} <- maps:values(Listeners)]) end, [Node || {Node, Reply} <- lists:zip(Nodes, erpc:multicall(Nodes,
+ranch, info, [], 5000)), IsSuspended(Reply)] end, F@main = fun (#{members := Members, store := Store, timeout :=
+Timeout}) -> Nodes = F@connected_members(Members), Streams = F@running_streams(Nodes, Timeout), Services =
+[{<<"coordinator">>, rabbit_stream_coordinator}] ++ [{<<"metadata">>, rabbitmq_metadata} || Store =:= khepri], Queues =
+F@all_queues(), Checks = [fun() -> [F@check_queue(Queue, Running, Timeout)] end || Queue <- Queues,
+amqqueue:get_exclusive_owner(Queue) =:= none, Running <- [F@running_replicas(Queue, Nodes, Streams)]] ++ [fun() ->
+F@check_service(Kind, RaName, Nodes, Timeout) end || {Kind, RaName} <- Services], Listed = F@members(Store), Costs =
+[fun() -> F@stop_costs(Queue, Listed, Nodes, Timeout) end || Queue <- Queues, amqqueue:is_classic(Queue)],
+{F@run_concurrently(Checks), F@run_concurrently(Costs), F@suspended_nodes(Nodes)} end, F@main(Script@inputs)
 """)
 
 DRAIN = _link(r"""
@@ -493,12 +512,13 @@ F@main = fun (_) -> F@wait_until(fun() -> (catch rabbit_maintenance:drain()) =:=
 """)
 
 FORGET = _link(r"""
-F@with_change_lock F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority F@has_empty_log
-F@empty_voters F@local_replicas F@mirror_nodes F@replica_nodes F@local_problem F@replica_problems F@survey_replicas
+F@with_change_lock F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority F@log_state
+F@doubtful_logs F@local_replicas F@mirror_nodes F@replica_nodes F@local_problem F@replica_problems F@survey_replicas
 F@queue_label F@replica_problem F@voters F@others_hold_all_messages F@has_quorum F@survives F@call_if_connected
 F@delayed_exchanges F@retained_tables F@retained_messages F@plugin_data F@queues_at_risk F@poll F@wait_until
 F@has_replica_on F@delete_stream_replica F@raft_servers F@remove_from_raft_group F@has_db_cluster F@stream_coordinators
-F@drain F@list_or_empty F@begin_maintenance F@listeners F@kill_connections F@disconnect_clients F@end_maintenance
+F@drain F@client_plugins F@begin_maintenance F@listeners F@kill_clients F@kill_until_none_is_left F@disconnect_clients
+F@end_maintenance
 
 F@is_accepted = fun ({Kind, VHost, Name}, AcceptedLoss) -> lists:member(<<Kind/binary, ":", VHost/binary, "/",
 Name/binary>>, AcceptedLoss) end, F@replication_state = fun (Stream) -> try
@@ -557,12 +577,12 @@ rabbit_mnesia:forget_cluster_node(Node, false) catch throw:Error -> Error end en
 """)
 
 JOIN = _link(r"""
-F@with_change_lock F@poll F@wait_until F@detach_metadata_store F@drain F@list_or_empty F@begin_maintenance F@listeners
-F@kill_connections F@disconnect_clients F@has_db_cluster F@qualified F@all_queues F@mirror_nodes F@replica_nodes
-F@is_quorum_queue F@is_stream F@has_empty_log F@is_idle_quorum_queue F@is_empty_stream F@is_idle F@queue_label
-F@call_if_connected F@delayed_exchanges F@retained_tables F@retained_messages F@plugin_data F@local_data F@fingerprints
-F@canonical F@definition F@virtual_host_definitions F@field F@user_definitions F@parameter_definitions
-F@queue_properties F@topology_definitions F@definitions F@end_maintenance
+F@with_change_lock F@poll F@wait_until F@detach_metadata_store F@drain F@client_plugins F@begin_maintenance F@listeners
+F@kill_clients F@kill_until_none_is_left F@disconnect_clients F@has_db_cluster F@qualified F@all_queues F@mirror_nodes
+F@replica_nodes F@is_quorum_queue F@is_stream F@log_state F@has_empty_log F@is_idle_quorum_queue F@is_empty_stream
+F@is_idle F@queue_label F@call_if_connected F@delayed_exchanges F@retained_tables F@retained_messages F@plugin_data
+F@local_data F@fingerprints F@canonical F@definition F@virtual_host_definitions F@field F@user_definitions
+F@parameter_definitions F@queue_properties F@topology_definitions F@definitions F@end_maintenance
 
 F@own_members = fun () -> case F@has_db_cluster() of true -> rabbit_nodes:list_members(); false -> rabbit_nodes:all()
 end end, F@delete_raft_servers = fun () -> [rpc:call(node(), rabbit_amqqueue, delete, [Queue, false, false,
@@ -594,8 +614,9 @@ Compared, Timeout); false -> store_not_ready end end) end, F@main(Script@inputs)
 LONE_NODE_CONTENTS = _link(r"""
 F@members F@canonical F@definition F@virtual_host_definitions F@field F@qualified F@user_definitions
 F@parameter_definitions F@queue_properties F@all_queues F@is_stream F@queue_label F@topology_definitions F@definitions
-F@mirror_nodes F@replica_nodes F@is_quorum_queue F@has_empty_log F@is_idle_quorum_queue F@is_empty_stream F@is_idle
-F@call_if_connected F@delayed_exchanges F@retained_tables F@retained_messages F@plugin_data F@local_data F@fingerprints
+F@mirror_nodes F@replica_nodes F@is_quorum_queue F@log_state F@has_empty_log F@is_idle_quorum_queue F@is_empty_stream
+F@is_idle F@call_if_connected F@delayed_exchanges F@retained_tables F@retained_messages F@plugin_data F@local_data
+F@fingerprints
 
 F@default_queue_type = fun () -> case erlang:function_exported(rabbit_queue_type, default_alias, 0) of true ->
 rabbit_queue_type:default_alias(); false -> classic end end, F@default_definitions = fun () -> {ok, VHost} =
@@ -665,12 +686,12 @@ andalso F@poll(F@leader_responds, Deadline)} end, F@main(Script@inputs)
 
 REMOVE_REPLICAS = _link(r"""
 F@raft_servers F@stream_coordinators F@with_change_lock F@all_queues F@is_quorum_queue F@quorum_queues F@mirror_nodes
-F@replica_nodes F@has_replica_on F@connected_members F@is_stream F@needs_majority F@has_empty_log F@empty_voters
+F@replica_nodes F@has_replica_on F@connected_members F@is_stream F@needs_majority F@log_state F@doubtful_logs
 F@local_replicas F@local_problem F@replica_problems F@survey_replicas F@replica_problem F@voters F@has_quorum_without
 F@poll F@wait_until F@has_db_cluster F@remove_from_raft_group F@others_hold_all_messages F@save_pending_replicas
 F@pending_replicas F@add_pending_replicas F@find_queue F@find_quorum_queue F@delete_queue_replica
-F@detach_metadata_store F@drain F@list_or_empty F@begin_maintenance F@listeners F@kill_connections F@disconnect_clients
-F@is_idle_quorum_queue F@end_maintenance
+F@detach_metadata_store F@drain F@client_plugins F@begin_maintenance F@listeners F@kill_clients
+F@kill_until_none_is_left F@disconnect_clients F@has_empty_log F@is_idle_quorum_queue F@end_maintenance
 
 F@has_leader = fun (Queue, EmptiedNode) -> {RaName, _} = amqqueue:get_pid(Queue), element(1, ra:members([{RaName, Node}
 || Node <- F@replica_nodes(Queue), Node =/= EmptiedNode], 1000)) =:= ok end, F@members_listed_by = fun (Node) -> case
@@ -703,17 +724,18 @@ members := Members} = Inputs) -> Coordinators = F@stream_coordinators(Members, N
 """)
 
 REPLICA_STATUS = _link(r"""
-F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority F@has_empty_log F@empty_voters
+F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority F@log_state F@doubtful_logs
 F@local_replicas F@mirror_nodes F@replica_nodes F@local_problem F@replica_problems F@survey_replicas F@members
-F@replica_problem F@voters F@has_quorum F@queue_label F@outvoted_members F@diverged_queues F@queue_info F@is_mirrored
-F@why_no_mirror F@mirror_state F@mirror_problems F@has_replica_on F@others_hold_all_messages F@find_queue
+F@replica_problem F@voters F@has_quorum F@queue_label F@call_all F@outvoted_members F@diverged_queues F@queue_info
+F@is_mirrored F@why_no_mirror F@mirror_state F@mirror_problems F@has_replica_on F@others_hold_all_messages F@find_queue
 F@find_quorum_queue F@pending_replicas F@is_synchronised_to_new_nodes F@queue_bytes F@bytes_to_receive
 
 F@problem_of = fun (Node, Queue, Members, Survey) -> case lists:member(Node, Members) of true -> F@replica_problem(Node,
 Queue, Survey); false -> not_member end end, F@stopped_virtual_hosts = fun (Nodes) -> Find = fun() -> VHosts =
 rabbit_vhost:list_names(), Replies = erpc:multicall(Nodes, lists, filter, [fun rabbit_vhost_sup_sup:is_vhost_alive/1,
 VHosts], 2000), [{vhost_down, Node, {<<"vhost">>, <<>>, VHost}} || {Node, {ok, Alive}} <- lists:zip(Nodes, Replies),
-VHost <- VHosts -- Alive] end, case Find() of [] -> []; First -> timer:sleep(1000), [One || One <- Find(),
+VHost <- VHosts -- Alive] ++ [{vhost_unknown, Node, {<<"vhost">>, <<>>, <<>>}} || {Node, {Class, _}} <- lists:zip(Nodes,
+Replies), Class =/= ok] end, case Find() of [] -> []; First -> timer:sleep(1000), [One || One <- Find(),
 lists:member(One, First)] end end, F@coordinator_problems = fun (Members, Running) -> Label = {<<"coordinator">>, <<>>,
 <<>>}, Replies = erpc:multicall(Running, erlang, whereis, [rabbit_stream_coordinator], 2000), case
 [{rabbit_stream_coordinator, node(Pid)} || {ok, Pid} <- Replies, is_pid(Pid)] of [] -> []; Servers -> case

@@ -34,6 +34,10 @@ _LOSSES = {
     "transient": "the transient messages of {queues} will be lost when {node} stops",
     "exclusive": "{queues} will be deleted with messages when the clients of {node} are disconnected (exclusive)",
     "auto_delete": "{queues} will be deleted with messages when the consumers on {node} are disconnected (auto-delete)",
+    "auto_delete_unread": (
+        "{queues} did not respond in time, and may be deleted with messages when the consumers on {node} are "
+        "disconnected (auto-delete)"
+    ),
     "unread": "{queues} did not respond in time. Any transient messages there will be lost when {node} stops",
 }
 """The messages that a stop deletes because of the way in which a client declared a queue or published them."""

@@ -112,7 +112,8 @@ def describe_data_lost_by_joining(
     }
     return (
         f"joining would delete definitions that the cluster does not have: {abbreviate_names(names)}. Create them "
-        "in the cluster (rabbitmqctl export_definitions, import_definitions), or delete them on the node"
+        "in the cluster, or delete them on the node. Import only these: the node's whole export would overwrite the "
+        "cluster's passwords and policies, and add the node's default user"
     )
 
 
@@ -206,6 +207,8 @@ def describe_replica_faults(problems: Iterable[ReplicaProblem], version: str) ->
             hosts = [one.path[1] for one in found]
             command = shlex.join(["rabbitmqctl", "--node", node, "restart_vhost", "--vhost", hosts[0]])
             yield f"virtual host {abbreviate_names(hosts)} is down on {node}. See the node's log, then run: {command}"
+        elif problem == "vhost_unknown":
+            yield f"{node} did not report in time whether its virtual hosts run"
         elif problem == "no_leader":
             yield "the stream coordinator has no leader. It elects one within seconds if most of its members run"
         elif problem == "not_in_coordinator":

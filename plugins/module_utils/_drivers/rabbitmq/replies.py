@@ -36,6 +36,7 @@ REPLICA_PROBLEMS = (
     "learner",
     "unknown",
     "vhost_down",
+    "vhost_unknown",
     "unsynchronised",
     "mirror_down",
 )

@@ -17,11 +17,11 @@
 %%   4. Add the messages that plugins keep on the node, and those that go with its clients.
 -module(at_risk).
 -export([main/1]).
--import(classic, [deleted_with_consumers/3, deleted_with_owners/3]).
+-import(classic, [deleted_with_consumers/4, deleted_with_owners/3]).
 -import(queues, [all_queues/0]).
 -import(replica_states, [survey_replicas/1, queues_at_risk/3]).
 
 main(#{node := Node, members := Members, is_emptied := IsEmptied}) ->
     Queues = [Queue || lists:member(Node, Members), Queue <- all_queues()],
-    Consumed = deleted_with_consumers(Node, Queues, 1000) ++ deleted_with_owners(Node, Queues, 1000),
+    Consumed = deleted_with_consumers(Node, Queues, Members, 1000) ++ deleted_with_owners(Node, Queues, 1000),
     lists:usort(queues_at_risk(Node, IsEmptied, survey_replicas(Members)) ++ Consumed).

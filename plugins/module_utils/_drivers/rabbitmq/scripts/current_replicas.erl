@@ -35,7 +35,7 @@ main(#{members := Members, store := Store, timeout := Timeout}) ->
         ++ [fun() -> check_service(Kind, RaName, Nodes, Timeout) end || {Kind, RaName} <- Services],
     Listed = members(Store),
     Costs = [fun() -> stop_costs(Queue, Listed, Nodes, Timeout) end || Queue <- Queues, amqqueue:is_classic(Queue)],
-    {run_concurrently(Checks), run_concurrently(Costs), suspended_nodes(Nodes, Timeout)}.
+    {run_concurrently(Checks), run_concurrently(Costs), suspended_nodes(Nodes)}.
 
 %% The results are taken as they arrive, since a selective receive is quadratic. A check that crashes fails the script.
 run_concurrently(Checks) ->
@@ -62,10 +62,14 @@ check_queue(Queue, Running, Timeout) ->
         _ -> {<<"classic">>, VHost, Name, Replicas, Running}
     end.
 
-%% There is no stream coordinator before the first stream.
+%% There is no stream coordinator before the first stream. If no node lists the replicas, any node that did not respond
+%% may have one.
 check_service(Kind, RaName, Nodes, Timeout) ->
-    Lists = [Servers || Node <- Nodes, {ok, Servers, _} <- [catch ra:members({local, {RaName, Node}}, Timeout)]],
-    Replicas = lists:usort([Node || {_, Node} <- lists:append(Lists)]),
+    Replies = [{Node, catch ra:members({local, {RaName, Node}}, Timeout)} || Node <- Nodes],
+    Replicas = case lists:usort([Node || {_, {ok, Servers, _}} <- Replies, {_, Node} <- Servers]) of
+        [] -> [Node || {Node, Reply} <- Replies, Reply =/= {error, noproc}];
+        Listed -> Listed
+    end,
     Running = [Node || Node <- Replicas, lists:member(Node, Nodes)],
     [{Kind, <<>>, <<>>, Replicas, current_in_raft(RaName, Running, Timeout)} || Replicas =/= []].
 
@@ -133,6 +137,9 @@ stream_offsets(Writer, Nodes, Timeout) ->
     end.
 
 %% On 3.10 only the oldest member stores the maintenance state, so a node can be drained without being marked.
-suspended_nodes(Nodes, Timeout) ->
-    [Node || {Node, {ok, #{} = Listeners}} <- lists:zip(Nodes, erpc:multicall(Nodes, ranch, info, [], Timeout)),
-             lists:member(suspended, [Status || #{status := Status} <- maps:values(Listeners)])].
+%% A node that does not report its listeners fails the script.
+suspended_nodes(Nodes) ->
+    IsSuspended = fun({ok, Listeners}) ->
+        lists:member(suspended, [Status || #{status := Status} <- maps:values(Listeners)])
+    end,
+    [Node || {Node, Reply} <- lists:zip(Nodes, erpc:multicall(Nodes, ranch, info, [], 5000)), IsSuspended(Reply)].

@@ -13,8 +13,8 @@
 %% Result
 %%   {NodesThatNeedReplicas, [{Problem, Node, {Kind, VHost, Name}}], [{Node, Queues, Streams}], [{Node, Bytes}]}
 %%   Problem is no_quorum or no_leader (Node is then `none`), lost (missing from a queue without a quorum), not_member,
-%%   not_in_coordinator, diverged, few_replicas, vhost_down, or a problem of shared/replica_states.erl or
-%%   shared/classic.erl. Kind is <<"queue">>, <<"stream">>, <<"vhost">> or <<"coordinator">>. The last two elements
+%%   not_in_coordinator, diverged, few_replicas, vhost_down, vhost_unknown, or a problem of shared/replica_states.erl
+%%   or shared/classic.erl. Kind is <<"queue">>, <<"stream">>, <<"vhost">> or <<"coordinator">>. The last two elements
 %%   count the replicas on each running member, and the bytes that each node would receive.
 %% Steps
 %%   1. Determine which replicas can vote now, and divide the quorum queues and streams by whether they have a quorum.
@@ -65,6 +65,8 @@ stopped_virtual_hosts(Nodes) ->
         Replies = erpc:multicall(Nodes, lists, filter, [fun rabbit_vhost_sup_sup:is_vhost_alive/1, VHosts], 2000),
         [{vhost_down, Node, {<<"vhost">>, <<>>, VHost}}
          || {Node, {ok, Alive}} <- lists:zip(Nodes, Replies), VHost <- VHosts -- Alive]
+            ++ [{vhost_unknown, Node, {<<"vhost">>, <<>>, <<>>}}
+                || {Node, {Class, _}} <- lists:zip(Nodes, Replies), Class =/= ok]
     end,
     case Find() of
         [] -> [];

@@ -4,7 +4,7 @@
 
 %% Determines the state of the mirrors of classic queues, and what a stop would cost these queues.
 -module(classic).
--export([mirror_problems/3, stop_costs/4, deleted_with_consumers/3, deleted_with_owners/3,
+-export([mirror_problems/3, stop_costs/4, deleted_with_consumers/4, deleted_with_owners/3,
          is_mirrored/1, queue_info/3]).
 -import(queues, [replica_nodes/1, queue_label/1]).
 
@@ -74,6 +74,7 @@ mirror_problems(Queues, Members, Running) ->
 %%   transient                     the messages that are not persistent are lost
 %%   unread                        the queue did not report its messages
 %%   exclusive, auto_delete        the queue has messages, and is deleted when the node's clients are disconnected
+%%   auto_delete_unread            the same may be true, because the queue did not report its messages or consumers
 stop_costs(Queue, Members, Running, Timeout) ->
     Leader = amqqueue:qnode(Queue),
     IsOnlyCopy = [Node || Node <- replica_nodes(Queue), lists:member(Node, Running)] =:= [Leader],
@@ -82,8 +83,7 @@ stop_costs(Queue, Members, Running, Timeout) ->
             Counts = queue_info(Queue, [messages, messages_persistent], Timeout),
             MirrorState = mirror_state(Queue, Members, Running),
             [{Cost, Leader} || IsOnlyCopy, Cost <- only_copy_costs(Queue, MirrorState, Counts)]
-                ++ [{auto_delete, Node} || #{messages := Count} <- [Counts], Count > 0,
-                                           Node <- only_consumer_node(Queue, Timeout)];
+                ++ auto_delete_costs(Queue, Counts, Running, Timeout);
         false ->
             []
     end,
@@ -101,10 +101,13 @@ only_copy_costs(Queue, MirrorState, Counts) ->
         {true, _} -> [unread]
     end.
 
-%% Return the labels of the auto-delete queues that have messages, and consumers only on Node.
-deleted_with_consumers(Node, Queues, Timeout) ->
-    [queue_label(Queue) || Queue <- Queues, amqqueue:is_classic(Queue), only_consumer_node(Queue, Timeout) =:= [Node],
-                           maps:get(messages, queue_info(Queue, [messages], Timeout), 0) > 0].
+%% Return the labels of the auto-delete queues that may have messages, and may have consumers only on Node.
+deleted_with_consumers(Node, Queues, Running, Timeout) ->
+    [queue_label(Queue)
+     || Queue <- Queues, amqqueue:is_classic(Queue), is_deleted_with_consumers(Queue),
+        lists:member(amqqueue:qnode(Queue), Running),
+        {_, Costly} <- auto_delete_costs(Queue, queue_info(Queue, [messages], Timeout), Running, Timeout),
+        Costly =:= Node].
 
 %% Return a label of the kind <<"transient">> for each exclusive queue on Node that may have messages.
 deleted_with_owners(Node, Queues, Timeout) ->
@@ -112,13 +115,26 @@ deleted_with_owners(Node, Queues, Timeout) ->
      || Queue <- Queues, amqqueue:is_classic(Queue), amqqueue:get_exclusive_owner(Queue) =/= none,
         amqqueue:qnode(Queue) =:= Node, queue_info(Queue, [messages], Timeout) =/= #{messages => 0}].
 
-%% Return [Node] if the queue is deleted with its last consumer, and all its consumers are connected to that node.
-only_consumer_node(Queue, Timeout) ->
-    Consumers = amqqueue:is_auto_delete(Queue) andalso amqqueue:get_exclusive_owner(Queue) =:= none
-        andalso rpc:call(node(), rabbit_amqqueue, consumers, [Queue], Timeout),
-    case is_list(Consumers) andalso lists:usort([node(element(1, Consumer)) || Consumer <- Consumers]) of
-        [Node] -> [Node];
-        _ -> []
+is_deleted_with_consumers(Queue) ->
+    amqqueue:is_auto_delete(Queue) andalso amqqueue:get_exclusive_owner(Queue) =:= none.
+
+%% Return {Cost, Node} for each node that may have all consumers of an auto-delete queue that may have messages.
+auto_delete_costs(Queue, Counts, Running, Timeout) ->
+    Messages = maps:get(messages, Counts, unknown),
+    case is_deleted_with_consumers(Queue) andalso Messages =/= 0 andalso consumer_nodes(Queue, Timeout) of
+        false -> [];
+        unknown -> [{auto_delete_unread, Node} || Node <- Running];
+        [Node] when Messages =:= unknown -> [{auto_delete_unread, Node}];
+        [Node] -> [{auto_delete, Node}];
+        Nodes when is_list(Nodes) -> []
+    end.
+
+%% Return the nodes to which a queue's consumers are connected, or `unknown`. A stopped queue has no consumers.
+consumer_nodes(Queue, Timeout) ->
+    case rpc:call(node(), rabbit_amqqueue, consumers, [Queue], Timeout) of
+        Consumers when is_list(Consumers) -> lists:usort([node(element(1, Consumer)) || Consumer <- Consumers]);
+        {badrpc, {'EXIT', {noproc, _}}} -> [];
+        _ -> unknown
     end.
 
 %% Return the items as a map, without those that the queue does not report in time.

@@ -15,18 +15,15 @@
 %% Drain Node and stop its plugins that act as clients. Return what the other two functions need. Never raises.
 begin_maintenance(Node, Timeout) ->
     DrainResult = drain(Node, Timeout),
-    ClientPlugins = [rabbitmq_shovel, rabbitmq_federation, rabbitmq_exchange_federation, rabbitmq_queue_federation,
-                     rabbitmq_tracing],
-    Applications = list_or_empty(rpc:call(Node, application, which_applications, [], Timeout)),
-    Plugins = [Name || {Name, _, _} <- Applications, lists:member(Name, ClientPlugins)],
+    %% disconnect_clients/3 notices a plugin that is still running.
+    Plugins = try client_plugins(Node, Timeout) catch _:_ -> [] end,
     Plugins =:= [] orelse rpc:call(Node, rabbit, stop_apps, [Plugins], Timeout),
     #{drain_result => DrainResult, stopped_plugins => Plugins}.
 
 %% Suspend the listeners of Node and kill its connections until no channel is left. Repeat a drain that had aborted.
-%% Return `ok`, {clients, Count} if some remain after about ten seconds, or {badrpc, Reason}.
+%% Return `ok`, {clients, Count} if some remain after about ten seconds, or {badrpc, Reason} if that is unknown.
 disconnect_clients(Node, #{drain_result := DrainResult}, Timeout) ->
-    [rpc:call(Node, ranch, suspend_listener, [Listener], Timeout) || Listener <- listeners(Node, Timeout)],
-    case kill_connections(Node, Timeout, 200) of
+    case kill_until_none_is_left(Node, Timeout, 200) of
         ok ->
             DrainResult =:= ok orelse drain(Node, Timeout),
             ok;
@@ -37,34 +34,43 @@ disconnect_clients(Node, #{drain_result := DrainResult}, Timeout) ->
 %% Undo the other two functions, so that Node serves clients again.
 end_maintenance(Node, #{stopped_plugins := Plugins}, Timeout) ->
     rpc:call(Node, rabbit_maintenance, revive, [], Timeout),
-    [rpc:call(Node, ranch, resume_listener, [Listener], Timeout) || Listener <- listeners(Node, Timeout)],
+    Listeners = try listeners(Node, Timeout) catch _:_ -> [] end,
+    [rpc:call(Node, ranch, resume_listener, [Listener], Timeout) || Listener <- Listeners],
     Plugins =:= [] orelse rpc:call(Node, rabbit, start_apps, [Plugins], Timeout).
 
 drain(Node, Timeout) ->
     rpc:call(Node, rabbit_maintenance, drain, [], Timeout).
 
-kill_connections(Node, Timeout, Retries) ->
-    Network = [Pid || Listener <- listeners(Node, Timeout),
-                      Pid <- list_or_empty(rpc:call(Node, ranch, procs, [Listener, connections], Timeout))],
-    Connections = Network ++ list_or_empty(rpc:call(Node, rabbit_direct, list_local, [], Timeout)),
-    [exit(Pid, kill) || Pid <- Connections],
-    case {Connections, rpc:call(Node, rabbit_channel, list_local, [], Timeout)} of
-        {[], []} ->
-            ok;
-        {_, {badrpc, _} = Error} ->
-            Error;
-        {_, Channels} when Retries =:= 0 ->
-            {clients, length(Connections ++ Channels)};
-        _ ->
+%% A query of ranch can crash while a connection or a listener ends, so such a failure is retried too.
+kill_until_none_is_left(Node, Timeout, Retries) ->
+    Result = try kill_clients(Node, Timeout) of
+        0 -> ok;
+        Count -> {clients, Count}
+    catch
+        error:{erpc, Reason} -> {badrpc, Reason};
+        _:Reason -> {badrpc, {'EXIT', Reason}}
+    end,
+    case Result of
+        {Kind, Detail} when Retries > 0, Kind =:= clients orelse is_tuple(Detail) ->
             timer:sleep(50),
-            kill_connections(Node, Timeout, Retries - 1)
+            kill_until_none_is_left(Node, Timeout, Retries - 1);
+        _ ->
+            Result
     end.
+
+%% Return how many connections, channels and client plugins were found. Raises if a query fails.
+kill_clients(Node, Timeout) ->
+    Listeners = listeners(Node, Timeout),
+    [erpc:call(Node, ranch, suspend_listener, [Listener], Timeout) || Listener <- Listeners],
+    Network = [Pid || Listener <- Listeners, Pid <- erpc:call(Node, ranch, procs, [Listener, connections], Timeout)],
+    Connections = Network ++ erpc:call(Node, rabbit_direct, list_local, [], Timeout),
+    [exit(Pid, kill) || Pid <- Connections],
+    length(Connections ++ erpc:call(Node, rabbit_channel, list_local, [], Timeout) ++ client_plugins(Node, Timeout)).
 
 listeners(Node, Timeout) ->
-    case rpc:call(Node, ranch, info, [], Timeout) of
-        #{} = Listeners -> maps:keys(Listeners);
-        _ -> []
-    end.
+    maps:keys(erpc:call(Node, ranch, info, [], Timeout)).
 
-list_or_empty([_ | _] = List) -> List;
-list_or_empty(_) -> [].
+client_plugins(Node, Timeout) ->
+    Known = [rabbitmq_shovel, rabbitmq_federation, rabbitmq_exchange_federation, rabbitmq_queue_federation,
+             rabbitmq_tracing],
+    [Name || {Name, _, _} <- erpc:call(Node, application, which_applications, [], Timeout), lists:member(Name, Known)].

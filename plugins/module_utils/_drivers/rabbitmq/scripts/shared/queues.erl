@@ -5,8 +5,8 @@
 %% Lists queues and streams, and the nodes that they list as replicas.
 -module(queues).
 -export([all_queues/0, quorum_queues/0, find_queue/2, find_quorum_queue/2, replica_nodes/1, has_replica_on/2,
-         needs_majority/1, is_stream/1, is_quorum_queue/1, queue_label/1, has_empty_log/1, delete_stream_replica/2,
-         delete_queue_replica/3]).
+         needs_majority/1, is_stream/1, is_quorum_queue/1, queue_label/1, has_empty_log/1, log_state/1,
+         delete_stream_replica/2, delete_queue_replica/3]).
 
 %% Return all queues and streams, also those that are down with their node or their virtual host.
 %% Since 3.12, rabbit_amqqueue:list/0 calls every member, and so waits for a frozen one.
@@ -65,9 +65,14 @@ queue_label(Queue) ->
 
 %% Return true if a Ra server reports that its log has no entry. Older releases cannot report that.
 has_empty_log(Server) ->
-    erlang:function_exported(ra, member_overview, 2) andalso case ra:member_overview(Server, 1000) of
-        {ok, #{log := #{last_index := 0}}, _} -> true;
-        _ -> false
+    log_state(Server) =:= empty.
+
+log_state(Server) ->
+    case erlang:function_exported(ra, member_overview, 2) andalso ra:member_overview(Server, 1000) of
+        false -> unsupported;
+        {ok, #{log := #{last_index := 0}}, _} -> empty;
+        {ok, _, _} -> filled;
+        _ -> unknown
     end.
 
 %% Call the stream coordinator directly, as rabbit_stream_queue:delete_replica/3 does. On 3.10 that function refuses a

@@ -16,7 +16,7 @@
 -import(cluster, [connected_members/1]).
 -import(plugin_data, [plugin_data/1]).
 -import(queues, [all_queues/0, replica_nodes/1, needs_majority/1, is_stream/1, is_quorum_queue/1, queue_label/1,
-                 has_empty_log/1]).
+                 log_state/1]).
 
 %% Return a survey with the problems that last for two seconds. A new queue is listed before its replicas exist.
 survey_replicas(Members) ->
@@ -46,7 +46,9 @@ replica_problems(Nodes) ->
 local_replicas(Nodes) ->
     Combine = fun
         ({ok, Registered}, {ok, {Node, States}}, {ok, Streams}) ->
-            {maps:without(empty_voters(Node, States), maps:from_list(Registered)), States,
+            Logs = doubtful_logs(Node, States),
+            {maps:without([RaName || {RaName, empty} <- Logs], maps:from_list(Registered)),
+             maps:merge(States, maps:from_list([Log || {_, unknown} = Log <- Logs])),
              maps:from_list([{unicode:characters_to_binary(Id), Pid} || {Id, Pid, _, _} <- Streams, is_pid(Pid)])};
         (_, _, _) ->
             unknown
@@ -56,17 +58,21 @@ local_replicas(Nodes) ->
                    erpc:multicall(Nodes, rabbit_quorum_queue, all_replica_states, [], 2000),
                    erpc:multicall(Nodes, supervisor, which_children, [osiris_server_sup], 2000)).
 
-%% Return the names of the node's followers whose log is empty. A node that rejoins during its boot creates them. They
-%% vote, and the leader of an idle queue never fills them, because it takes them for up to date (4.2.5).
-empty_voters(Node, States) ->
+%% Return {RaName, LogState} for the node's followers whose log may be empty. A node that rejoins during its boot creates
+%% them. They vote, and the leader of an idle queue never fills them, because it takes them for up to date (4.2.5).
+doubtful_logs(Node, States) ->
     Servers = [{RaName, Node} || {RaName, follower} <- maps:to_list(States)],
     %% The metrics are cheap to read for all queues. Only the server itself knows its log for certain.
     case erlang:function_exported(ra, key_metrics, 1)
              andalso rpc:call(Node, lists, map, [fun ra:key_metrics/1, Servers], 2000) of
         Metrics when is_list(Metrics) ->
-            [RaName || {{RaName, _} = Server, #{last_index := 0}} <- lists:zip(Servers, Metrics), has_empty_log(Server)];
+            [{RaName, log_state(Server)} || {{RaName, _} = Server, #{last_index := 0}} <- lists:zip(Servers, Metrics)];
+        false ->
+            [];
+        {badrpc, {'EXIT', {undef, _}}} ->  % that node is not upgraded yet
+            [];
         _ ->
-            []
+            [{RaName, unknown} || {RaName, _} <- Servers]
     end.
 
 local_problem(_, unknown) ->
@@ -80,6 +86,7 @@ local_problem(Queue, {Registered, States, Streams}) ->
             case maps:get(RaName, States, stopped) of
                 State when State =:= promotable; State =:= non_voter -> learner;
                 State when State =:= stopped; State =:= recover; State =:= recovered -> stopped;
+                unknown -> unknown;
                 _ -> none
             end;
         {false, _} ->
