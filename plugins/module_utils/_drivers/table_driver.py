@@ -42,7 +42,7 @@ from .common.member_lists import (
     choose_trusted_report,
     node_host,
 )
-from .common.peer_links import DownLink, PeerLinkTester
+from .common.peer_links import PeerLinks, PeerLinkTester
 from .common.polling import observe_until_settled, poll_until
 
 _POLL_SECONDS = 0.5
@@ -351,9 +351,9 @@ class TableDriver(BaseTableDriver[R]):
         super().start_run()
         self._link_tester.clear()
 
-    def find_down_links(self, snapshot: ClusterSnapshot[R]) -> Iterable[DownLink]:
-        """Return the links between responding members that the members report as down."""
-        return ()
+    def read_peer_links(self, snapshot: ClusterSnapshot[R]) -> Optional[PeerLinks]:
+        """Return the links between the members, or None if no link is down. No I/O."""
+        return None
 
     def endpoints_from_member_list(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
         """Return the addresses at which to query a started member, taken from its entry in the member list."""
@@ -404,16 +404,17 @@ class TableDriver(BaseTableDriver[R]):
             lost=self._lost,
             ports={node.name: PortsAndHostsForMatching(node.known_port, node.peer_port) for node in desired},
             refusing={name: nodes[name] for name, failure in unreachable.items() if failure.refused},
+            unresponsive={name: nodes[name] for name, why in unreachable.items() if why.code == Code.UNRESPONSIVE},
             listed_as=self.listed_as,
             endpoints=endpoints,
         )
         snapshot = await self._add_connections_and_addresses(snapshot, desired)
-        down = list(self.find_down_links(snapshot))
-        if down:
-            snapshot = replace(snapshot, broken_links=await self._link_tester.explain(snapshot, down))
+        links = self.read_peer_links(snapshot)
+        if links:
+            snapshot = replace(snapshot, broken_links=await self._link_tester.explain(links, snapshot.addresses))
         wanted = {node.name for node in desired if node.state != TERMINATING}
         table = snapshot.build_member_table(self.system, wanted, self.needs_leader)
-        table = replace(self.annotate_member_table(table, snapshot), broken_links=snapshot.broken_links)
+        table = self.annotate_member_table(replace(table, broken_links=snapshot.broken_links), snapshot)
         blank = {name: (nodes[name], report) for name, report in snapshot.foreign_nodes.items() if report.blank}
         members = {snapshot.member_names_by_id[member_id]: one for member_id, one in snapshot.responding.items()}
         for entry in table.entries:

@@ -198,6 +198,24 @@ def test_refusal_that_waits_for_a_stalled_join_names_the_bus_port(monkeypatch: p
         assert "cannot connect to its cluster bus port, 9." in refusal["message"]
 
 
+def test_advice_for_a_lost_quorum_keeps_the_keys_of_primaries_without_persistence() -> None:
+    """Started first, these primaries would come back empty, and their replicas would copy them."""
+    with redis_cluster(keys=100) as cluster:
+        for primary in cluster[:2]:
+            primary.kill()
+        advice = messages(cluster.status_when("a majority is needed"))
+        assert ("Start the other primaries" in advice, "only if it still has its data" in advice) == (False, True)
+        assert "FAILOVER FORCE" not in advice
+        named = re.findall(r"first run CLUSTER FAILOVER TAKEOVER on (\S+) and (\S+:6379)", advice)[0]
+        for replica in (one for one in cluster if one.name in named):
+            replica.call("CLUSTER", "FAILOVER", "TAKEOVER")
+        cluster.wait_served()
+        for primary in cluster[:2]:
+            primary.start()
+        wait_healthy(cluster)
+        assert cluster.missing() == []
+
+
 def test_cause_of_a_broken_replication_link_is_named() -> None:
     with redis_cluster(keys=10) as cluster:
         primary, replica = cluster[0], cluster[3]

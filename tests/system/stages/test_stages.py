@@ -8,6 +8,7 @@ Each test runs all faults of one driver on one set of real servers, in a network
 
 from __future__ import annotations
 
+import socket
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
@@ -23,10 +24,11 @@ from tests.harness.erlang.clusters import run_once
 from tests.harness.erlang.ejabberd import Ejabberd
 from tests.harness.erlang.rabbitmq import Rabbit
 from tests.harness.erlang.tls import NodeTls
-from tests.harness.etcd import CLIENT_PORT, etcds
+from tests.harness.etcd import CLIENT_PORT, Member, etcds
 from tests.harness.firewall import both_ways, dropping
 from tests.harness.loopback import loopback_addresses
-from tests.harness.redis_cluster import RedisNode, redis_cluster
+from tests.harness.redis_cluster import RedisNode, empty_nodes, redis_cluster
+from tests.harness.waiting import wait_until
 
 pytestmark = [pytest.mark.long, pytest.mark.isolated]
 
@@ -70,7 +72,7 @@ class Subject:
         while True:
             result = self.run(**options)
             found = {one["code"] for one in result["findings"] if (one["observer"], one["nodes"]) == (source, [target])}
-            if found == {code} or time.monotonic() > deadline:
+            if (found == {code} and any(text in one for one in result["warnings"])) or time.monotonic() > deadline:
                 break
             time.sleep(0.3)
         assert found == {code}, str(result["findings"])
@@ -213,6 +215,32 @@ def test_erlang_with_tls(authorities: Sequence[CertificateAuthority], tmp_path: 
         assert not any(node.ups() for node in nodes)
 
 
+def test_erlang_with_long_and_short_names(monkeypatch: pytest.MonkeyPatch) -> None:
+    hosts = iter(["long.test", "short"])
+
+    def start(address: str, port: int, home: Path) -> Beam:
+        host = next(hosts)
+        inetrc = home / f"{host}.inetrc"
+        inetrc.write_text(f'{{host, {as_tuple(address)}, ["{host}"]}}.\n{{lookup, [file]}}.\n')
+        monkeypatch.setenv("ERL_INETRC", str(inetrc))
+        return Beam(f"app@{host}", address, home, port=port, short="." not in host)
+
+    with start_nodes("erlang", 2, start) as nodes:
+        for node in nodes:
+            set_hosts(node, {one.address: [one] for one in nodes})
+        text = "(it uses long names, and short is a short name): all nodes need -name, or all -sname"
+        subject = erlang_subject("erlang", nodes)
+        subject.expect_between("wrong_identity", nodes[0].name, nodes[1].name, text, changes=True)
+
+
+def wait_listening(member: Member) -> None:
+    def accepts_clients() -> bool:
+        with socket.socket() as sock:
+            return not sock.connect_ex((member.address, member.port))
+
+    wait_until(accepts_clients, 60, f"{member.name} to listen")
+
+
 def test_etcd(authorities: Sequence[CertificateAuthority]) -> None:
     authority, other = authorities
     with etcds(3, authority) as members, etcds(1, authority) as (foreign,):
@@ -232,11 +260,51 @@ def test_etcd(authorities: Sequence[CertificateAuthority]) -> None:
         with dropping([(CONTROLLER, last.address)], spare_port=CLIENT_PORT):
             subject.expect_between("connect_timeout", first.name, last.name, "a firewall probably drops")
         restart_listening_at(last.peer_url.replace("http", "https"))
-        subject.expect_between("peer_unreachable", first.name, last.name, "port accepts connections from this host")
+        subject.expect_between("tls_failed", first.name, last.name, "without TLS, and the port requires TLS")
+        last.kill()
+        last.wipe()
+        last.options = {"initial-cluster-token": "another"}
+        last.start(new=members)
+        wait_listening(last)
+        subject.expect("founded_cluster", [last.name], "driver_config.lost", timeout=SHORT)
         last.kill()
 
         members.enable_authentication("right")
         subject.expect("login_failed", subject.names[:2], "password", subject.nodes[:2], username="root", password="no")
+
+
+def test_etcd_with_peer_tls(authorities: Sequence[CertificateAuthority]) -> None:
+    """A member that restarts with such a fault reaches no peer, and so does not reply to the driver either."""
+    authority, other = authorities
+
+    def use_certificate(member: Member, certificate: Path | None = None) -> None:
+        # On loopback, the members connect from the controller's address, which etcd also looks for in a certificate.
+        own = certificate or authority.issue(member.address, CONTROLLER)
+        member.peer_url = member.peer_url.replace("http:", "https:")
+        member.options = {"peer-cert-file": own, "peer-key-file": own, "peer-trusted-ca-file": authority.certificate}
+
+    def restart(member: Member, certificate: Path | None = None, **options: str) -> None:
+        member.kill()
+        use_certificate(member, certificate)
+        member.options.update(options)
+        member.start()
+        wait_listening(member)
+
+    with etcds(3, configure=use_certificate) as members:
+        first, second, last = members
+        subject = Subject("etcd", [one.node for one in members], timeout=SHORT)
+        restart(last, **{"listen-peer-urls": last.peer_url.replace("https:", "http:")})
+        subject.expect_between("tls_failed", first.name, last.name, "with TLS, and the port does not use TLS")
+        for certificate, text in (
+            (authority.issue("elsewhere.test"), f"valid for elsewhere.test, and not for {last.address}"),
+            (authority.issue(last.address, CONTROLLER, expired=True), "peer certificate of kv3 expired"),
+            (other.issue(last.address, CONTROLLER), "of kv3 is from 'CN=another CA'"),
+        ):
+            restart(last, certificate)
+            subject.expect_between("tls_failed", first.name, last.name, text)
+        second.kill()
+        restart(first)
+        subject.expect("unresponsive", [first.name, last.name], "of kv3 is from 'CN=another CA'")
 
 
 def test_redis_cluster(authorities: Sequence[CertificateAuthority]) -> None:
@@ -262,18 +330,63 @@ def test_redis_cluster(authorities: Sequence[CertificateAuthority]) -> None:
         entry = {"name": foreign.name, "address": foreign.address}
         subject.expect("foreign_node", [foreign.name], "not a member", [*subject.nodes, entry])
 
-        # Redis shows a link as connected while it still dials, and suspects no node from which it receives data.
         from_members = both_ways(last.address, [first.address, second.address])
         from_all = [*from_members, (CONTROLLER, last.address)]
-        with dropping(from_all, spare_port=last.port, verdict=RESET):
-            last.kill()
-            last.start()
-            subject.expect_between("port_closed", first.name, last.name, "nothing listens")
-        for pairs, code, text in (
-            (from_all, "connect_timeout", "a firewall probably drops"),
-            (from_members, "peer_unreachable", "port accepts connections from this host"),
+        to_all = [*from_members, *((CONTROLLER, one.address) for one in (*cluster, foreign))]
+        for pairs, verdict, code, text in (
+            (from_all, RESET, "port_closed", "nothing listens"),
+            (from_all, "drop", "connect_timeout", "a firewall probably drops"),
+            (from_members, "drop", "peer_unreachable", "port accepts connections from this host"),
+            # The controller reaches no bus port, so its own test proves nothing.
+            (to_all, RESET, "peer_unreachable", "check that they can connect"),
+            # Redis flags no node from which it receives data, and shows a link as connected while it dials.
+            ([(first.address, last.address)], "drop", "peer_unreachable", "link in the other direction works"),
         ):
-            with dropping(pairs, spare_port=last.port):
+            with dropping(pairs, spare_port=last.port, verdict=verdict):
                 last.kill()
                 last.start()
                 subject.expect_between(code, first.name, last.name, text)
+
+        usual, of_other_ca = dict(last.options), other.issue(last.address)
+        both = authority.directory / "both.crt"
+        both.write_text(authority.certificate.read_text() + other.certificate.read_text())
+        subject.config["tls"] = {**tls, "ca_cert": str(both)}
+        last.access["ssl_ca_certs"] = str(both)
+        for options, text in (
+            ({"tls-cluster": "no", "cluster-port": last.port + 10000}, "the same tls-cluster setting"),
+            ({"tls-cert-file": of_other_ca, "tls-key-file": of_other_ca}, "'CN=another CA'"),
+        ):
+            last.kill()
+            last.options = {**usual, **options}
+            last.start()
+            subject.expect_between("tls_failed", first.name, last.name, text)
+
+        replica = cluster.newcomer(masterauth="right", tls_replication="no")
+        replica.call("CLUSTER", "MEET", first.address, first.port)
+        wait_until(lambda: first.id in replica.lines(), 60, "the replica to know its primary")
+        replica.call("CLUSTER", "REPLICATE", first.id)
+        subject.nodes.append({"name": replica.name, "address": replica.address})
+        subject.expect_between("tls_failed", replica.name, first.name, "set tls-replication yes on the replica")
+
+
+def test_redis_nodes_that_cannot_join() -> None:
+    with empty_nodes(3) as nodes:
+        subject = Subject("redis_cluster", [{"name": one.name, "address": one.address} for one in nodes], create=True)
+        seed = min(nodes, key=lambda one: one.id)
+        new, other = (one for one in nodes if one is not seed)
+        for source, blocked in ((new, seed), (seed, new)):
+            everyone = [CONTROLLER, *(one.address for one in nodes)]
+            with dropping([(one, blocked.address) for one in everyone], spare_port=blocked.port):
+                subject.expect_between("connect_timeout", source.name, blocked.name, "a firewall probably drops")
+        with dropping([(CONTROLLER, one.address) for one in nodes], spare_port=seed.port):
+            assert not subject.run()["reasons"], "the bus ports need not be open to the controller"
+        seed.call("CLUSTER", "MEET", other.address, other.port)
+        nodes.wait_listed([seed, other])
+        with dropping([(one.address, new.address) for one in (seed, other)], spare_port=new.port):
+            new.call("CLUSTER", "MEET", seed.address, seed.port)
+            subject.expect_between(
+                "peer_unreachable",
+                min(seed.name, other.name),
+                new.name,
+                f"no link to {new.name} at {new.address}:16379",
+            )

@@ -121,9 +121,10 @@ class ClusterSnapshot(Generic[R]):
     ``lost``: the ids of members whose data is gone. These members are never matched to a desired node by address.
     ``ports``: the ports of each desired node.
     ``refusing``: the desired nodes whose host refused the connection.
+    ``unresponsive``: the desired nodes that accepted the connection and did not reply.
     ``listed_as``: for each member id, the name that discovery gave the member in an earlier run.
     ``endpoints``: the address and port at which each member responded, by id.
-    ``broken_links``: why responding members report no link to each other.
+    ``broken_links``: why members have no link to each other.
     """
 
     main: R
@@ -138,6 +139,7 @@ class ClusterSnapshot(Generic[R]):
     refusing: Mapping[str, Node] = field(default_factory=dict)
     listed_as: Mapping[str, str] = field(default_factory=dict)
     endpoints: Mapping[str, Node] = field(default_factory=dict)
+    unresponsive: Mapping[str, Node] = field(default_factory=dict)
     broken_links: tuple[Finding, ...] = ()
 
     def with_reports(self, changed: Mapping[str, R]) -> ClusterSnapshot[R]:

@@ -9,13 +9,13 @@ import asyncio
 import contextlib
 import re
 from dataclasses import replace
-from typing import AbstractSet, Callable, Iterator, Mapping, Optional, Sequence, Union
+from typing import AbstractSet, Callable, Mapping, Optional, Sequence, Union
 
+from ..._io.net import resolve_hosts
 from ..._model.display import Column, format_bytes
-from ..._model.endpoints import HTTPS, try_parse_endpoint
 from ..._model.errors import OptionError, UnreachableError
 from ..._model.findings import Code, Finding
-from ..._model.member_table import DEAD, UNSTARTED, MemberTable
+from ..._model.member_table import DEAD, UNSTARTED, MemberEntry, MemberTable
 from ..._model.nodes import Node
 from ..._model.observation import Observation, Unreachable
 from ..._model.options import DriverOptions, Option, Topology, duration_option, port_option, positive_int_option
@@ -24,17 +24,24 @@ from ..._model.plan import Stage
 from ..._model.readiness import ReplicationState, ServerProcess, StopRisk
 from ..._model.reasons import Operation, Reason
 from ..base import ConnectionPhase, OutcomeCallback
-from ..common.member_lists import Member, PortsAndHostsForMatching
-from ..common.peer_links import DownLink
+from ..common.member_lists import Member, PortsAndHostsForMatching, node_host
+from ..common.peer_links import PeerLinks
 from ..common.tls_config import TLS
 from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver
 from .backup import BackupOptions, save_snapshot
 from .changes import add_learner, classify_error, promote_learner, remove_member, transfer_leadership, update_peer_urls
 from .connection import ANSWER, CONNECTION
 from .divergence import mark_diverged_members
-from .foreign_nodes import advise_on_isolated_member, describe_founded_cluster, find_cluster_that_added
+from .foreign_nodes import (
+    advise_on_isolated_member,
+    advise_on_lost_data,
+    advise_on_waiting_node,
+    describe_founded_cluster,
+    find_cluster_that_added,
+)
 from .gateway import EtcdRefusedError
 from .layout import GrpcAndHttpPorts, MemberUrlGuesser
+from .links import assume_links, read_member_links
 from .maintenance import build_maintenance_readiness, choose_next_leader, hand_over_leadership
 from .members import EtcdMembers, MemberEndpoint
 from .peer_ports import PeerPorts
@@ -187,13 +194,8 @@ class EtcdDriver(TableDriver[MemberStatus]):
     def endpoints_from_member_list(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
         return self._etcd.endpoints_from_member_list(member, desired)
 
-    def find_down_links(self, snapshot: Snapshot) -> Iterator[DownLink]:
-        for member in snapshot.main.members:
-            url = next(filter(None, map(try_parse_endpoint, member.peers)), None)
-            if url and member.id in snapshot.isolated_member_ids:
-                for reporter, peers in snapshot.connected.items():
-                    if reporter not in snapshot.isolated_member_ids and member.id not in peers:
-                        yield DownLink(reporter, member.id, url, url.scheme == HTTPS)
+    def read_peer_links(self, snapshot: Snapshot) -> Optional[PeerLinks]:
+        return read_member_links(snapshot)
 
     def annotate_member_table(self, table: MemberTable, snapshot: Snapshot) -> MemberTable:
         self._stop_risks = tuple(SettingsRisks(table, snapshot).stop_risks())
@@ -217,10 +219,13 @@ class EtcdDriver(TableDriver[MemberStatus]):
     async def read_cluster(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool]
     ) -> ClusterReading[MemberStatus]:
-        """Also find the nodes that serve no clients, and whose peer port shows another cluster."""
+        """Also find out from their peer ports why nodes serve no clients."""
         reading = await super().read_cluster(desired, in_scope)
         table, unreachable = reading.observation.member_table, dict(reading.observation.unreachable)
         silent = [node for node in desired if node.name in unreachable and self.has_timed_out(node)]
+        if silent and not table:
+            unreachable.update(await self._explain_waiting_nodes(silent, unreachable))
+            return replace(reading, observation=replace(reading.observation, unreachable=unreachable))
         if not (table and silent and reading.responding):
             return reading
         cluster = next(iter(reading.responding.values()))[1].cluster
@@ -234,8 +239,8 @@ class EtcdDriver(TableDriver[MemberStatus]):
         unreachable.update(zip((node.name for node in silent), found))
         for entry, member in zip(table.entries, reading.members):
             why = unreachable.get(entry.name)
-            if why and why.code == Code.UNRESPONSIVE and entry.state == DEAD:
-                unreachable[entry.name] = replace(why, remedy=advise_on_isolated_member(member))
+            if why and why.code == Code.UNRESPONSIVE and member.started:
+                unreachable[entry.name] = await self._explain_waiting_member(why, member, table, entry, cluster)
         founders = {name for name, why in unreachable.items() if why.code == Code.FOUNDED_CLUSTER}
         first = "the node has founded a cluster of its own. Stop it, move its data directory away, and "
         entries = tuple(
@@ -252,6 +257,32 @@ class EtcdDriver(TableDriver[MemberStatus]):
         }
         table = replace(table, entries=entries, unjoinable={**table.unjoinable, **survivors})
         return replace(reading, observation=replace(reading.observation, unreachable=unreachable, member_table=table))
+
+    async def _explain_waiting_member(
+        self, why: Unreachable, member: Member, table: MemberTable, entry: MemberEntry, cluster: str
+    ) -> Unreachable:
+        """Explain why a member accepts connections and does not reply."""
+        link = next((one for one in table.broken_links if one.nodes == (entry.name,)), None)
+        if link:
+            return replace(why, remedy=advise_on_waiting_node(link))
+        if entry.state != DEAD and table.can_commit_changes:
+            return why
+        found = await self._peer_ports.find_other_cluster(member.peers, cluster)
+        if found:
+            # The options to start the node with follow the removal of its old entry.
+            remedy = f"{found.remedy}. This cluster still lists the node. {advise_on_lost_data(member.id)}"
+            return Unreachable.from_finding(found, remedy=remedy, silent=why.silent, phase=why.phase)
+        return replace(why, remedy=advise_on_isolated_member(member)) if entry.state == DEAD else why
+
+    async def _explain_waiting_nodes(
+        self, nodes: Sequence[Node], unreachable: Mapping[str, Unreachable]
+    ) -> dict[str, Unreachable]:
+        """Explain why nodes accept connections and do not reply, when no node has returned a member list."""
+        waiting = [node for node in nodes if unreachable[node.name].code == Code.UNRESPONSIVE]
+        addresses = await resolve_hosts(map(node_host, waiting), self.timeout)
+        links = await self._link_tester.explain(assume_links(waiting, self._layout.config, addresses), addresses)
+        link = next(iter(links), None)
+        return {one.name: replace(unreachable[one.name], remedy=advise_on_waiting_node(link, True)) for one in waiting}
 
     def _peer_urls_of_newcomer(self, node: Node, table: MemberTable, members: Sequence[Member]) -> tuple[str, ...]:
         """Return the peer URLs of a node that has never run as a member, or none for any other node."""

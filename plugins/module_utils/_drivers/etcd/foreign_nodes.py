@@ -103,6 +103,20 @@ def advise_on_isolated_member(member: Member) -> str:
     )
 
 
+def advise_on_waiting_node(link: Optional[Finding], is_assumed: bool = False) -> str:
+    """Return the remedy for a node that accepts connections and does not reply.
+
+    :param link: the fault that a test has found between the members, if any.
+    :param is_assumed: whether the test had to assume the members' peer URLs.
+    """
+    fact = "After a start, etcd serves no clients until it reaches a quorum of its peers"
+    if not link:
+        return f"{fact}. Read its log. Check that the other members run, and check their peer ports and certificates"
+    found = f"{fact}. {'If the peer URLs have the listed addresses' if is_assumed else 'Here'}, {link.reason}"
+    # A process that has hung for long accepts no more connections on its busiest port.
+    return f"{found}. If the process hangs, restart it" if link.code == Code.CONNECT_TIMEOUT else found
+
+
 def _awaits(founder: MemberStatus, node: MemberStatus) -> bool:
     """Return True if a cluster was founded with ``node`` in its initial-cluster, and that node has never joined.
 

@@ -20,7 +20,7 @@ from ..._io.tls import TlsSettings
 from ..._model.addresses import normalize_host
 from ..._model.endpoints import HTTPS, Endpoint, try_parse_endpoint
 from ..._model.errors import UnreachableError
-from ..._model.findings import Code
+from ..._model.findings import Code, Finding
 from ..._model.observation import Unreachable
 from ..common.member_lists import Member, hosts_and_ports_in_urls, ports_in_urls
 from ..common.tls_config import load_tls
@@ -79,26 +79,37 @@ class PeerPorts:
         )
 
     async def explain_silent_newcomer(self, why: Unreachable, urls: Sequence[str], cluster: str) -> Unreachable:
-        """Return a finding that a node is in another cluster, if its peer port shows that.
-
-        A node serves no clients until it has had a quorum. It may be a founder that the other founders reject, or a
-        restarted member of an older cluster. Only a cluster that has had a quorum lists client URLs.
-        """
-        for one in filter(None, map(try_parse_endpoint, urls)):
-            reply = await self._query(one.host, one.port or PEER_PORT, one.scheme == HTTPS)
-            if reply and reply.cluster == cluster:
-                return why
-            if reply:
-                if any(member.clients for member in reply.members):
-                    found = describe_survivor(reply.cluster, cluster)
-                else:
-                    found = describe_founded_cluster(reply.cluster, cluster, revision=0)
-                return Unreachable.from_finding(found, silent=why.silent, phase=why.phase)
+        """Return a finding that a node is in another cluster, if its peer port shows that."""
+        found = await self.find_other_cluster(urls, cluster)
+        if found:
+            return Unreachable.from_finding(found, silent=why.silent, phase=why.phase)
+        if await self._query_urls(urls):
+            return why
         guess = (
             "If the node has never held data and etcd's log on it shows 'cluster ID mismatch', it was started with "
             f"state new. {START_AGAIN}"
         )
         return replace(why, remedy=". ".join(filter(None, (why.remedy, guess)))) if urls and why.silent else why
+
+    async def find_other_cluster(self, urls: Sequence[str], cluster: str) -> Optional[Finding]:
+        """Return a finding if the node at these peer URLs is not in ``cluster``.
+
+        A node serves no clients until it has had a quorum. It may be a founder that the other founders reject, or a
+        restarted member of an older cluster. Only a cluster that has had a quorum lists client URLs.
+        """
+        reply = await self._query_urls(urls)
+        if not reply or reply.cluster == cluster:
+            return None
+        if any(member.clients for member in reply.members):
+            return describe_survivor(reply.cluster, cluster)
+        return describe_founded_cluster(reply.cluster, cluster, revision=0)
+
+    async def _query_urls(self, urls: Sequence[str]) -> Optional[PeerReply]:
+        for one in filter(None, map(try_parse_endpoint, urls)):
+            reply = await self._query(one.host, one.port or PEER_PORT, one.scheme == HTTPS)
+            if reply:
+                return reply
+        return None
 
     async def _query(self, host: str, port: int, is_https: bool) -> Optional[PeerReply]:
         key = host, port, is_https

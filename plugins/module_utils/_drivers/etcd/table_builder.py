@@ -112,6 +112,8 @@ def _describe_peer_problem(member: Member, move: GuessedPeerUrls, link: Optional
     role = "member" if member.voter else "learner"
     problem = f"{role} {member.id} is running, but its peers cannot reach it at {','.join(member.peers)}"
     check = replace(link, evidence=()).reason if link else "check the network between the members, and their logs"
+    if link and link.code == Code.TLS_FAILED:  # the member was found at its peer URL, so its address has not changed
+        return f"{problem}: {check}"
     if not member.voter:
         # An update would turn the learner into a voter in the member list, but not in Raft.
         return (
@@ -172,6 +174,8 @@ def _why_changes_are_blocked(table: MemberTable, snapshot: Snapshot) -> str:
             f"the members hold different data: after the same log entries, {', '.join(diverged)}. No member is added, "
             "removed or stopped. Save a snapshot of each member, and restore the cluster from the right one"
         )
+    if any(one.is_unconfirmed for one in snapshot.responding_reports.values()):
+        return "the members' revisions seemed to differ, and a member did not respond to the second reading. Run again"
     return table.blocker
 
 

@@ -384,8 +384,8 @@ class ClusterChanger:
         missing = describe_missing_links({name: report for name, report in zip(names, found) if report})
         links = f" ({missing})" if missing else ""
         return Unknown(
-            f"the nodes have not all reached each other after {GOSSIP:g} s{links}. Check that no firewall blocks their "
-            "cluster bus ports, and that each cluster-announce-ip is an address that the others can reach"
+            f"the nodes have not all reached each other after {GOSSIP:g} s{links}. Unless another message names the "
+            "cause, check the firewall for their cluster bus ports, each cluster-announce-ip, and any TLS settings"
         )
 
     async def _poll_nodes_until(

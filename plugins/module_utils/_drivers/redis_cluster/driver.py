@@ -8,9 +8,8 @@ from __future__ import annotations
 import asyncio
 import time
 from dataclasses import replace
-from typing import AbstractSet, Callable, Iterator, Mapping, Optional, Sequence, Union
+from typing import AbstractSet, Callable, Mapping, Optional, Sequence, Union
 
-from ..._model.endpoints import Endpoint
 from ..._model.errors import OptionError
 from ..._model.findings import Code, Finding, findings_with_code
 from ..._model.harm import DataLoss
@@ -25,10 +24,11 @@ from ..._model.reasons import Reason
 from ..._rules.base import ReasonToRefuse
 from ..base import ConnectionPhase, OutcomeCallback
 from ..common.member_lists import ClusterSnapshot, Member, PortsAndHostsForMatching
-from ..common.peer_links import DownLink
+from ..common.peer_links import PeerLinks
 from ..common.polling import poll_until
 from ..common.tls_config import TLS
 from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver
+from .bus_links import read_bus_links
 from .changes import GOSSIP, ClusterChanger
 from .connection import ANSWER, CONNECTION, CommandRefusedError, NotConnectedError
 from .display import COLUMNS, METRICS, build_display
@@ -44,7 +44,7 @@ from .replication import LinkReader
 from .replies import NodeReport
 from .rules import FEWEST_PRIMARIES, ShardedRules
 from .slot_mover import SlotMover
-from .table_builder import TableBuilder, find_unlinked_member_pairs, merge_member_lists
+from .table_builder import TableBuilder, merge_member_lists
 from .wrong_ports import WrongPorts
 
 _MOST_REPLICAS = 100
@@ -181,11 +181,8 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         }
         return replace(snapshot.with_reports(await links.complete_reports()), ports=ports, foreign_nodes=outside)
 
-    def find_down_links(self, snapshot: ClusterSnapshot[NodeReport]) -> Iterator[DownLink]:
-        for one, other in find_unlinked_member_pairs(snapshot.responding_reports):
-            line = snapshot.responding_reports[one].lines.get(other)
-            if line and line.ip and line.bus_port:
-                yield DownLink(one, other, Endpoint(line.ip, line.bus_port), bool(self._nodes.access.tls))
+    def read_peer_links(self, snapshot: ClusterSnapshot[NodeReport]) -> Optional[PeerLinks]:
+        return read_bus_links(snapshot, bool(self._nodes.access.tls))
 
     def annotate_member_table(self, table: MemberTable, snapshot: ClusterSnapshot[NodeReport]) -> MemberTable:
         table = TableBuilder(snapshot, self.desired, self._rules).build_table(table)

@@ -84,8 +84,9 @@ def describe_faults(layout: Layout, entries: Sequence[MemberEntry], replicas: Op
         name, member = entry.name, layout.members[entry.name]
         if entry.state != RUNS and member.slots:
             fact = f"primary {name} does not respond, so {describe_slots(member.slots)} may not be served"
-            advice = advise_promotion(layout, [name], "FORCE")
-            yield f"{fact}. If no automatic failover happens, start the primary. {advice}" if advice else fact
+            # FORCE needs the votes of a majority.
+            advice = "" if describe_missing_quorum(entries, layout) else advise_promotion(layout, [name], "FORCE")
+            yield f"{fact}. If no automatic failover happens, act by hand. {advice}" if advice else fact
         elif entry.state != RUNS and name not in layout.desired:
             yield f"member {name} is unreachable"
         elif member.slots:
@@ -143,7 +144,7 @@ def describe_link_fault(layout: Layout, name: str) -> str:
             "CLIENT PAUSE, a slow command or a slow network"
         )
     obstacle = why_data_cannot_be_loaded(replica, layout.servers[primary]) if link in (DOWN, COPYING) else None
-    cause = replica.report.link_problem or "See the replica's log"
+    cause = replica.report.link_problem.reason if replica.report.link_problem else "See the replica's log"
     if obstacle or link == DOWN:
         return f"the link of replica {name} to its primary {primary} is down. {obstacle.detail if obstacle else cause}"
     return ""
@@ -160,15 +161,18 @@ def describe_missing_quorum(entries: Sequence[MemberEntry], layout: Layout) -> s
     running = len(voters) - len(down)
     if running >= quorum_size(len(voters)) or all(entry.state == RUNS or entry.lost for entry in entries) or not voters:
         return ""
-    fact = f"{running} of {len(voters)} primaries respond, and a majority is needed. Start the other primaries"
-    return ". ".join(filter(None, (fact, advise_promotion(layout, down, "TAKEOVER"))))
+    fact = f"{running} of {len(voters)} primaries respond, and a majority is needed"
+    return f"{fact}. {advise_promotion(layout, down, 'TAKEOVER') or 'Start the other primaries'}"
 
 
 def advise_promotion(layout: Layout, primaries: Sequence[str], mode: str) -> str:
     """Advise promoting the replicas that are known to hold the data of these unresponsive primaries, if any do."""
     names = list(filter(None, (layout.members[one].heir or layout.older_copies.get(one) for one in primaries)))
     ages = [_describe_age_of_copy(layout.servers[name]) for name in names]
-    advice = f"If a primary is gone for good, run CLUSTER FAILOVER {mode} on {' and '.join(names)}"
+    advice = (
+        "Start a primary only if it still has its data, as with appendonly yes, because its replica copies it. "
+        f"Otherwise make sure that it has stopped, and first run CLUSTER FAILOVER {mode} on {' and '.join(names)}"
+    )
     return ". ".join(filter(None, (advice, *ages))) if names else ""
 
 

@@ -31,12 +31,13 @@ from .replies import (
     NodeReport,
     build_node_report,
     command_to_list_migrations,
+    mark_stalled_links,
     parse_info,
     parse_settings,
     parse_users,
     why_server_is_unsupported,
 )
-from .server import SETTINGS
+from .server import DEFAULT_NODE_TIMEOUT, SETTINGS, Server
 
 DEFAULT_PORT = 6379
 _LOCK_PREFIX = "selfheal-cluster-"
@@ -218,7 +219,8 @@ async def _read_node_report(connection: NodeConnection) -> NodeReport:
     jobs = await connection.call(*command) if command else []
     report = build_node_report(info, nodes, state, jobs, connection.peer_ip)
     is_locked = await _is_locked(connection) if report.own_cluster_nodes_line.migrating else None
-    return replace(report, settings=parse_settings(settings), users=parse_users(users), is_locked=is_locked)
+    report = replace(report, settings=parse_settings(settings), users=parse_users(users), is_locked=is_locked)
+    return mark_stalled_links(report, Server("", report).node_timeout or DEFAULT_NODE_TIMEOUT)
 
 
 def _close_unsupported_server(connection: NodeConnection, problem: tuple[str, str]) -> NoReplyError:

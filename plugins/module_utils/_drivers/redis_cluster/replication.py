@@ -13,6 +13,7 @@ from typing import Awaitable, Callable, Iterable, Mapping, Optional
 
 from ..._model.endpoints import Endpoint
 from ..._model.errors import ClusterError, UnreachableError
+from ..._model.findings import Code, Finding
 from ..._model.nodes import Node
 from ..common.polling import poll_until
 from .connection import NodeConnection
@@ -67,7 +68,7 @@ class LinkReader:
         copied = self._primaries_by_history.get(replica.info.get("master_replid"), number)
         if number in self._responding:
             link, latest = await self._wait_for_link(node, replica, *self._responding[number])
-            problem = _explain_broken_link(replica, self._responding[number][1], latest) if link == DOWN else ""
+            problem = _explain_broken_link(replica, self._responding[number][1], latest) if link == DOWN else None
             link = WRONG_PRIMARY if link == BEHIND and copied != number else link
             return replace(replica, link=link, link_problem=problem)
         # A replica copies whichever server answers at its primary's last address.
@@ -116,7 +117,7 @@ class LinkReader:
         return 2 * sum(count for count in counts if isinstance(count, int)) > keys
 
 
-def _explain_broken_link(replica: NodeReport, before: NodeReport, primary: NodeReport) -> str:
+def _explain_broken_link(replica: NodeReport, before: NodeReport, primary: NodeReport) -> Optional[Finding]:
     """Return why a replica cannot connect, from the settings and from two reports of its primary, 2 s apart.
 
     The replica tries every second, so the primary's counters show how the attempts end. Other clients raise the same
@@ -134,31 +135,36 @@ def _explain_broken_link(replica: NodeReport, before: NodeReport, primary: NodeR
     for field, (fact, remedy) in _REJECTIONS.items():
         # A primary counts it as an error when it refuses the driver's own CONFIG GET or ACL USERS.
         if has_grown(field) and not (field in _OWN_ERRORS and None in (primary.settings, primary.users)):
-            return f"The primary is {fact}, probably the replica's: {remedy}"
+            code = Code.REQUEST_REFUSED if field in ("errorstat_NOPERM", "rejected_connections") else Code.LOGIN_FAILED
+            return Finding(f"The primary is {fact}, probably the replica's", code, remedy)
     if primary.info.get("rdb_last_bgsave_status") == "err":
-        return "The primary could not save the snapshot that a full sync may need: repair its disk"
+        cause = "The primary could not save the snapshot that a full sync may need"
+        return Finding(cause, Code.REQUEST_REFUSED, "repair its disk")
     if before is primary:
-        return ""
+        return None
     if has_grown("total_connections_received"):
-        return "The primary is accepting connections and is rejecting no login: see the replica's log"
+        cause = "The primary is accepting connections and is rejecting no login"
+        return Finding(cause, Code.PEER_UNREACHABLE, "see the replica's log")
     address = Endpoint(replica.info.get("master_host", ""), port).host_and_port
     tls = ", and the certificates of both" if (replica.settings or {}).get("tls-replication") == "yes" else ""
-    return f"The primary is receiving no connection from it: check that the replica can connect to {address}{tls}"
+    remedy = f"check that the replica can connect to {address}{tls}"
+    return Finding("The primary is receiving no connection from it", Code.PEER_UNREACHABLE, remedy)
 
 
-def _describe_tls_mismatch(replica: NodeReport, primary: NodeReport, port: int) -> str:
+def _describe_tls_mismatch(replica: NodeReport, primary: NodeReport, port: int) -> Optional[Finding]:
     """Compare the replica's tls-replication with the kind of the primary's port that it connects to."""
     if not (replica.settings and primary.settings):
-        return ""
+        return None
     tls_port, uses_tls = info_number(primary.settings, "tls-port"), replica.settings.get("tls-replication") == "yes"
     if not uses_tls and tls_port and port in (0, tls_port):
-        return "The replica connects without TLS, and the primary needs TLS: set tls-replication yes on the replica"
+        cause = "The replica connects without TLS, and the primary needs TLS"
+        return Finding(cause, Code.TLS_FAILED, "set tls-replication yes on the replica")
     if uses_tls and (not tls_port or tls_port != port == info_number(primary.info, "tcp_port")):
-        return (
-            "The replica has tls-replication yes, and connects to a port without TLS: turn that setting off, or set "
-            "tls-port and tls-cluster yes on all nodes"
+        cause = "The replica has tls-replication yes, and connects to a port without TLS"
+        return Finding(
+            cause, Code.TLS_FAILED, "turn that setting off, or set tls-port and tls-cluster yes on all nodes"
         )
-    return ""
+    return None
 
 
 def _is_up(replica: NodeReport) -> bool:

@@ -6,12 +6,13 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property, lru_cache
 from typing import Any, Mapping, NamedTuple, Optional
 
 from ..._io.text import make_printable
 from ..._model.endpoints import Endpoint
+from ..._model.findings import Finding
 from ..._model.member_table import MemberDetails
 from ..common.member_lists import Member, MemberReport
 from .shards import SLOT_COUNT, slot_count, slot_set
@@ -36,8 +37,9 @@ class ClusterNodesLine(NamedTuple):
 
     ``ip``: an IP address, or whatever name the described node has in ``cluster-announce-ip``.
     ``primary``: the id of the primary that the described node replicates.
-    ``awaits_pong``: whether a ping to the described node is still unanswered.
+    ``ping_sent``: when the oldest unanswered ping to the described node was sent, in milliseconds, or 0.
     ``migrating`` and ``importing``: the slots being moved out and in. A node reports these only about itself.
+    ``is_stalled``: whether that ping is older than cluster-node-timeout.
     """
 
     id: str
@@ -47,21 +49,26 @@ class ClusterNodesLine(NamedTuple):
     hostname: str
     flags: frozenset[str]
     primary: Optional[str]
-    awaits_pong: bool
+    ping_sent: int
     epoch: int
     is_connected: bool
     slots: int
     migrating: OpenSlots
     importing: OpenSlots
+    is_stalled: bool = False
+
+    @property
+    def awaits_pong(self) -> bool:
+        return bool(self.ping_sent)
 
     @property
     def has_bus_link(self) -> bool:
         """Whether the node that ran CLUSTER NODES has a working cluster bus link to the node that this line describes.
 
         The flag ``fail`` alone does not mean a broken link, because the flag stays set for a while after a node is
-        back.
+        back. If only this direction is blocked, no flag is set, and the link shows as connected while Redis dials.
         """
-        if "fail" in self.flags and self.awaits_pong:
+        if self.is_stalled or ("fail" in self.flags and self.awaits_pong):
             return False
         return self.is_connected and self.flags.isdisjoint(("fail?", "noaddr"))
 
@@ -118,7 +125,7 @@ class NodeReport(MemberReport):
     settings: Optional[Mapping[str, str]] = None
     users: Optional[frozenset[str]] = None
     link: str = ""
-    link_problem: str = ""
+    link_problem: Optional[Finding] = None
     has_keys_of_shard: Optional[bool] = None
     is_locked: Optional[bool] = None
 
@@ -285,6 +292,13 @@ def build_node_report(info: Mapping[str, str], nodes: Any, cluster_info: Any, jo
     )
 
 
+def mark_stalled_links(report: NodeReport, node_timeout: float) -> NodeReport:
+    """Mark the lines whose ping has had no reply for ``node_timeout`` seconds, by the server's own clock."""
+    limit = info_number(report.info, "server_time_usec") / 1000 - node_timeout * 1000
+    stalled = {key: one._replace(is_stalled=True) for key, one in report.lines.items() if 0 < one.ping_sent < limit}
+    return replace(report, lines={**report.lines, **stalled}) if stalled else report
+
+
 def _decode_reply(reply: Any) -> str:
     if not isinstance(reply, bytes):
         raise ValueError("a reply is not text")
@@ -307,7 +321,7 @@ def _build_nodes_line(fields: tuple[str, ...]) -> ClusterNodesLine:
     role = frozenset(flags.split(",")), None if primary == "-" else primary
     owned, migrating, importing = _parse_slots(slots)
     return ClusterNodesLine(
-        number, *address, *role, ping != "0", int(epoch), link == "connected", owned, migrating, importing
+        number, *address, *role, int(ping), int(epoch), link == "connected", owned, migrating, importing
     )
 
 

@@ -368,7 +368,7 @@ class ShardedRules(ReplaceableMemberRules):
             return ReasonToRefuse(
                 Reason.OWNS_SLOTS,
                 f"the dead primary still owns {describe_slots(member.slots)}, and stays until its replica "
-                f"{member.heir} has taken over. If that does not happen within a minute, start the primary. "
+                f"{member.heir} has taken over. If that does not happen within a minute, act by hand. "
                 f"{advise_promotion(get_layout(table), [entry.name], 'FORCE')}",
             )
         obstacle = why_removal_would_lose_data(entry.sole_replicas, self.accept_loss)

@@ -211,7 +211,8 @@ class TableBuilder:
             joinable=frozenset(joinable.values()),
             foreign_nodes=foreign,
             unjoinable={name: (why.reason, foreign[name].reason) for name, why in refused.items()},
-            faults=tuple(describe_faults(shards, entries, self._rules.replicas)),
+            faults=(*describe_faults(shards, entries, self._rules.replicas), *self._describe_obstacles_to_joins()),
+            broken_links=(*table.broken_links, *self._find_broken_replication_links()),
             in_progress=describe_running_change(shards),
             cluster_id="",
             established=bool(shards.slot_counts_by_primary),
@@ -338,14 +339,17 @@ class TableBuilder:
     def _describe_partition(self, pairs: Sequence[tuple[str, str]]) -> str:
         if not pairs:
             return ""
-        one, other = min(pairs, key=lambda pair: (self._names[pair[0]], self._names[pair[1]]))
+        links = {(str(found.observer), found.nodes[0]): found for found in self._snapshot.broken_links}
+        explained = {ends for ends, found in links.items() if found.code != Code.PEER_UNREACHABLE}
+        named = {(self._names[one], self._names[other]): (one, other) for one, other in pairs}
+        counts = Counter(target for _observer, target in named)
+        ends = min(named, key=lambda pair: (pair not in explained, -counts[pair[1]], pair))
+        (one, other), link = named[ends], links.get(ends)
         line = self._reports[one].lines.get(other)
         where = f" ({Endpoint(line.ip, line.bus_port).host_and_port})" if line and line.ip and line.bus_port else ""
-        ends = self._names[one], (self._names[other],)
-        link = next((found for found in self._snapshot.broken_links if (found.observer, found.nodes) == ends), None)
         check = "If this persists, check that they can connect to each other's cluster bus port"
         if link and link.cause:
-            check = f"{link.cause.capitalize()}. If this persists, {link.remedy}"
+            check = f"{link.cause[0].upper()}{link.cause[1:]}. If this persists, {link.remedy}"
         reached, own = self._snapshot.endpoints.get(other), self._reports[other].own_cluster_nodes_line
         listed = canonical_ip(reached.address or "") if reached else None
         if line and listed and line.ip == own.ip and canonical_ip(own.ip) not in (None, listed):
@@ -354,6 +358,22 @@ class TableBuilder:
                 "correct the node's cluster-announce-ip"
             )
         return f"{ends[0]} has no cluster bus link to {self._names[other]}{where}, although both are running. {check}"
+
+    def _describe_obstacles_to_joins(self) -> Iterator[str]:
+        """Yield each fault that was found on the links between a new node and the members."""
+        causes: dict[str, Finding] = {}
+        for link in self._snapshot.broken_links:
+            ends = {link.observer, *link.nodes}
+            if not ends.isdisjoint(self._snapshot.foreign_nodes):
+                causes.setdefault(link.remedy if link.code == Code.TLS_FAILED else link.nodes[0], link)
+        return (f"a join needs the cluster bus, and {link.reason}" for link in causes.values())
+
+    def _find_broken_replication_links(self) -> Iterator[Finding]:
+        for number, report in sorted(self._reports.items()):
+            if report.link_problem:
+                replica, primary = self._names[number], self._names[str(report.own_cluster_nodes_line.primary)]
+                evidence = (f"replica {replica} has no replication link to {primary}",)
+                yield replace(report.link_problem, evidence=evidence, nodes=(primary,), observer=replica)
 
     def _describe_disagreements(self) -> Iterator[str]:
         """Yield a message for each fact on which the members do not agree yet, such as the owner of a slot.

@@ -24,10 +24,7 @@ _REMEDIES = {
         "in the ssl_dist_optfile of both nodes, check that each trusts the other's CA, and that each certificate is "
         "valid for the host in its node's name"
     ),
-    Code.WRONG_IDENTITY: (
-        "start all nodes with -name or all with -sname, and check that each host name leads to the right machine in "
-        "DNS and in the members' hosts files"
-    ),
+    Code.WRONG_IDENTITY: "check that each host name leads to the right machine in DNS and in the members' hosts files",
     Code.LOGIN_FAILED: "remove that cookie, or set the same one on both nodes",
 }
 
@@ -85,7 +82,8 @@ def _describe_failure(source: str, target: str, attempt: Attempt, is_up: bool = 
         return None
     cause, remedy = explain_network_failure(attempt.code, is_up)
     evidence = f"{source} cannot reach {target} ({attempt.failure})"
-    return Finding(cause, attempt.code, _REMEDIES.get(attempt.code, remedy), (evidence,), (target,), source)
+    remedy = attempt.remedy or _REMEDIES.get(attempt.code, remedy)
+    return Finding(cause, attempt.code, remedy, (evidence,), (target,), source)
 
 
 def _find_cookie_mismatch(one: str, other: str, found: Mapping[Pair, Attempt]) -> Optional[Finding]:
