@@ -29,10 +29,6 @@ F@is_synchronised_to_new_nodes(Queue) end end, Deadline = erlang:monotonic_time(
 true = lists:member(amqqueue:qnode(Queue), Running), F@queue_bytes(Queue) catch _:_ -> 0 end || Queue <- Queues,
 Receives(Queue), erlang:monotonic_time(millisecond) < Deadline]) end,
 
-F@call_all = fun (Members, Function, Arguments) -> Unwrap = fun(Node, {ok, Result}) -> {Node, Result}; (_, {error,
-{erpc, Reason}}) -> error(Reason) end, lists:zipwith(Unwrap, Members, erpc:multicall(Members, rabbit_amqqueue, Function,
-Arguments, 10000)) end,
-
 F@call_if_connected = fun (Node, Call) -> lists:member(Node, [node() | nodes()]) andalso Call() end,
 
 F@can_drain = fun () -> case application:get_key(rabbit, vsn) of {ok, "3.10." ++ _} ->
@@ -90,10 +86,10 @@ F@disconnect_clients = fun (Node, #{drain_result := DrainResult}, Timeout) -> ca
 Timeout, 200) of ok -> DrainResult =:= ok orelse F@drain(Node, Timeout), ok; Error -> Error end end,
 
 F@diverged_queues = fun (Members, Queues) -> Homes = maps:from_list([{amqqueue:get_name(Queue), catch
-amqqueue:qnode(Queue)} || Queue <- Queues]), Replies = F@call_all(Members, list_local_names, []), Disputed =
-lists:usort([Name || {Node, Names} <- Replies, Name <- Names, maps:get(Name, Homes, Node) =/= Node]), case [Name || Name
-<- Disputed, F@outvoted_members(Name, Members) =/= []] of [] -> []; Suspects -> timer:sleep(2000),
-lists:append([F@outvoted_members(Name, Members) || Name <- Suspects]) end end,
+amqqueue:qnode(Queue)} || Queue <- Queues]), Replies = F@results(Members, erpc:multicall(Members, rabbit_amqqueue,
+list_local_names, [], 10000)), Disputed = lists:usort([Name || {Node, Names} <- Replies, Name <- Names, maps:get(Name,
+Homes, Node) =/= Node]), case [Name || Name <- Disputed, F@outvoted_members(Name, Members) =/= []] of [] -> []; Suspects
+-> timer:sleep(2000), lists:append([F@outvoted_members(Name, Members) || Name <- Suspects]) end end,
 
 F@doubtful_logs = fun (Node, States) -> Servers = [{RaName, Node} || {RaName, follower} <- maps:to_list(States)], case
 erlang:function_exported(ra, key_metrics, 1) andalso rpc:call(Node, lists, map, [fun ra:key_metrics/1, Servers], 2000)
@@ -243,10 +239,10 @@ messages_persistent := Persistent}} -> [transient || All > Persistent]; {true, _
 F@others_hold_all_messages = fun (Node, Queue, Survey) -> 2 * length(F@voters(Queue, Survey) -- [Node]) >=
 length(F@replica_nodes(Queue)) end,
 
-F@outvoted_members = fun (Name, Members) -> Replies = F@call_all(Members, lookup, [Name]), Records = [{Node, Queue} ||
-{Node, {ok, Queue}} <- Replies], Lists = [catch F@replica_nodes(Queue) || {_, Queue} <- Records], [{Node,
-F@queue_label(Queue)} || {{Node, Queue}, [Only]} <- lists:zip(Records, Lists), Only =:= Node, 2 * length([List || List
-<- Lists, List =:= [Node]]) =< length(Lists)] end,
+F@outvoted_members = fun (Name, Members) -> Replies = F@results(Members, erpc:multicall(Members, rabbit_amqqueue,
+lookup, [Name], 10000)), Records = [{Node, Queue} || {Node, {ok, Queue}} <- Replies], Lists = [catch
+F@replica_nodes(Queue) || {_, Queue} <- Records], [{Node, F@queue_label(Queue)} || {{Node, Queue}, [Only]} <-
+lists:zip(Records, Lists), Only =:= Node, 2 * length([List || List <- Lists, List =:= [Node]]) =< length(Lists)] end,
 
 F@parameter_definitions = fun () -> Internal = [internal_cluster_id, imported_definition_hash_value,
 selfheal_cluster_copies], [F@definition(<<"policy">>, F@qualified(F@field(name, Policy), F@field(vhost, Policy)),
@@ -309,6 +305,9 @@ F@replica_problems = fun (Nodes) -> case [Queue || Queue <- F@all_queues(), F@ne
 Queues -> Local = maps:from_list(lists:zip(Nodes, F@local_replicas(Nodes))), maps:from_list([{{Node,
 amqqueue:get_name(Queue)}, Problem} || Queue <- Queues, Node <- F@replica_nodes(Queue), is_map_key(Node, Local), Problem
 <- [F@local_problem(Queue, maps:get(Node, Local))], Problem =/= none]) end end,
+
+F@results = fun (Members, Replies) -> Unwrap = fun(Node, {ok, Result}) -> {Node, Result}; (_, {error, {erpc, Reason}})
+-> error(Reason) end, lists:zipwith(Unwrap, Members, Replies) end,
 
 F@retained_messages = fun (Node) -> MayHold = case F@retained_tables(Node) of unknown -> [Other || Other <- [node() |
 nodes()] -- [Node], [_ | _] <- [F@retained_tables(Other)]] =/= []; Own -> lists:any(fun(Table) -> rpc:call(Node, dets,
@@ -726,7 +725,7 @@ members := Members} = Inputs) -> Coordinators = F@stream_coordinators(Members, N
 REPLICA_STATUS = _link(r"""
 F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority F@log_state F@doubtful_logs
 F@local_replicas F@mirror_nodes F@replica_nodes F@local_problem F@replica_problems F@survey_replicas F@members
-F@replica_problem F@voters F@has_quorum F@queue_label F@call_all F@outvoted_members F@diverged_queues F@queue_info
+F@replica_problem F@voters F@has_quorum F@queue_label F@results F@outvoted_members F@diverged_queues F@queue_info
 F@is_mirrored F@why_no_mirror F@mirror_state F@mirror_problems F@has_replica_on F@others_hold_all_messages F@find_queue
 F@find_quorum_queue F@pending_replicas F@is_synchronised_to_new_nodes F@queue_bytes F@bytes_to_receive
 

@@ -14,7 +14,7 @@
 %% records. All Members must respond, because RabbitMQ calls each of them to list queues.
 diverged_queues(Members, Queues) ->
     Homes = maps:from_list([{amqqueue:get_name(Queue), catch amqqueue:qnode(Queue)} || Queue <- Queues]),
-    Replies = call_all(Members, list_local_names, []),
+    Replies = results(Members, erpc:multicall(Members, rabbit_amqqueue, list_local_names, [], 10000)),
     Disputed = lists:usort([Name || {Node, Names} <- Replies, Name <- Names,
                                     maps:get(Name, Homes, Node) =/= Node]),
     case [Name || Name <- Disputed, outvoted_members(Name, Members) =/= []] of
@@ -28,7 +28,7 @@ diverged_queues(Members, Queues) ->
 
 %% Return {Node, Label} for each member that lists the queue on itself alone, if no majority agrees.
 outvoted_members(Name, Members) ->
-    Replies = call_all(Members, lookup, [Name]),
+    Replies = results(Members, erpc:multicall(Members, rabbit_amqqueue, lookup, [Name], 10000)),
     Records = [{Node, Queue} || {Node, {ok, Queue}} <- Replies],
     Lists = [catch replica_nodes(Queue) || {_, Queue} <- Records],
     [{Node, queue_label(Queue)}
@@ -36,6 +36,6 @@ outvoted_members(Name, Members) ->
         2 * length([List || List <- Lists, List =:= [Node]]) =< length(Lists)].
 
 %% Return {Node, Result} for each member. Raises if a call fails, because that member may be the one that has diverged.
-call_all(Members, Function, Arguments) ->
+results(Members, Replies) ->
     Unwrap = fun(Node, {ok, Result}) -> {Node, Result}; (_, {error, {erpc, Reason}}) -> error(Reason) end,
-    lists:zipwith(Unwrap, Members, erpc:multicall(Members, rabbit_amqqueue, Function, Arguments, 10000)).
+    lists:zipwith(Unwrap, Members, Replies).
