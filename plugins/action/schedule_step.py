@@ -18,7 +18,8 @@ from ansible.utils.display import Display
 from ..module_utils._private_api import hide_task_source
 from ..plugin_utils._inventory.source_options import PluginError
 from ..plugin_utils._report.trial import parse_trial_output
-from ..plugin_utils._schedule.project import Controller, find_project
+from ..plugin_utils._schedule.finder import find_project
+from ..plugin_utils._schedule.project import Controller
 
 _NAMES = {"type": "list", "elements": "str", "default": []}
 _SPEC = {

@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 from .._inventory.raw_text import VaultEncrypted
 
 _EXPRESSION = re.compile(r"\{\{.*?\}\}", re.DOTALL)
+_TEMPLATE = re.compile(r"\{[{%]")
 _WORD = re.compile(r"[\w.~/@+*-]+")
 _NAME = re.compile(r"[A-Za-z_]\w*")
 _COMMENT = re.compile(r"(?:^[ \t]*;|(?<!\S)#).*", re.MULTILINE)
@@ -67,6 +68,10 @@ class Value(NamedTuple):
             is_path = takes_bare_words or "/" in word or "." in word
             if is_path and path and not path.startswith(("/", "~")) and "*" not in path.partition("/")[0]:
                 yield path
+
+
+def is_template(value: Any) -> bool:
+    return isinstance(value, str) and (isinstance(value, VaultEncrypted) or bool(_TEMPLATE.search(value)))
 
 
 def values_in_data(data: Any, keys: tuple[str, ...] = (), parents: tuple[int, ...] = ()) -> Iterator[Value]:

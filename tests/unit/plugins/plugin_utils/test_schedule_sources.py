@@ -14,12 +14,8 @@ import pytest
 from ansible.errors import AnsibleFilterError
 from ansible_collections.selfheal.cluster.plugins.filter import schedule_kubernetes as kubernetes_filter
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.project import (
-    Controller,
-    Project,
-    find_project,
-    read_files,
-)
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.finder import find_project
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.project import Controller, Project, read_files
 
 VAULT = "$ANSIBLE_VAULT;1.1;AES256\n6162\n"
 
