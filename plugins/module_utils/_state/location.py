@@ -6,6 +6,8 @@
 from __future__ import annotations
 
 import os
+import re
+from pathlib import Path
 from typing import Callable, Iterator, NamedTuple, Optional, Sequence
 
 from .._model.options import Topology
@@ -76,6 +78,8 @@ def _prefer_state_of_schedule(own: StateFiles, topology: Topology) -> StateLocat
                     owner = os.lstat(folder).st_uid
                     shared = StateFiles(folder, own.clock, None if owner == os.geteuid() else owner)
                     return StateLocation(shared, list(_describe_unused_state(own)))
+            if folders is None and not _may_define_topology(os.path.join(SCHEDULES, name), topology.name):
+                continue
         except OSError:
             warnings.append(
                 f"{subject}, because this user cannot read that state. If the schedule runs this topology, run the "
@@ -111,6 +115,20 @@ def _find_folders_of_schedule(name: str, topology: Topology) -> Optional[list[st
         except FileNotFoundError:
             continue
     return None
+
+
+def _may_define_topology(directory: str, name: str) -> bool:
+    """Return True if a cluster file in a schedule's directory has this key or is encrypted, or raise OSError."""
+    key = re.compile(rf"""topologies["']?\s*:.*(?<![\w.-]){re.escape(name)}["']?\s*:""", re.DOTALL)
+    for entry in list(os.scandir(directory)):
+        if entry.is_dir(follow_symlinks=False):
+            if _may_define_topology(entry.path, name):
+                return True
+        elif entry.name.lower().endswith((".yml", ".yaml")) and entry.is_file(follow_symlinks=False):
+            text = Path(entry.path).read_text(encoding="utf-8", errors="replace")
+            if key.search(text) or (text.startswith("$ANSIBLE_VAULT") and "cluster." in entry.name.lower()):
+                return True
+    return False
 
 
 def _describe_unused_state(own: StateFiles) -> Iterator[str]:

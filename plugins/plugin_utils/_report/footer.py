@@ -21,6 +21,8 @@ from .words import NOTICE
 
 _PLAIN_NAME = re.compile(r"[\w@.:%\[\]/+-]+")
 """The names that Ansible does not split or evaluate on the command line."""
+_VOLUME_VERSION = re.compile(r"/\.\.[^/]+")
+"""The hidden directory to which Kubernetes links the files of a ConfigMap or a Secret."""
 
 
 def state_lines(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
@@ -60,6 +62,14 @@ def _inventory_arguments(topology: str, variables: Mapping[str, Any]) -> Iterato
         yield from ("-i", str(own.get("topology_file", "INVENTORY")).split("/project/", 1)[-1])
         return
     for source in map(str, variables.get("ansible_inventory_sources", ())):
-        # A schedule runs in its copy of the project, so only a path within that copy is of use to the reader.
-        path = source.removeprefix(f"{os.getcwd()}/")
-        yield from ("-i", os.path.basename(path) if context.is_scheduled and os.path.isabs(path) else path)
+        yield from ("-i", _path_in_project(source) if context.is_scheduled else source.removeprefix(f"{os.getcwd()}/"))
+
+
+def _path_in_project(source: str) -> str:
+    """Return the path by which the user's project knows an inventory of the schedule's copy."""
+    if not os.path.isabs(source):
+        return source
+    path, directory = (_VOLUME_VERSION.sub("", os.path.realpath(one)) for one in (source, os.curdir))
+    # A schedule that an older release installed has a flat copy, and runs outside it.
+    is_outside = os.path.commonpath([path, directory]) == os.sep
+    return os.path.basename(source) if is_outside else os.path.relpath(path, directory)

@@ -144,3 +144,22 @@ def test_run_by_hand_says_why_it_cannot_use_the_state_of_the_schedule(scheduled,
     assert "another source, driver or scope" in warnings(policy={"scope": ["*"]})
     monkeypatch.setattr(os, "listdir", refuse)
     assert "run the playbook as root" in warnings()
+
+
+@pytest.mark.parametrize(
+    ("file", "text", "warns"),
+    [
+        ("prod/app.cluster.yml", "topologies:\n  other: {}\n  web:\n    strategy: dns\n", True),
+        ("app.yaml", '{"topologies": {"web": {}}}', True),
+        ("app.cluster.yml", "$ANSIBLE_VAULT;1.1;AES256\n", True),
+        ("app.cluster.yml", "topologies:\n  old-web: {vars_from: web}\n", False),
+        ("hosts.yml", "web:\n  hosts:\n", False),
+        ("vault.yml", "$ANSIBLE_VAULT;1.1;AES256\n", False),
+    ],
+)
+def test_schedule_that_has_not_run_is_reported_only_for_its_own_topologies(scheduled, tmp_path, file, text, warns):
+    path = tmp_path / "etc/new" / file
+    path.parent.mkdir(parents=True)
+    path.write_text(text)
+    problems = RunsWithMemory(None, scheduled.cluster, topology="web").open_state().problems
+    assert ["has not run yet" in problem for problem in problems] == [True] * warns

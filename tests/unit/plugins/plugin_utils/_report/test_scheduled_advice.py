@@ -29,6 +29,22 @@ def test_removal_command_has_the_paths_of_the_project(monkeypatch: pytest.Monkey
     assert "ansible-playbook -i inventory/prod/hosts.ini -i app.cluster.yml --limit chat" in line.text
 
 
+@pytest.mark.parametrize("is_volume", [False, True])
+@pytest.mark.parametrize(("directory", "printed"), [("ops", "../inventory/prod"), (".", "inventory/prod")])
+def test_removal_command_has_the_path_from_the_working_directory(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, is_volume: bool, directory: str, printed: str
+) -> None:
+    for name in ("ops", "inventory"):
+        (tmp_path / ("..2026_01_01.1" if is_volume else "") / name).mkdir(parents=True)
+        if is_volume:
+            (tmp_path / name).symlink_to(f"..2026_01_01.1/{name}")
+    monkeypatch.setenv(SCHEDULE_VARIABLE, "selfheal")
+    monkeypatch.chdir(tmp_path / directory)
+    results = [parse_result("chat", result([NAMES], removable=NAMES[:1]))]
+    (line,) = removal_lines(results, {"ansible_inventory_sources": [f"{tmp_path}/inventory/prod"]})
+    assert f"ansible-playbook -i {printed} --limit chat" in line.text
+
+
 def test_trial_does_not_advise_a_state_directory() -> None:
     refused = [
         {"action": "prune", "node": NAMES[0], "reason": "no_memory", "detail": "set the option memory"},
