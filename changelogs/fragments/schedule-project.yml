@@ -14,4 +14,7 @@ minor_changes:
     ``schedule_awx_inventories`` accepts your own inventory beside the cluster files.
 bugfixes:
   - schedule role - hooks could not copy files to a host as a user other than root, because Ansible's temporary directory
-    there was the schedule's own. It is now ``/tmp``.
+    there was the schedule's own. Hooks now use the same directory as in a run by hand.
+  - schedule role - the example image has a user with the ID 1000, without which ``ssh`` exits in a Kubernetes pod. The
+    trial warns if a project has hooks and the image lacks the pod's user.
+  - A run by hand no longer warns that a schedule has not run yet if that schedule does not have the topology.

@@ -29,6 +29,7 @@ _SPEC = {
     "files": _NAMES,
     "has_vault_password": {"type": "bool", "default": False},
     "topologies": _NAMES,
+    "has_tasks": {"type": "bool", "default": False},
     "output": {"type": "str", "default": ""},
     "own_playbook": {"type": "str", "default": ""},
     "succeeded": {"type": "bool", "default": False},
@@ -111,7 +112,7 @@ def _judge_trial(options: Mapping[str, Any]) -> list[str]:
         )
     if not outcome:
         return ["the schedule has an older release of the collection, so check the output above, and update it"]
-    return [
+    warnings = [
         f"topology {name!r}: {text.rstrip('.')}. The trial does not run {playbook}. Unless that playbook sets what is "
         "missing, scheduled runs will fail"
         for name, text in outcome.mistakes.items()
@@ -119,3 +120,9 @@ def _judge_trial(options: Mapping[str, Any]) -> list[str]:
         f"topology {name!r}: {text} in the trial run. Scheduled runs cannot heal it until that is resolved"
         for name, text in outcome.warnings.items()
     ]
+    if outcome.unknown_user and options["has_tasks"]:
+        warnings.append(
+            f"the image has no user with the ID {outcome.unknown_user}, so hooks that use SSH will fail. Add the user "
+            "to /etc/passwd in the image, or set schedule_kubernetes_user to a user that the image has"
+        )
+    return warnings

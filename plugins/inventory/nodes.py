@@ -145,6 +145,7 @@ from ansible.vars.plugins import get_vars_from_inventory_sources
 from ..module_utils._config.topology import discovery_options_with_defaults
 from ..module_utils._model.nodes import COMPLETE, Discovery
 from ..module_utils._model.options import Source
+from ..module_utils._state.jobs import SCHEDULE_VARIABLE
 from ..module_utils._strategies.common.programs import NESTED_PROBLEM, NESTED_VARIABLE
 from ..plugin_utils._inventory.cluster_file import (
     RESERVED_NAMES,
@@ -179,6 +180,13 @@ from ..plugin_utils._inventory.vars_from import TopologyTemplates, deferred_host
 
 _MAX_CONCURRENT_DISCOVERIES = 8
 _KEYED_GROUP_VARIABLE = trust_as_template("__keyed_group")
+_LOCAL_TMP_OF_SCHEDULE = trust_as_template(
+    "{{ '$HOME/.ansible/tmp' if ansible_connection | default('') in ('local', 'ansible.builtin.local') else omit }}"
+)
+"""A schedule's sandbox may not be able to write to the project's ``remote_tmp``, which other hosts still use.
+
+It is a variable of the group ``all``, because the implicit localhost is in no other group.
+"""
 _FILES_BY_INVENTORY: MutableMapping[Any, dict[str, dict[str, str]]] = WeakKeyDictionary()
 """For each inventory, the files that define each topology. It is global because a plugin instance reads only one file.
 """
@@ -200,6 +208,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             return
         if os.environ.get(NESTED_VARIABLE):
             raise AnsibleParserError(f"{path}: {NESTED_PROBLEM}")
+        if os.environ.get(SCHEDULE_VARIABLE) and "ansible_remote_tmp" not in self.inventory.groups["all"].get_vars():
+            self.inventory.set_variable("all", "ansible_remote_tmp", _LOCAL_TMP_OF_SCHEDULE)
         self._problems = InventoryProblems(path)
         self._path = path
         try:

@@ -44,6 +44,10 @@ options:
     type: list
     elements: str
     default: []
+  has_tasks:
+    description: For V(judge_trial). Whether the project has hooks or other task files, which may use SSH.
+    type: bool
+    default: false
   output:
     description: For V(judge_trial). The output of the run.
     type: str

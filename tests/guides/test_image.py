@@ -78,6 +78,7 @@ def test_image_is_built_and_heals_a_cluster(tmp_path):
         assert is_whole(nodes), output
     assert in_image("sh", "-c", "id -u; touch /runner/file 2>&1 | grep -c Read-only").split() == ["65532", "1"]
     assert in_image("sh", "-c", "command -v ssh") == "/usr/bin/ssh"
+    _run("chroot", "--userspec=1000:1000", root, "getent", "passwd", "1000")  # the default user of a schedule's pod
     assert in_image("ansible-runner", "--version").startswith("2.4.")
     in_image("python3", "-c", "import cryptography, dns, jmespath, kubernetes, websockets")
     shutil.rmtree(storage)

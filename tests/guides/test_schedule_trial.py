@@ -26,7 +26,7 @@ def test_trial_finds_a_missing_vault_password_and_a_job_runs_the_project(tmp_pat
     with own_cluster() as kubeconfig, node(api := RealCluster(str(kubeconfig)), pods), beams(3) as nodes:
         write_project(ansible.home, project_files(nodes))
         where = {"kubernetes_kubeconfig": str(kubeconfig), "kubernetes_namespace": "default"}
-        schedule = Schedule(ansible, **OPTIONS, **where, trial=True, interval="1d")
+        schedule = Schedule(ansible, **OPTIONS, **where, trial=True, interval="1d", kubernetes_user=54321)
 
         run = schedule.run(secrets={})
         assert run.code != 0, run.output
@@ -37,6 +37,7 @@ def test_trial_finds_a_missing_vault_password_and_a_job_runs_the_project(tmp_pat
         run = schedule.run("-v").ok()
         assert "chat split" in run.text, run.output
         assert "untested" not in run.text
+        assert "the image has no user with the ID 54321" in run.text
         config_maps = api.request("GET", "/api/v1/namespaces/default/configmaps")["items"]
         assert {one["metadata"]["name"] for one in config_maps} <= {NAME, "kube-root-ca.crt"}, "no state is stored"
         assert [secret for secret in (PASSWORD, COOKIE) if secret in run.output + json.dumps(config_maps)] == []

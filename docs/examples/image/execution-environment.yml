@@ -33,4 +33,6 @@ additional_build_steps:
   prepend_base:
     - RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates openssh-client python3-venv
     - RUN python3 -m venv /opt/ansible
+    # ssh exits if its user is not in this file, and a pod cannot add the user
+    - RUN echo runner:x:1000:0::/runner:/bin/bash >>/etc/passwd
     - ENV PATH=/opt/ansible/bin:$PATH LC_ALL=C.UTF-8

@@ -6,6 +6,8 @@
 from __future__ import annotations
 
 import json
+import os
+import pwd
 import re
 from collections.abc import Sequence
 from typing import NamedTuple
@@ -21,12 +23,16 @@ _UNREAD = (Verdict.DISCOVERY_FAILED, Verdict.NO_NODE_ANSWERS)
 
 
 class TrialOutcome(NamedTuple):
-    """``mistakes`` and ``warnings`` hold a message for each topology that has one."""
+    """``mistakes`` and ``warnings`` hold a message for each topology that has one.
+
+    ``unknown_user``: the ID of the run's user, if the passwd database lacks it.
+    """
 
     table: list[str]
     topologies: list[str]
     mistakes: dict[str, str]
     warnings: dict[str, str]
+    unknown_user: int | None = None
 
 
 def explain_stateless_refusals(results: Sequence[TopologyResult]) -> None:
@@ -43,8 +49,17 @@ def format_trial_line(results: Sequence[TopologyResult], table: Sequence[str]) -
         [one.topology for one in results],
         {one.topology: one.failure for one in results if one.failure and not one.verdict},
         {one.topology: topology_status(one).label for one in results if one.verdict in _UNREAD},
+        _find_unknown_user(),
     )
     return _PREFIX + json.dumps(outcome._asdict())
+
+
+def _find_unknown_user() -> int | None:
+    try:
+        pwd.getpwuid(os.getuid())
+    except KeyError:
+        return os.getuid()
+    return None
 
 
 def parse_trial_output(output: str) -> TrialOutcome | None:
@@ -52,6 +67,6 @@ def parse_trial_output(output: str) -> TrialOutcome | None:
     found = re.search(rf"^(?:\x1b\[[\d;]*\w)*{_PREFIX}", output, re.MULTILINE)
     try:
         data = json.JSONDecoder().raw_decode(output, found.end())[0] if found else None
-        return TrialOutcome(*(data[field] for field in TrialOutcome._fields)) if data else None
+        return TrialOutcome(**{field: data[field] for field in TrialOutcome._fields if field in data}) if data else None
     except (ValueError, LookupError, TypeError):
         return None

@@ -21,6 +21,7 @@ from ...module_utils._strategies.inventory.settings import IGNORED_BY_DEFAULT
 from .._inventory.cluster_file import VARS_FROM
 from .._inventory.raw_text import VaultEncrypted, is_cluster_file, parse_inventory_text
 from .._inventory.source_options import PluginError
+from .ansible_config import AnsibleConfig
 from .mentions import is_template
 from .project import VAULT_HEADER, Controller, Project, choose_top, read_file, walk
 from .scan import TASK_FILES, VARIABLE_DIRECTORIES, FileScan
@@ -51,9 +52,7 @@ def find_project(
     scan.mark_named_files()
     with _errors_of("schedule_files"):
         for path in map(finder.resolve, extra_files):
-            scan.anchors.add(
-                controller.directory if _is_inside(path, controller.directory) else os.path.dirname(path)
-            )
+            scan.anchors.add(controller.directory if _is_inside(path, controller.directory) else os.path.dirname(path))
             scan.add_tree(path)
     finder.add_config()
     scan.add_mentioned_files()
@@ -223,6 +222,7 @@ class _Finder:
 
         directory = self._controller.directory
         is_copied = _is_inside(directory, top) and any(_is_inside(path, directory) for path in files)
+        config = AnsibleConfig(self._scan.read_text(self._config) if self._config else "")
         return Project(
             files=dict(zip(relative(sorted(files)), sorted(files))),
             inventories=relative(inventories),
@@ -230,6 +230,8 @@ class _Finder:
             topologies=self._topologies,
             directory=relative([directory if is_copied else top])[0],
             config=relative([self._config])[0] if self._config else "",
+            has_remote_tmp="remote_tmp" in dict(config.settings()),
+            has_tasks=self._scan.has_tasks,
             private=sorted(relative(self._scan.find_private_files())),
             encrypted=sorted(relative(path for path, is_encrypted in files.items() if is_encrypted)),
             expected=sorted(self._expected),

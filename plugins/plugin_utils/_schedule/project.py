@@ -25,6 +25,8 @@ class Project(NamedTuple):
     ``files``: the path on the controller of each file, by its path in the copy.
     ``directory``: the working directory of a run.
     ``config``: the project's ``ansible.cfg``, or empty.
+    ``has_remote_tmp``: whether that file sets ``remote_tmp``.
+    ``has_tasks``: whether a topology has hooks or other task files.
     ``private``: the files that are used as secrets, whatever they look like.
     ``encrypted``: the files that are wholly encrypted with Ansible Vault.
     ``expected``: the absolute paths that must already exist where the schedule runs.
@@ -36,6 +38,8 @@ class Project(NamedTuple):
     topologies: list[str]
     directory: str
     config: str
+    has_remote_tmp: bool
+    has_tasks: bool
     private: list[str]
     encrypted: list[str]
     expected: list[str]

@@ -73,6 +73,14 @@ __schedule_run_root: >-
   {{ '/run/selfheal/inventories' if schedule_backend == 'kubernetes'
      else __schedule_copy if schedule_backend == 'cron' else '/run/' ~ __schedule_runtime ~ '/project' }}
 __schedule_run_directory: "{{ (__schedule_run_root ~ '/' ~ __schedule_project.directory) | normpath }}"
+# Ansible's default, ~/.ansible/tmp, takes the home directory from the passwd database, and a run cannot write there.
+# Each host expands HOME itself, so the hosts that hooks reach get the same directory as with the default.
+__schedule_remote_tmp: $HOME/.ansible/tmp
+# The environment would override the user's own setting. The inventory plugin then gives local tasks their directory.
+__schedule_has_remote_tmp: >-
+  {{ __schedule_project.has_remote_tmp
+     or (schedule_kubernetes_ansible_cfg is search('(?m)^remote_tmp') if schedule_backend == 'kubernetes'
+         else not __schedule_project.config and __schedule_facts.remote_tmp | length > 0) }}
 
 # The marker identifies the role's files on a host and must never change. The paths are for the backends systemd and
 # cron.
@@ -90,7 +98,8 @@ __schedule_path: /usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 # The output of files/host/probe.sh as a list of values per key. The list is empty for a key that was not printed.
 __schedule_probe_pairs: "{{ __schedule_probe.stdout.split('\n') | map('split', '=', 1) | selectattr(1, 'defined') | groupby(0) }}"
 __schedule_facts: >-
-  {{ dict(['user', 'systemd', 'runs', 'config', 'lacks', 'programs', 'own', 'foreign', 'files', 'trial', 'last', 'owner', 'outdated'] | product([[]]))
+  {{ dict(['user', 'systemd', 'runs', 'config', 'remote_tmp', 'lacks', 'programs', 'own', 'foreign', 'files', 'trial', 'last', 'owner', 'outdated']
+          | product([[]]))
      | combine(dict(__schedule_probe_pairs | map('first') | zip(__schedule_probe_pairs | map('last') | map('map', 'last')))) }}
 # Ansible polls a running task a thousand times a second, which costs a loop a sixth of a CPU. No environment variable
 # changes that.

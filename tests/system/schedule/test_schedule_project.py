@@ -5,14 +5,17 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
 
 from tests.harness.erlang.beam import COOKIE, beams, is_whole
+from tests.harness.etcd_networks import routed
 from tests.harness.schedule.machine import AS_NOBODY
 from tests.harness.schedule.project import HOOK_OUTPUT, OPTIONS, PASSWORD, project_files, write_project
 from tests.harness.schedule.role import Service, changed, scheduler
+from tests.harness.ssh import ssh_machines
 
 CONFIG_DIR = "/etc/selfheal/selfheal"
 HOME = "/var/lib/selfheal/selfheal"
@@ -71,3 +74,35 @@ def test_systemd_service_runs_the_project_after_an_upgrade_from_a_flat_directory
         assert process.returncode == 0, output
         assert is_whole(nodes[:2])
         assert HOOK_OUTPUT in output
+
+
+@pytest.mark.parametrize("is_configured", [False, True])
+def test_hook_uses_the_remote_directory_of_a_run_by_hand(tmp_path: Path, is_configured: bool) -> None:
+    remote = tmp_path / "only-root-may-create-this"
+    places = {"remote": {"delegate_to": "server"}, "localhost": {"delegate_to": "localhost"}, "topology": {}}
+    hook = [{"ansible.builtin.script": "where.sh", "register": f"in_{name}", **place} for name, place in places.items()]
+    hook += [{"ansible.builtin.debug": {"msg": f"{name} used {{{{ in_{name}.stdout }}}}"}} for name in places]
+    with (
+        routed(1) as net,
+        ssh_machines(net, dict.fromkeys(net.addresses, list)) as site,
+        scheduler(tmp_path, backend="cron", cron_user="nobody", **OPTIONS) as schedule,
+        beams(3) as nodes,
+    ):
+        files = project_files(nodes)
+        files["ansible.cfg"] += f"remote_tmp = {remote}\n" if is_configured else ""
+        files["ansible.cfg"] += "private_key_file = ssh/key\n[ssh_connection]\ntransfer_method = piped\n"
+        files["ansible.cfg"] += "ssh_args = -F none -o UserKnownHostsFile=ssh/known_hosts\n"
+        files |= {f"ssh/{name}": (site.ansible.home / name).read_text() for name in ("key", "known_hosts")}
+        files["inventory/servers.ini"] = f"server ansible_host={site.ssh_addresses[0]} ansible_user=root"
+        files |= {
+            "hooks/joined.yml": json.dumps(hook),
+            "hooks/files/where.sh": '#!/bin/sh\necho "$0" | sed "s|^$HOME|HOME|"\n',
+        }
+        write_project(tmp_path, files)
+        schedule.apply().ok()
+        done = schedule.host.run(f"{CONFIG_DIR}/run")
+        assert done.returncode == 0, done.stdout
+        output = schedule.host.read(f"{HOME}/output")
+        for name in places:
+            expected = remote if is_configured and name == "remote" else "HOME/.ansible/tmp"
+            assert f"{name} used {expected}/ansible-tmp-" in output, output

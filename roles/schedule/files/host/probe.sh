@@ -30,6 +30,7 @@ for command in flock timeout; do
 done
 if [ -e /etc/ansible/ansible.cfg ]; then
     echo "config=/etc/ansible/ansible.cfg"
+    sed -n 's/^remote_tmp *[=:] */remote_tmp=/p' /etc/ansible/ansible.cfg
 fi
 if [ ! -d /etc/cron.d ]; then
     echo "lacks=the directory /etc/cron.d"

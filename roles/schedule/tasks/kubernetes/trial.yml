@@ -82,6 +82,7 @@
         step: judge_trial
         name: "{{ schedule_name }}"
         topologies: "{{ __schedule_project.topologies }}"
+        has_tasks: "{{ __schedule_project.has_tasks }}"
         output: "{{ __schedule_kubernetes_log.log | default('') }}"
         own_playbook: "{{ '' if schedule_playbook is match('selfheal[.]cluster[.]') else schedule_playbook }}"
         succeeded: "{{ __schedule_kubernetes_exit_code == 0 }}"

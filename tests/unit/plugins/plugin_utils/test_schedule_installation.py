@@ -48,6 +48,14 @@ def test_directory_of_the_schedule_may_be_a_link(tmp_path: Path) -> None:
     assert (tmp_path / "volume/hosts").read_text() == "new"
 
 
+@pytest.mark.parametrize(("user", "has_tasks", "count"), [(1000, True, 1), (1000, False, 0), (None, True, 0)])
+def test_image_without_the_pods_user_is_reported_if_there_are_hooks(user: int, has_tasks: bool, count: int) -> None:
+    outcome = {"table": [], "topologies": [], "mistakes": {}, "warnings": {}, "unknown_user": user}
+    output = f"selfheal.cluster trial: {json.dumps(outcome)}"
+    warnings = _judge_trial({"output": output, "topologies": [], "own_playbook": "", "has_tasks": has_tasks})
+    assert ["no user with the ID 1000" in warning for warning in warnings] == [True] * count
+
+
 def test_variable_that_the_users_own_playbook_may_set_does_not_fail_the_trial() -> None:
     outcome = {"table": [], "topologies": ["chat"], "mistakes": {"chat": "'cookie' is undefined"}, "warnings": {}}
     output = f"selfheal.cluster trial: {json.dumps(outcome)}"
