@@ -130,7 +130,8 @@ class Machine:
     def written(self) -> dict[str, str]:
         """Return the type, mode, owner and checksum of each changed path in /etc, /var and /run."""
         lines = self._ok("sh", "-c", _LIST, "sh", self._layers).splitlines()
-        described = [line.split("\t", 1) for line in lines]
+        # If the checkout is in /var, root's runs compile the collection there
+        described = [line.split("\t", 1) for line in lines if "/__pycache__" not in line]
         named = {"/" + path.replace("/upper", "", 1): what for what, path in described}
         # The overlay lists an existing directory as soon as a file in it is written
         return {path: what for path, what in named.items() if not (what.startswith("d") and Path(path).is_dir())}
