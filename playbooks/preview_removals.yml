@@ -6,8 +6,9 @@
 - name: Read all topologies
   ansible.builtin.import_playbook: status.yml
   vars:
-    # A cluster with a member to remove is not whole, and a failed job would ask no one.
-    topology_fail_on: []
+    # A cluster with a member to remove is not whole, and a failed job would ask no one. Without the state, though, the
+    # preview cannot tell whether a removal is waiting.
+    topology_fail_on: [state_unusable]
 
 - name: Propose the removals
   hosts: "{{ 'run' | selfheal.cluster.play_hosts }}"

@@ -505,6 +505,9 @@ options:
         V(changing), V(not_whole) and V(whole). Every verdict that applies is checked, not only the main one, so
         V(not_whole) also matches a split cluster.
       - V(busy) matches a run that changed nothing because another run held the lock.
+      - V(state_unusable) matches a run that could not use its stored state for a reason that does not clear by itself,
+        such as a rejected credential, a missing permission or a missing namespace. An outage of the Kubernetes API does
+        not match.
       - The task always fails if the discovery fails or no node responds.
     type: list
     elements: str

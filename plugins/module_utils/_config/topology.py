@@ -14,6 +14,7 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from .._drivers import registry as drivers
 from .._model.endpoints import parse_port
 from .._model.errors import OptionError
+from .._model.findings import Code
 from .._model.names import check_node_name, is_basename_pattern, why_host_is_invalid
 from .._model.nodes import Node
 from .._model.options import (
@@ -137,10 +138,10 @@ def parse_watch_option(value: Any) -> Optional[bool]:
 def parse_fail_on(requested: Collection[str]) -> list[str]:
     """Parse the option ``fail_on``.
 
-    :raises OptionError: an entry is neither a verdict nor ``busy``.
+    :raises OptionError: an entry is not a verdict, ``busy`` or ``state_unusable``.
     """
     words = split_list_items(requested)
-    known = (*VERDICTS, BUSY)
+    known = (*VERDICTS, BUSY, Code.STATE_UNUSABLE.value)
     for word in words:
         if word not in known:
             hint = did_you_mean(str(word), known)

@@ -143,7 +143,8 @@ class ConfigMapClient:
         try:
             offset = parsedate_to_datetime(headers["Date"]).timestamp() - time.monotonic()
         except (KeyError, TypeError, ValueError):
-            raise ApiError(f"{what}: the response has no valid Date header. Check the proxies on the way") from None
+            problem = f"{what}: the response has no valid Date header. Check the proxies on the way"
+            raise ApiError(problem, 200) from None
         if self._clock_offset is None or abs(offset - self._clock_offset) > _MAX_CLOCK_ERROR:
             self._clock_offset = offset
 

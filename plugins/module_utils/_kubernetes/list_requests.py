@@ -13,6 +13,7 @@ from __future__ import annotations
 import contextlib
 import json
 import re
+import ssl
 import time
 from concurrent.futures import Future
 from dataclasses import dataclass, replace
@@ -59,6 +60,19 @@ class ApiError(DiscoveryError):
     def affects_all_namespaces(self) -> bool:
         """Whether this error would also occur for every other namespace."""
         return self.status in (None, 401, 429)
+
+    @property
+    def is_outage(self) -> bool:
+        """Whether the server is down or overloaded, so that the same request may succeed later."""
+        return self.status is None or self.status in (408, 429) or self.status >= 500
+
+
+class _UntrustedServerError(ApiError):
+    """The API server's certificate was not accepted."""
+
+    @property
+    def is_outage(self) -> bool:
+        return False
 
 
 @dataclass(frozen=True)
@@ -287,8 +301,9 @@ def translate_request_errors(connection: ApiConnection, what: str, timeout: floa
             f"{what}: {connection.host} sent no complete response within {round(timeout, 1):g} s{option}"
         ) from None
     except urllib3.exceptions.SSLError as error:
-        advice = tls_advice(connection, root_cause(error))
-        raise ApiError(f"{what}: TLS with {connection.host} failed: {root_cause(error)}; {advice}") from None
+        cause = root_cause(error)
+        kind = _UntrustedServerError if isinstance(cause, ssl.CertificateError) else ApiError
+        raise kind(f"{what}: TLS with {connection.host} failed: {cause}; {tls_advice(connection, cause)}") from None
     except urllib3.exceptions.ProxyError as error:
         raise ApiError(
             f"{what}: the proxy for {connection.host} failed: {root_cause(error)}; check HTTPS_PROXY and NO_PROXY (or "

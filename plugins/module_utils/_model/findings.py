@@ -80,7 +80,8 @@ class Code(StringEnum):
     # The options and the stored state.
     OPTION_IGNORED = "option_ignored"
     BUSY = "busy"
-    STATE_UNUSABLE = "state_unusable"
+    STATE_UNUSABLE = "state_unusable", "the stored state cannot be used"
+    STATE_UNAVAILABLE = "state_unavailable"
     STATE_RESET = "state_reset"
     STATE_NOT_SHARED = "state_not_shared"
     LOG_NOT_WRITTEN = "log_not_written"

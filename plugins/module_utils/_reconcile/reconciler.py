@@ -430,8 +430,8 @@ class Reconciler:
             if self._state.store.is_remote:
                 self._state.store.stop_using_backend(error)
             else:
-                cause = f"{error}. Without the lock, two runs may change this cluster at the same time"
-                self._state.warn(Finding(cause, Code.STATE_UNUSABLE))
+                consequence = "Without the lock, two runs may change this cluster at the same time"
+                self._state.warn(error.to_finding(consequence))
         if holder:
             log.debug("decision: change nothing, the lock is held by %s", holder)
             self.record.lock_holder = holder

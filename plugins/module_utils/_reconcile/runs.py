@@ -13,6 +13,7 @@ from .._drivers.registry import create_driver
 from .._io.net import parse_ip_literal, resolve_host
 from .._io.threads import to_thread
 from .._model.errors import OptionError, RoundAborted, RoundError, UnreachableError
+from .._model.findings import Code
 from .._model.nodes import Discovery
 from .._model.options import Topology
 from .._model.results import ModuleResult, NodeExplanation
@@ -104,22 +105,26 @@ def converge(
 
 
 def run_with_fail_on_check(words: Collection[str], run: Callable[[], ModuleResult]) -> ModuleResult:
-    """Call ``run``, and raise an error if the option ``fail_on`` lists one of the resulting health verdicts.
+    """Call ``run``, and raise an error if the option ``fail_on`` lists one of its outcomes.
 
-    :raises OptionError: an entry of ``fail_on`` is neither a verdict nor ``busy``. Nothing was run.
+    :raises OptionError: an entry of ``fail_on`` is invalid. Nothing was run.
     :raises RoundError: an entry matches. The error carries the full result, with the matches in ``failed_on``.
     """
     words = parse_fail_on(words)
     returned = run()
-    matched = [word for word in returned.values["verdict_reasons"] if word in words]
-    if BUSY in words and returned.values.get("busy"):
-        problem = f"fail_on: {returned.values['busy']}"
-        raise RoundError(problem, {**returned.values, "failed_on": [*matched, BUSY]}, returned.warnings)
+    values = returned.values
+    matched = [word for word in values["verdict_reasons"] if word in words]
+    problem = f"the verdict is {values['verdict']}"
+    if values["verdict"] not in matched:
+        problem += f", and the verdict {' and '.join(matched)} also applies"
+    if BUSY in words and values.get("busy"):
+        matched, problem = [*matched, BUSY], values["busy"]
+    unusable = Code.STATE_UNUSABLE
+    if unusable.value in words and any(one["code"] == unusable.value for one in values["findings"]):
+        cause = f"{unusable.summary} ({unusable.value})"  # the finding's warning has the details
+        matched, problem = [*matched, unusable.value], f"{problem}, and {cause}" if matched else cause
     if matched:
-        problem = f"fail_on: the verdict is {returned.values['verdict']}"
-        if returned.values["verdict"] not in matched:
-            problem += f", and the verdict {' and '.join(matched)} also applies"
-        raise RoundError(problem, {**returned.values, "failed_on": matched}, returned.warnings)
+        raise RoundError(f"fail_on: {problem}", {**values, "failed_on": matched}, returned.warnings)
     return returned
 
 

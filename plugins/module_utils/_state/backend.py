@@ -13,7 +13,7 @@ from abc import ABC, abstractmethod
 from typing import Callable, Hashable, Iterator, NamedTuple, Optional, TypeVar
 
 from .._model.errors import ClusterError
-from .._model.findings import Finding
+from .._model.findings import Code, Finding
 from .clock import ClockReading
 from .schema import State
 
@@ -22,7 +22,17 @@ Change = Callable[[State], None]
 
 
 class StateError(ClusterError):
-    """The stored state cannot be used."""
+    """The stored state cannot be used.
+
+    :param is_temporary: whether the cause can clear by itself, as an outage or a conflict with another run does.
+    """
+
+    def __init__(self, problem: str, is_temporary: bool = False) -> None:
+        super().__init__(problem)
+        self.is_temporary = is_temporary
+
+    def to_finding(self, consequence: str) -> Finding:
+        return Finding(f"{self}. {consequence}", Code.STATE_UNAVAILABLE if self.is_temporary else Code.STATE_UNUSABLE)
 
 
 class StoredState(NamedTuple):

@@ -91,7 +91,7 @@ class OtherTopologyNodeFinder:
         for claim in map(NodeListedByOtherTopology._make, backend.run_once(read_claims)):
             self.found[claim.node] = claim.detail
             if claim.problem:
-                self._warn(Finding(claim.problem, Code.STATE_UNUSABLE))
+                self._warn(Finding(claim.problem, Code.STATE_UNAVAILABLE))
 
 
 def record_listed_nodes(

@@ -80,7 +80,8 @@ class Lease(Lock):
         """Raise ``StateError`` if this run acts as the holder, but the object shows that it has lost the lease."""
         if self._run and self._decode(data).run != self._run:
             self._renewed = (0.0, 0.0)
-            raise StateError(f"this run has lost its lock in {self._object.location} (option memory) to another run")
+            problem = f"this run has lost its lock in {self._object.location} (option memory) to another run"
+            raise StateError(problem, is_temporary=True)
 
     def release(self) -> None:
         def end_lease(data: Data) -> Optional[Data]:

@@ -15,6 +15,7 @@ from typing import Any, Hashable, Iterator, Mapping, Optional, Union
 from .._io.sharing import get_shared_instance
 from .._kubernetes import auth
 from .._kubernetes.config_maps import ConfigMap, ConfigMapClient
+from .._kubernetes.list_requests import ApiError
 from .._kubernetes.token_configuration import TokenConfiguration, load_service_account
 from .._kubernetes.transport import OptionNames
 from .._model.errors import ClusterError, OptionError
@@ -60,7 +61,7 @@ class StateNamespace:
         self._address = address
         self._options = options
         self._lock = threading.Lock()
-        self._listed: Optional[tuple[float, Union[Mapping[str, ConfigMap], str]]] = None
+        self._listed: Optional[tuple[float, Union[Mapping[str, ConfigMap], StateError]]] = None
 
     def list_objects(self, exact: bool) -> Mapping[str, ConfigMap]:
         """Return the state objects by name. Unless ``exact`` is set, a recent list or its error is reused.
@@ -72,13 +73,14 @@ class StateNamespace:
         with self._lock:
             if not self._listed or time.monotonic() - self._listed[0] > _LIST_LIFETIME:
                 try:
-                    found: Union[Mapping[str, ConfigMap], str] = self._list()
+                    found: Union[Mapping[str, ConfigMap], StateError] = self._list()
                 except StateError as error:
-                    found = str(error)
+                    found = error
                 self._listed = time.monotonic(), found
-            if isinstance(self._listed[1], str):
-                raise StateError(self._listed[1])
-            return self._listed[1]
+            found = self._listed[1]
+            if isinstance(found, StateError):  # a copy, because the topologies' threads would share one traceback
+                raise StateError(str(found), found.is_temporary)
+            return found
 
     def delete_command(self, name: str) -> str:
         options = [f"--{key}={self._options[key]}" for key in ("kubeconfig", "context") if self._options[key]]
@@ -96,7 +98,8 @@ class StateNamespace:
                 problem = _NO_CREDENTIALS if isinstance(error, auth.NoApiServerError) else error.problem
             else:
                 problem = str(error)
-            raise StateError(f"the state in {self.location} (option memory) cannot be used: {problem}") from None
+            problem = f"the state in {self.location} (option memory) cannot be used: {problem}"
+            raise StateError(problem, isinstance(error, ApiError) and error.is_outage) from None
 
     def _list(self) -> Mapping[str, ConfigMap]:
         with self.translate_errors():

@@ -70,13 +70,13 @@ class _ReplayedBackend(StateBackend):
             try:
                 return {"value": access(), "warnings": [*self._warnings]}
             except StateError as error:
-                return {"problem": str(error), "warnings": [*self._warnings]}
+                return {"problem": [str(error), error.is_temporary], "warnings": [*self._warnings]}
 
         result = self._replay.run_once_and_cache(access_and_serialize)
         for cause, code in result["warnings"]:
             self.warn(Finding(cause, Code(code)))
         if "problem" in result:
-            raise StateError(result["problem"])
+            raise StateError(*result["problem"])
         return cast(T, result["value"])
 
     def clock(self) -> ClockReading:

@@ -86,7 +86,8 @@ class StateObject:
                     return
                 time.sleep(random.uniform(0, _RETRY_DELAY * attempt**2))  # noqa: S311 - spreads the retries
         raise StateError(
-            f"the state in {self.location} (option memory) cannot be written, because other runs keep changing it"
+            f"the state in {self.location} (option memory) cannot be written, because other runs keep changing it",
+            is_temporary=True,
         )
 
     def damaged_error(self, problem: str = "is damaged") -> StateError:

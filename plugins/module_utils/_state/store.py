@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Callable, Optional
 
-from .._model.findings import Code, Finding
+from .._model.findings import Finding
 from .backend import Change, StateBackend, StateError
 from .clock import ClockReading
 from .schema import Definition, State
@@ -118,7 +118,7 @@ class StateStore:
         The state starts from the stored state if that is still readable, plus the updates that could not be written.
         """
         consequence = _REMOTE_CONSEQUENCE if self.is_remote else _LOCAL_CONSEQUENCE
-        self._warn(Finding(f"{error}. {consequence}", Code.STATE_UNUSABLE))
+        self._warn(error.to_finding(consequence))
         self.backend, self.problem = None, str(error)
         stored = None if self.is_remote else self.read_latest_state()
         if not self._has_unwritten:

@@ -142,7 +142,7 @@ def open_state(
         backend, warnings = locate_state(memory, topology, clock)
         findings = findings_with_code(Code.STATE_NOT_SHARED, *warnings)
     except StateError as error:
-        backend, findings = None, (Finding(f"{error}. {_NO_STATE}", Code.STATE_UNUSABLE),)
+        backend, findings = None, (error.to_finding(_NO_STATE),)
     job, is_scheduled = detect_run_context()
     context = RunContext("" if loops else job, converges and is_scheduled)
     state = TopologyState(topology, backend and wrap(backend), lock_timeout, context, clock)

@@ -20,6 +20,7 @@ from ...module_utils._module import CommandRequest
 from .._inventory.source_options import TopologyError, find_secret_options
 from .._inventory.template_errors import explain_template_error
 from .run_variables import (
+    ALSO_FAIL_ON,
     DEFAULT_MEMORY,
     RUN_VARIABLES,
     describe_dropped_safeguards,
@@ -56,6 +57,9 @@ def arguments_from_host_variables(
     arguments["topology"] = arguments.get("topology") or host
     if "memory" in dict(names) and arguments.get("memory") is None and DEFAULT_MEMORY in variables:
         arguments["memory"] = resolve(DEFAULT_MEMORY)
+    if "fail_on" in dict(names) and ALSO_FAIL_ON in variables:
+        own, added = arguments.get("fail_on") or [], resolve(ALSO_FAIL_ON) or []
+        arguments["fail_on"] = [word for one in (own, added) for word in (one if isinstance(one, list) else [one])]
     arguments.update({option: parse_survey_answer(arguments[option]) for option in RUN_VARIABLES.keys() & arguments})
     if "remove" in arguments:
         arguments["remove"] = names_to_remove(host, variables, arguments["remove"])

@@ -22,6 +22,8 @@ REMOVE = "converge_remove"
 RUN_VARIABLES = {"remove": REMOVE, "policy_override": "converge_policy_override", "clear_holds": "converge_clear_holds"}
 """The variable for each module option that a cluster file cannot set."""
 _STRUCTURED_TEXT = re.compile(r"""\s*(\[\s*["']|\{|[\w.-]+:\s)""")
+ALSO_FAIL_ON = "converge_also_fail_on"
+"""The values to add to every topology's ``fail_on``."""
 DEFAULT_MEMORY = "converge_default_memory"
 """The value of ``memory`` for topologies that do not set it."""
 

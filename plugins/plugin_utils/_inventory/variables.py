@@ -52,7 +52,7 @@ _SCHEDULE_OPTIONS = (
     *("ansible_playbook", "backend", "collections_path", "cron_log", "cron_mailto", "cron_user", "deadline", "hosts"),
     *("interval", "inventories", "loop", "loop_duration", "memory_claim", "memory_path", "name", "playbook"),
     *("secrets", "state", "systemd_settings", "systemd_start", "systemd_user", "watch"),
-    *("files", "trial"),
+    *("fail_on_state", "files", "trial"),
     *(f"awx_{word}" for word in _AWX_OPTIONS),
     *(f"kubernetes_{word}" for word in _KUBERNETES_OPTIONS),
 )
@@ -63,7 +63,7 @@ ROLE_VARIABLES: Mapping[str, frozenset[str]] = {
         f"converge_{word}"
         for word in (
             *("action", "default_memory", "down", "event", "failure", "nodes", "policy_override", "remove", "result"),
-            *("clear_holds", "together", "unreachable", "views"),
+            *("also_fail_on", "clear_holds", "together", "unreachable", "views"),
         )
     ),
     "report": frozenset(

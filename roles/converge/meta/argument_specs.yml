@@ -52,7 +52,8 @@ argument_specs:
         description: The maximum number of rounds in one run. A round reads the cluster, plans, and applies the plan.
         type: int
       topology_fail_on:
-        description: The verdicts that make the role fail after it has done all its work.
+        description: The verdicts and other outcomes that make the role fail after it has done all its work. See
+          O(selfheal.cluster.membership#module:fail_on).
         type: list
         elements: str
       topology_full:
@@ -82,6 +83,11 @@ argument_specs:
         description: The state directory or the V(kubernetes://NAMESPACE) that the runs of this topology share, or V(false)
           to store no state.
         type: str
+      converge_also_fail_on:
+        description: Values that are added to O(topology_fail_on) of every topology. The role
+          P(selfheal.cluster.schedule#role) sets it to V(state_unusable).
+        type: list
+        elements: str
       converge_default_memory:
         description: The value of O(topology_memory) for topologies that do not set it.
         type: str

@@ -48,6 +48,13 @@ argument_specs:
         type: list
         elements: path
         default: []
+      schedule_fail_on_state:
+        description:
+          - Whether a run fails if it cannot use its stored state for a reason that does not clear by itself, such as an
+            expired token. The run first does what it may. An outage of the Kubernetes API is only a warning.
+          - This adds V(state_unusable) to the C(fail_on) of every topology. A loop fails when its duration is over.
+        type: bool
+        default: true
       schedule_trial:
         description:
           - Whether to run the playbook C(status) once as the schedule will run, and to show its table. The trial stores no

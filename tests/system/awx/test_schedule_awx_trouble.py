@@ -66,7 +66,8 @@ def test_awx_objects_in_another_organization_or_in_use_are_not_removed(schedule:
     template = controller.one("job_templates", name="selfheal")
     assert vault["id"] in template["credentials"]
     assert template["notification_templates_error"] == [people["id"]]
-    assert template["extra_vars"] == '{"converge_default_memory": "/memory"}'
+    variables = {"converge_also_fail_on": "state_unusable", "converge_default_memory": "/memory"}
+    assert json.loads(template["extra_vars"]) == variables
     for_older_jobs = {"topology_memory": "{{ converge_default_memory | default(none) }}"}
     assert json.loads(controller.one("inventories")["variables"]) == for_older_jobs
 

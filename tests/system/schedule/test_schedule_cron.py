@@ -64,6 +64,17 @@ def test_cron_job_heals_the_cluster(schedule: Scheduler) -> None:
         assert is_whole(nodes)
 
 
+@pytest.mark.long
+def test_run_with_unusable_state_heals_the_mesh_and_fails(schedule: Scheduler) -> None:
+    with beams(2) as nodes:
+        schedule.inventory(chat={**topology_of_nodes(nodes), "memory": "/etc/passwd"})
+        schedule.apply(schedule_secrets={"CHAT_COOKIE": COOKIE}, schedule_trial=False).ok()
+        run = schedule.host.start(*AS_NOBODY, f"{CONFIG_DIR}/run", environment=AS_CRON)
+        output = run.communicate(timeout=TIMEOUT)[0]
+        assert (run.returncode, is_whole(nodes)) == (2, True), output
+        assert "the stored state cannot be used" in output
+
+
 @pytest.mark.extended
 def test_cron_runs_do_not_overlap_and_are_stopped_at_the_deadline(schedule: Scheduler) -> None:
     with faulty_nameserver(silence) as server:

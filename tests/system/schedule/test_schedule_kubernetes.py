@@ -228,7 +228,7 @@ MORE = {
 @pytest.mark.extended
 def test_manifests_match_the_kubernetes_schema_and_the_restricted_pod_security_standard(schedule: Schedule) -> None:
     cases: dict[str, dict[str, Any]] = {
-        "job": {},
+        "job": {"fail_on_state": False},
         "loop": {"loop": True, "watch": True, "interval": 7.5},
         "more": {"secrets": {}, "kubernetes_user": 0, "kubernetes_roles": {"prod": RULES}, "kubernetes_pod_spec": MORE},
     }
@@ -253,10 +253,11 @@ def test_manifests_match_the_kubernetes_schema_and_the_restricted_pod_security_s
             "loop": ["list", "watch"],
             "more": RULES[0],
         }[name]
-    assert pods["loop"]["containers"][0]["command"][-7:] == [
+    assert pods["loop"]["containers"][0]["command"][-9:] == [
         *("-e", "topology_duration=3600", "-e", "topology_interval=7.5", "-e", "topology_watch=auto"),
-        "selfheal.cluster.converge",
+        *("--extra-vars", "converge_also_fail_on=state_unusable", "selfheal.cluster.converge"),
     ]
+    assert "--extra-vars" not in pods["job"]["containers"][0]["command"]
     assert pods["more"]["imagePullSecrets"] == [{"name": "registry"}]
     assert pods["more"]["securityContext"] == {
         "runAsNonRoot": True,

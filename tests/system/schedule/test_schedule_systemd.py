@@ -87,7 +87,8 @@ def test_systemd_schedule_switches_from_timer_to_loop_and_is_removed_completely(
     assert service.one("User") == "backup"
     assert service.all("ProtectProc") == ["invisible", "default"]
     assert " ".join(service.command).endswith(
-        "--extra-vars topology_interval=0.5 --extra-vars topology_watch=auto selfheal.cluster.converge"
+        "--extra-vars topology_interval=0.5 --extra-vars topology_watch=auto "
+        "--extra-vars converge_also_fail_on=state_unusable selfheal.cluster.converge"
     )
     assert "internal_poll_interval" in schedule.host.read(f"{CONFIG_DIR}/ansible.cfg")
     now = written(schedule)

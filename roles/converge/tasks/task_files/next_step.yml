@@ -15,7 +15,6 @@
       watch: "{{ topology_watch | default(none) }}"
       learned: "{{ __converge_next.learned | default([]) }}"
       max_rounds: "{{ topology_max_rounds | default(5) }}"
-      fail_on: "{{ topology_fail_on | default([], true) }}"
       full: "{{ topology_full | default(false) }}"
       check_mode: "{{ ansible_check_mode }}"
       inspect: "{{ __converge_inspect | default(false) }}"

@@ -35,7 +35,7 @@
     __schedule_awx_job_credentials: >-
       {{ ([__schedule_awx_applied_credential.id | string] if __schedule_awx_secrets else [])
          + ([__schedule_awx_applied_vault.id | string] if __schedule_awx_has_vault else []) + __schedule_awx_credentials }}
-    __schedule_awx_job_variables: "{{ {'converge_default_memory': schedule_memory_path} if schedule_memory_path else {} }}"
+    __schedule_awx_job_variables: "{{ __schedule_run_variables | combine({'converge_default_memory': schedule_memory_path} if schedule_memory_path else {}) }}"
     # For up to a minute after a job, while it stores the job's events, AWX refuses a removal with 403
     __schedule_awx_is_busy: >-
       {{ __schedule_awx_removed is failed
