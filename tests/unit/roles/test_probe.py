@@ -12,7 +12,7 @@ from pathlib import Path
 
 ROLE = Path(__file__).parents[3] / "roles" / "schedule"
 SCRIPT = ROLE / "files" / "host" / "probe.sh"
-LISTED = re.search(r"dict\(\[(.*)\] \| product", (ROLE / "vars" / "main.yml").read_text())
+LISTED = re.search(r"dict\(\[(.*)\]\s+\| product", (ROLE / "vars" / "main.yml").read_text())
 KEYS = set(re.findall(r"'([a-z]+)'", LISTED[1] if LISTED else ""))
 """The keys that the role reads."""
 MARKER = "# Made by the role."
