@@ -19,7 +19,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 
 from tests.harness.certificates import CertificateAuthority
-from tests.harness.erlang.beam import COOKIE, Beam, beams, start_nodes
+from tests.harness.erlang.beam import COOKIE, Beam, beams, epmd, start_nodes
 from tests.harness.erlang.clusters import run_once
 from tests.harness.erlang.ejabberd import Ejabberd
 from tests.harness.erlang.rabbitmq import Rabbit
@@ -228,9 +228,26 @@ def test_erlang_with_long_and_short_names(monkeypatch: pytest.MonkeyPatch) -> No
     with start_nodes("erlang", 2, start) as nodes:
         for node in nodes:
             set_hosts(node, {one.address: [one] for one in nodes})
-        text = "(it uses long names, and short is a short name): all nodes need -name, or all -sname"
+        text = "short is a short name): long and short node names are mixed: all nodes need -name with a full domain"
         subject = erlang_subject("erlang", nodes)
         subject.expect_between("wrong_identity", nodes[0].name, nodes[1].name, text, changes=True)
+
+
+def test_erlang_node_that_is_set_up_for_one_machine() -> None:
+    """The node is named app@127.0.0.1, and listens on only one of the addresses at which its epmd responds."""
+    (other,) = loopback_addresses(1)
+
+    def start(address: str, _port: int, home: Path) -> Beam:
+        return Beam("app@127.0.0.1", address, home, port=None, epmd_port=epmd_port, arguments=["-start_epmd", "false"])
+
+    with epmd(other) as epmd_port, start_nodes("erlang", 1, start) as (node,):
+        subject = Subject("erlang", [{"name": "app@web.test", "address": other}], cookie=COOKIE, epmd_port=epmd_port)
+        subject.expect("port_closed", subject.names, "listens on another address")
+        port = int(node.eval('element(2, erl_epmd:port_please("app", {127,0,0,1}))'))
+        assert "epmd" not in subject.run(port=port)["findings"][0]["message"]
+
+        listed = [{"name": "app@web.test", "address": node.address}]
+        subject.expect("wrong_identity", subject.names, "Restart it with the listed name", listed, port=port)
 
 
 def wait_listening(member: Member) -> None:

@@ -355,7 +355,7 @@ class TableBuilder:
         if line and listed and line.ip == own.ip and canonical_ip(own.ip) not in (None, listed):
             check += (
                 f". The node responds at {listed}, but announces {own.ip}. If the members cannot reach that address, "
-                "correct the node's cluster-announce-ip"
+                "correct the node's cluster-announce-ip. If that is not set, the node has moved: run converge"
             )
         return f"{ends[0]} has no cluster bus link to {self._names[other]}{where}, although both are running. {check}"
 

@@ -11,9 +11,20 @@ from typing import Any, Mapping, Optional, Sequence
 
 from ...._erldist.calls import RemoteCall
 from ...._erldist.connection import NodeConnection
-from ...._erldist.errors import COOKIE, EPMD, HANDSHAKE, PORT, CookieRejected, EpmdUnreachable, NotRegistered, WrongNode
+from ...._erldist.errors import (
+    COOKIE,
+    EPMD,
+    HANDSHAKE,
+    PORT,
+    CookieRejected,
+    EpmdUnreachable,
+    NodeUnreachable,
+    NotRegistered,
+    WrongNode,
+)
 from ...._io.secrets import may_be_altered_by_yaml, secret_variants
 from ...._model.errors import PortForwardError, UnreachableError
+from ...._model.findings import Code
 from ...._model.nodes import Node
 from ...._model.options import Topology
 from ...base import ConnectionPhase
@@ -24,6 +35,19 @@ from .node_transports import PORT_FORWARD, PortForwardTransport, Transport
 _QUOTE_COOKIE_HINT = (
     "the node rejected driver_config.cookie, which looks like a number or a boolean: quote it, since "
     "YAML can change such a value, for example by dropping zeros"
+)
+_LOCAL_HOSTS = ("localhost", "127.0.0.1", "::1")
+_RENAME_LOCAL_NODE = (
+    "Other machines cannot reach a node with that name. Restart it with the listed name (-name or -sname, "
+    "RELEASE_NODE, RABBITMQ_NODENAME). RabbitMQ and Mnesia do not find their data under a new node name, so export "
+    "any data first"
+)
+_REGISTERED_BUT_CLOSED = (
+    "epmd lists the node, so it runs but listens on another address, or a firewall rejects the port"
+)
+_CHECK_LISTENER = (
+    "check the node's inet_dist_use_interface and the firewall. For an IPv6 address, start the node with "
+    "-proto_dist inet6_tcp (RabbitMQ: in RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS and RABBITMQ_CTL_ERL_ARGS)"
 )
 _NETWORK_GUIDE = "erlang.rst#what-has-to-be-reachable"
 _FORWARD_PHASE = ConnectionPhase(
@@ -122,10 +146,18 @@ class ConnectionOpener:
             if node.address and (remedy := self._advise_on_name(node, error)):
                 error.finding = replace(error.finding, remedy=remedy)
             raise
+        except NodeUnreachable as error:
+            # Without a given port, epmd has just reported this one, and epmd drops a node as soon as the node exits.
+            if not port and error.finding.code == Code.PORT_CLOSED:
+                error.finding = replace(error.finding, cause=_REGISTERED_BUT_CLOSED, remedy=_CHECK_LISTENER)
+            raise
 
     def _advise_on_name(self, node: Node, error: UnreachableError) -> str:
         """Return the remedy for a listed node that may have another name, or an empty string."""
         if error.answers_as:
+            listed_hosts = {node.address, node.name.partition("@")[2]}
+            if error.answers_as.partition("@")[2] in _LOCAL_HOSTS and listed_hosts.isdisjoint(_LOCAL_HOSTS):
+                return _RENAME_LOCAL_NODE
             advice = self._source.advise_on_name(node, error.answers_as)
             return advice and f"If it is the right node, {advice}"
         has_basename = self._source.config.get("node_basename")

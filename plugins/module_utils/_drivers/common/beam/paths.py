@@ -83,7 +83,7 @@ def _describe_failure(source: str, target: str, attempt: Attempt, is_up: bool = 
     cause, remedy = explain_network_failure(attempt.code, is_up)
     evidence = f"{source} cannot reach {target} ({attempt.failure})"
     remedy = attempt.remedy or _REMEDIES.get(attempt.code, remedy)
-    return Finding(cause, attempt.code, remedy, (evidence,), (target,), source)
+    return Finding(attempt.cause or cause, attempt.code, remedy, (evidence,), (target,), source)
 
 
 def _find_cookie_mismatch(one: str, other: str, found: Mapping[Pair, Attempt]) -> Optional[Finding]:

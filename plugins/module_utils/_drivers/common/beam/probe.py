@@ -113,9 +113,10 @@ _CONNECT_ERRORS = {
 }
 """The errors that come from the network. Others, such as a lack of file descriptors, prove nothing about it."""
 _MAX_NAME = 255
+_MIXED_NAMES = "long and short node names are mixed"
 _SAME_KIND = (
-    "all nodes need -name, or all -sname. Change the node that has no data, because RabbitMQ and Mnesia do not find "
-    "their data under a new node name"
+    "all nodes need -name with a full domain name or an IP address, or all need -sname with a host that has no dot. "
+    "Change the node that has no data, because RabbitMQ and Mnesia do not find their data under a new node name"
 )
 
 
@@ -124,13 +125,14 @@ class Attempt(NamedTuple):
 
     ``code``, ``failure``: the stage that failed and what the node observed, if a stage failed.
     ``has_own_cookie``: whether the node has a cookie for the other node besides its usual one.
-    ``remedy``: the remedy, if the code alone does not determine it.
+    ``cause``, ``remedy``: set if the code alone does not determine them.
     """
 
     code: Optional[Code] = None
     failure: str = ""
     is_timeout: bool = False
     has_own_cookie: bool = False
+    cause: str = ""
     remedy: str = ""
 
 
@@ -180,7 +182,8 @@ def _parse_attempt(answer: Any, target: str) -> Optional[Attempt]:
 def _parse_handshake_failure(stage: Any, result: Any, host: str) -> Optional[Attempt]:
     if stage == "longnames":
         own, other = ("long", "short") if result == "true" else ("short", "long")
-        return Attempt(Code.WRONG_IDENTITY, f"it uses {own} names, and {host} is a {other} name", remedy=_SAME_KIND)
+        fact = f"it uses {own} names, and {host} is a {other} name"
+        return Attempt(Code.WRONG_IDENTITY, fact, cause=_MIXED_NAMES, remedy=_SAME_KIND)
     if stage == "handshake":
         return Attempt(Code.UNRESPONSIVE, "the port is open, and the handshake gets no reply", is_timeout=True)
     if stage == "tls" and isinstance(result, str):
