@@ -10,3 +10,6 @@ bugfixes:
     ``-name`` with a host that has no dot.
   - redis_cluster driver - if a node announces an old address, the message says that ``converge`` repairs a move. It
     named only ``cluster-announce-ip``.
+  - >-
+    A node that epmd lists no longer counts as down if its port refuses the connection. With ``silent_is_dead``, a
+    RabbitMQ member behind such a firewall could be removed while it ran.

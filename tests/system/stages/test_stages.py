@@ -8,6 +8,7 @@ Each test runs all faults of one driver on one set of real servers, in a network
 
 from __future__ import annotations
 
+import asyncio
 import socket
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -17,6 +18,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import create_driver
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.erlang.beam import COOKIE, Beam, beams, epmd, start_nodes
@@ -50,6 +53,15 @@ class Subject:
         self.config = {"timeout": 20, **config}
 
     def run(self, nodes: Sequence[Entry] = (), *, changes: bool = False, **config: Any) -> dict[str, Any]:
+        return run_once(self._topology(nodes, config), inspects=not changes)
+
+    def counts_as_down(self, **config: Any) -> bool:
+        """Return True if the driver takes the first node for stopped, which is one condition for a removal."""
+        topology = self._topology((), config)
+        nodes = discover(topology.source, 0).nodes
+        return asyncio.run(create_driver(topology).observe(nodes, bool)).unreachable[self.names[0]].is_down
+
+    def _topology(self, nodes: Sequence[Entry], config: Mapping[str, Any]) -> Any:
         params = {
             "topology": "stages",
             "strategy": "static",
@@ -57,7 +69,7 @@ class Subject:
             "driver": self.driver,
             "driver_config": {**self.config, **config},
         }
-        return run_once(parse_topology(params), inspects=not changes)
+        return parse_topology(params)
 
     def expect(self, code: str, names: Sequence[str], text: str, nodes: Sequence[Entry] = (), **config: Any) -> None:
         """Check that the controller reports this code, and no other, for exactly these nodes."""
@@ -245,6 +257,7 @@ def test_erlang_node_that_is_set_up_for_one_machine() -> None:
         subject.expect("port_closed", subject.names, "listens on another address")
         port = int(node.eval('element(2, erl_epmd:port_please("app", {127,0,0,1}))'))
         assert "epmd" not in subject.run(port=port)["findings"][0]["message"]
+        assert (subject.counts_as_down(), subject.counts_as_down(port=port)) == (False, True)
 
         listed = [{"name": "app@web.test", "address": node.address}]
         subject.expect("wrong_identity", subject.names, "Restart it with the listed name", listed, port=port)

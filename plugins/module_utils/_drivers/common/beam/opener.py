@@ -150,6 +150,7 @@ class ConnectionOpener:
             # Without a given port, epmd has just reported this one, and epmd drops a node as soon as the node exits.
             if not port and error.finding.code == Code.PORT_CLOSED:
                 error.finding = replace(error.finding, cause=_REGISTERED_BUT_CLOSED, remedy=_CHECK_LISTENER)
+                error.is_down = False
             raise
 
     def _advise_on_name(self, node: Node, error: UnreachableError) -> str:
