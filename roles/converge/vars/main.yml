@@ -36,7 +36,8 @@ __converge_awaiting: >-
 __converge_unstarted: "{{ converge_result.table.members | default([]) | selectattr('state', 'eq', 'unstarted') | map(attribute='name') }}"
 # The members that have not started although on_awaiting_start was called for them
 __converge_not_started: "{{ __converge_starting.events | selectattr('node', 'in', __converge_unstarted) }}"
-__converge_start_timeout: "{{ (30 if topology_start_timeout | default(none) in [none, ''] else topology_start_timeout) | selfheal.cluster.seconds('start_timeout') }}"
+__converge_start_timeout: >-
+  {{ (30 if topology_start_timeout | default(none) in [none, ''] else topology_start_timeout) | selfheal.cluster.seconds('start_timeout') }}
 # How often the cluster is read, three seconds apart, before a member counts as not started
 __converge_start_polls: "{{ (__converge_start_timeout / 3) | round(0, 'ceil') | int + 1 }}"
 
