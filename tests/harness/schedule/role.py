@@ -129,6 +129,8 @@ class Service:
         assert self.one("DynamicUser") == "yes"
         self._host.run("rm", "-rf", f"/run/{self.one('RuntimeDirectory')}")
         self._give_to_nobody(f"/run/{self.one('RuntimeDirectory')}", self.one("RuntimeDirectoryMode"))
+        for name in self.all("StateDirectory"):
+            self._give_to_nobody(f"/var/lib/{name}", self.one("StateDirectoryMode"))
         for credential in self.all("LoadCredential"):
             name, path = credential.split(":", 1)
             self._host.write(f"{self._credentials}/{name}", self._host.read(path))
@@ -139,15 +141,15 @@ class Service:
         return self._host.start(*AS_NOBODY, "env", "-C", directory, *self.command, environment=self.environment)
 
     def _give_to_nobody(self, path: str, mode: str) -> None:
-        make = ["install", "-d", path] if path.startswith("/run/selfheal") else ["true"]
+        make = ["install", "-d", path] if path.startswith(("/run/selfheal", "/var/lib/")) else ["true"]
         for command in (make, ["chown", f"{_NOBODY}:{_NOBODY}", path], ["chmod", mode, path]):
             done = self._host.run(*command)
             assert done.returncode == 0, done.stdout
 
     def _words(self, key: str) -> list[str]:
         words = [word for value in self.all(key) for word in shlex.split(value)]
-        return [re.sub("%[dt%]", lambda found: self._specifiers[found[0]], word) for word in words]
+        return [re.sub("%[dtS%]", lambda found: self._specifiers[found[0]], word) for word in words]
 
     @property
     def _specifiers(self) -> dict[str, str]:
-        return {"%d": self._credentials, "%t": "/run", "%%": "%"}
+        return {"%d": self._credentials, "%t": "/run", "%S": "/var/lib", "%%": "%"}
