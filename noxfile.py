@@ -93,6 +93,11 @@ def interpreters() -> dict[str, str]:
     return found
 
 
+def python_version(session: nox.Session) -> str:
+    """Return the version of the session's Python, such as 3.11."""
+    return str(session.run("python", "-c", "import sys; print('%d.%d' % sys.version_info[:2])", silent=True)).strip()
+
+
 def ansible_test(session: nox.Session, core: str, *arguments: str) -> str:
     """Run ansible-test with a private home directory and all available Pythons, and return its output."""
     requirements = "lib/python*/site-packages/ansible_test/_internal/python_requirements.py"
@@ -122,9 +127,13 @@ def add_ansible_test_sessions(core: str) -> None:
     def sanity(session: nox.Session) -> None:
         """Run all ansible-test sanity tests, with no ignore list. tests/ is not shipped, so only lint checks it."""
         session.install(ansible_core(core))
+        selections: list[list[str]] = [[]]
+        if os.environ.get("CI") == "true":  # the test "import" takes minutes for each Python
+            pythons = [min(interpreters(), key=lambda one: int(one.partition(".")[2])), python_version(session)]
+            selections = [["--skip-test", "import"], *(["--test", "import", "--python", one] for one in pythons)]
         with collection(session) as copy:
             shutil.rmtree(copy / "tests")
-            printed = ansible_test(session, core, "sanity")
+            printed = "".join(ansible_test(session, core, "sanity", *selection) for selection in selections)
         print(printed, end="")
         skipped = {line for line in printed.splitlines() if re.search(r"(?i)\bskip", line)}
         unexpected = {line for line in skipped if not re.search(r" on Python 3\.\d+ (due|because)", line)}
@@ -138,8 +147,7 @@ def add_ansible_test_sessions(core: str) -> None:
         test_tools = ("mock", "pytest", "pytest-mock", "pytest-xdist")  # ansible-test would install these with pip
         session.install(ansible_core(core), *test_tools, "-r", "tests/unit/requirements.txt")
         with collection(session):
-            version = session.run("python", "-c", "import sys; print('%d.%d' % sys.version_info[:2])", silent=True)
-            print(ansible_test(session, core, "units", "--python", str(version).strip()), end="")
+            print(ansible_test(session, core, "units", "--python", python_version(session)), end="")
 
     @nox.session(name=f"integration-{core}", python=python_for(core), default=False)
     def integration(session: nox.Session) -> None:
