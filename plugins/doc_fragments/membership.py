@@ -500,8 +500,9 @@ options:
 options:
   fail_on:
     description:
-      - The verdicts that make the task fail. The run still does all its work and returns the full result.
-      - The values are V(discovery_failed), V(no_node_answers), V(empty), V(partitioned), V(no_quorum), V(split),
+      - The verdicts and other outcomes that make the task fail. The run still does all its work and returns the full
+        result.
+      - The verdicts are V(discovery_failed), V(no_node_answers), V(empty), V(partitioned), V(no_quorum), V(split),
         V(changing), V(not_whole) and V(whole). Every verdict that applies is checked, not only the main one, so
         V(not_whole) also matches a split cluster.
       - V(busy) matches a run that changed nothing because another run held the lock.

@@ -51,8 +51,10 @@ argument_specs:
       schedule_fail_on_state:
         description:
           - Whether a run fails if it cannot use its stored state for a reason that does not clear by itself, such as an
-            expired token. The run first does what it may. An outage of the Kubernetes API is only a warning.
-          - This adds V(state_unusable) to the C(fail_on) of every topology. A loop fails when its duration is over.
+            expired token. The run first makes the changes that are still safe. An outage of the Kubernetes API is only a
+            warning.
+          - A loop keeps running, and fails if the state is still unusable when its duration ends.
+          - This adds V(state_unusable) to the C(fail_on) of every topology.
         type: bool
         default: true
       schedule_trial:

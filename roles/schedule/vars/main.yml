@@ -63,7 +63,8 @@ __schedule_trial_variables:
   __schedule_trial:
     # A few are enough to tell whether the Vault password works
     encrypted: "{{ [] if schedule_backend == 'awx' else [__schedule_run_root] | product(__schedule_project.encrypted[:10]) | map('join', '/') }}"
-# An image with an earlier release ignores this variable. It would reject the same value in topology_fail_on.
+# Setting topology_fail_on instead would replace each topology's own fail_on, and an image with an older collection
+# would reject the value.
 __schedule_run_variables: "{{ {'converge_also_fail_on': 'state_unusable'} if schedule_fail_on_state | bool else {} }}"
 __schedule_playbook_arguments: >-
   {{ ['--extra-vars', __schedule_trial_variables | to_json, 'selfheal.cluster.status'] if __schedule_is_trial

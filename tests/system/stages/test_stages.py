@@ -328,13 +328,13 @@ def test_etcd_with_peer_tls(authorities: Sequence[CertificateAuthority]) -> None
         for certificate, text in (
             (authority.issue("elsewhere.test"), f"valid for elsewhere.test, and not for {last.address}"),
             (authority.issue(last.address, CONTROLLER, expired=True), "peer certificate of kv3 expired"),
-            (other.issue(last.address, CONTROLLER), "of kv3 is from 'CN=another CA'"),
+            (other.issue(last.address, CONTROLLER), "kv3 has a peer certificate from 'CN=another CA'"),
         ):
             restart(last, certificate)
             subject.expect_between("tls_failed", first.name, last.name, text)
         second.kill()
         restart(first)
-        subject.expect("unresponsive", [first.name, last.name], "of kv3 is from 'CN=another CA'")
+        subject.expect("unresponsive", [first.name, last.name], "kv3 has a peer certificate from 'CN=another CA'")
 
 
 def test_redis_cluster(authorities: Sequence[CertificateAuthority]) -> None:

@@ -176,7 +176,7 @@ class _Diagnosis:
         if own and not _has_same_issuer(own, other) and not self._do_issuers_work_together(own, other):
             issuer = "another CA of the same name" if own.issuer == other.issuer else repr(own.issuer)
             cause = (
-                f"the peer certificate of {link.target} is from {other.issuer!r} and that of {link.observer} from "
+                f"{link.target} has a peer certificate from {other.issuer!r}, and {link.observer} has one from "
                 f"{issuer}, so one probably does not trust the other's CA"
             )
             return Finding(cause, Code.TLS_FAILED, self._links.tls.trust_each_other)
