@@ -4,7 +4,7 @@
 
 .DEFAULT_GOAL := help
 .PHONY: help demo test test-all long khepri redis mongodb ansible kubernetes extended faults soak systemd guides releases bench fuzz molecule integration gates \
-	build docs lint unit system setup constraints clean
+	build docs tables lint unit system setup constraints clean
 
 # Tests in one file share their servers. They mostly wait, so three workers run per core.
 PARALLEL = --numprocesses $$((3 * $$(nproc))) --dist loadfile --no-loadscope-reorder
@@ -122,8 +122,11 @@ integration: ## Test modules and plugins on real nodes with ansible-test
 
 docs: ## Build the documentation in .build/docs
 	@scripts/setup test
-	@PYTHONPATH=.:.build/collections .venv/ansible-$(NEWEST)/bin/python -m tests.harness.docs.option_lists
 	@.venv/nox/bin/nox -s docs
+
+tables: ## Update the manual's tables of strategy and driver options
+	@scripts/setup test
+	@PYTHONPATH=.:.build/collections .venv/ansible-$(NEWEST)/bin/python -m tests.harness.docs.option_tables
 
 gates: ## Run the standard collection checks: ansible-test, ansible-lint, galaxy-importer, licences and more
 	@scripts/setup test

@@ -35,7 +35,7 @@ from tests.harness.ansible.background import STATUS_EVENTS
 from tests.harness.ansible.command import Ansible
 from tests.harness.docs import checks
 from tests.harness.docs.code_blocks import GUIDES, PAGES, SHELL, Block, all_blocks
-from tests.harness.docs.option_lists import LIST, documented_options, with_current_lists
+from tests.harness.docs.option_tables import CELLS, TABLE, declared_options, documented_options, with_current_tables
 from tests.harness.docs.used_by_tests import strings_used_by
 from tests.harness.eda.rulebook import BIN as EDA
 from tests.harness.paths import ROOT
@@ -414,13 +414,13 @@ def test_guide_references_in_messages_exist() -> None:
 
 
 def test_manual_lists_the_options_that_each_strategy_and_driver_accepts() -> None:
-    text = "".join(page.read_text() for page in PAGES)
-    assert with_current_lists(text) == text, "run make docs"
-    assert sorted(LIST.findall(text)) == sorted((*drivers.NAMES, *strategies.NAMES))
-    for registry in (drivers, strategies):
-        for name in registry.NAMES:
-            listed = {path.partition(".")[2] for path in documented_options(name)}
-            assert listed == set(registry.get_declared_options(name).spec), name
+    names = (*drivers.NAMES, *strategies.NAMES)
+    for name in names:
+        assert set(documented_options(name)) == set(declared_options(name)), name
+    pages = {page.name: page.read_text() for page in PAGES}
+    assert not [name for name, text in pages.items() if with_current_tables(text) != text], "run: make tables"
+    assert sorted(TABLE.findall("".join(pages.values()))) == sorted(names)
+    assert set(CELLS) <= {key for name in names for one in declared_options(name) for key in (one, f"{name}.{one}")}
 
 
 def test_every_example_directory_has_a_test() -> None:

@@ -1,0 +1,93 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Writes the table of each strategy's and driver's options into the manual. Run it with `make tables`.
+
+A table follows a line that starts with "Options of ``NAME``". Names and defaults come from the options that the code
+declares, and each description is the first sentence of the option's documentation. option_tables.yml has the cells that
+cannot be derived in this way.
+"""
+
+from __future__ import annotations
+
+import re
+import textwrap
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+import yaml
+from ansible_collections.selfheal.cluster.plugins.doc_fragments import discovery, membership
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
+
+from tests.harness.docs.code_blocks import GUIDES
+
+TABLE = re.compile(r"^Options of ``(\w+)``.*\n(?:\n\.\. list-table::\n(?:\n?   .*\n)+)?", re.MULTILINE)
+CELLS: dict[str, dict[str, str]] = yaml.safe_load(Path(__file__).with_suffix(".yml").read_text())
+"""Cells by OPTION, or by NAME.OPTION for a single strategy or driver."""
+
+
+def declared_options(name: str) -> dict[str, Any]:
+    return dict((drivers if name in drivers.NAMES else strategies).get_declared_options(name).options)
+
+
+@cache
+def documented_options(name: str) -> dict[str, str]:
+    """Return the description of each option whose documentation starts with "For" and names this strategy or driver."""
+    fragment = membership if name in drivers.NAMES else discovery
+    options = yaml.safe_load(fragment.ModuleDocFragment.DOCUMENTATION)["options"][_section(name)]["suboptions"]
+    parts = {option: " ".join(one["description"]).partition(". ") for option, one in options.items()}
+    return {option: text for option, (users, _dot, text) in parts.items() if f"V({name})" in users or "every" in users}
+
+
+def with_current_tables(page: str) -> str:
+    return TABLE.sub(lambda found: _table(found[1]), page)
+
+
+def _section(name: str) -> str:
+    return "driver_config" if name in drivers.NAMES else "config"
+
+
+def _table(name: str) -> str:
+    """Return a list table, in which a new option adds lines and changes none."""
+    rows = [("Option", "Default", "Description")]
+    for key, option in sorted(declared_options(name).items(), key=lambda item: (not item[1].required, item[0])):
+        text = documented_options(name)[key]
+        cells = {**CELLS.get(key, {}), **CELLS.get(f"{name}.{key}", {})}
+        rows.append((f"``{key}``", cells.get("default") or _default(option, text), cells.get("text") or _summary(text)))
+    lines = [
+        f"Options of ``{name}``, under ``{_section(name)}`` (details: ``ansible-doc selfheal.cluster.membership``):",
+        "",
+        ".. list-table::",
+        "   :header-rows: 1",
+        "",
+    ]
+    for row in rows:
+        for bullet, cell in zip(("   * - ", "     - ", "     - "), row):
+            lines += textwrap.wrap(cell, 120, initial_indent=bullet, subsequent_indent=" " * 7, break_on_hyphens=False)
+    return "\n".join(lines) + "\n"
+
+
+def _default(option: Any, text: str) -> str:
+    value = option.default
+    if option.required:
+        return "required"
+    if value is None or value in ((), [], {}):
+        return "see the details" if re.search("[Tt]he default is|[Bb]y default", text) else "none"
+    if option.type == "duration":
+        return f"``{value / 60:g}m``" if value > 60 and value % 60 == 0 else f"``{value:g}s``"
+    if isinstance(value, str):
+        return f"``{value}``"
+    return f"``{yaml.safe_dump([value], default_flow_style=True).strip()[1:-1]}``"
+
+
+def _summary(text: str) -> str:
+    """Return the first sentence, with Ansible's markup turned into literals."""
+    sentence = re.split(r"(?<=\.) (?=[A-Z])", text.removeprefix("Required. "))[0]
+    return re.sub(r"\b[CVOME]\((?:(?:driver_)?config\.)?([^)]*)\)", r"``\1``", sentence)
+
+
+if __name__ == "__main__":
+    for file in GUIDES.glob("*.rst"):
+        file.write_text(with_current_tables(file.read_text()))

@@ -1,0 +1,59 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Cells of the manual's option tables that option_tables.py cannot derive: a default that is computed during the run,
+# and a description whose first sentence does not fit. A key is OPTION, or NAME.OPTION for one strategy or driver.
+
+# Strategies
+address_variable: {default: "``ansible_host``"}
+ansible_directory: {default: where Ansible was started}
+context: {default: the current context}
+directory: {default: the cluster file's directory}
+erlang_hosts.hosts_file: {default: "``.hosts.erlang``"}
+gossip.multicast_if: {default: chosen by the route}
+gossip.multicast_ttl: {text: "Accepted for compatibility with libcluster, and has no effect."}
+gossip.port: {text: The UDP port of the heartbeats.}
+kubernetes.host: {default: from the credentials, text: The URL of the API server.}
+kubernetes.include_not_ready: {default: "``true`` only with ``lookup: pods``"}
+kubernetes.namespace: {default: from the credentials}
+kubernetes.node_host: {default: none, text: "A template for the host part of node names, in place of ``mode``."}
+kubernetes_dns_srv.node_host: {default: the SRV target, text: A template for the host part of node names.}
+kubeconfig: {default: "the pod's service account, or as in ``kubectl``"}
+local_epmd.node_host: {default: the host's short name}
+mode: {default: "``ip``"}
+name_variable: {default: formed from the address}
+nameservers: {default: those of the system}
+port: {text: The port of each nameserver that is given without one.}
+rancher.host: {text: The URL of the metadata service.}
+service_name: {default: every matching Service}
+state_variable: {default: all nodes are ready}
+validate_certs: {default: "from the kubeconfig, or ``true``"}
+vault_ids: {default: those of the run}
+verbatim: {default: "``true`` only with ``exec`` and task files"}
+
+# Drivers
+client_port: {default: "the node's port, or ``2379``"}
+cookie: {default: "from ``~/.erlang.cookie``"}
+ejabberd.port: &distribution_port {default: "the node's port, or from epmd", text: The distribution port of all members.}
+ejabberd.timeout: &connection_timeout {text: "The timeout for connecting to a member, and for each call."}
+erlang.port: *distribution_port
+erlang.timeout: *connection_timeout
+etcd.timeout: *connection_timeout
+exec.path: {text: "A JMESPath expression that selects the member names. Required with ``format: json``."}
+exec.timeout: {text: The timeout for each command.}
+external.port: {default: none, text: The port that the program gets for a node that has no port of its own.}
+external.timeout: {text: The timeout for each ``read``.}
+node_name: {default: assigned by each member}
+peer_addresses: {default: the node's address}
+peer_port: {default: "the node's peer port, or ``2380``"}
+preset: {text: "``preset: ejabberd`` is another way to write ``driver: ejabberd``."}
+rabbitmq.port: *distribution_port
+rabbitmq.timeout: *connection_timeout
+redis_cluster.port: {default: "``6379``", text: The client port of the nodes that have no port of their own.}
+redis_cluster.timeout: *connection_timeout
+replicas: {default: the most that any primary has}
+tls:
+  default: no TLS
+  text: "The TLS settings: ``ca_cert``, ``client_cert``, ``client_key``, ``check_hostname`` and ``validate_certs``."
+update_peer_urls: {text: Whether to update the peer URL of a voting member that has moved to another address.}
