@@ -13,6 +13,7 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
+from ..module_utils._io.awx_job import export_awx_launch
 from ..module_utils._model.errors import OptionError
 from ..module_utils._model.reasons import Verdict
 from ..module_utils._private_api import hide_task_source
@@ -58,6 +59,7 @@ class ActionModule(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
+        export_awx_launch(task_vars or {})
         hide_task_source(self._task)  # our playbook's source lines would not help the user
         if self._task.args.get("step") == "next":  # validation would copy the whole log of steps
             return {"changed": False, **self._compute_next_step(self._task.args["data"], task_vars or {})}

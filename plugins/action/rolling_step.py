@@ -15,6 +15,7 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ..module_utils._config.values import parse_duration
+from ..module_utils._io.awx_job import export_awx_launch
 from ..module_utils._io.text import make_printable
 from ..module_utils._model.errors import OptionError
 from ..module_utils._model.names import abbreviate_names
@@ -36,6 +37,7 @@ class ActionModule(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
+        export_awx_launch(task_vars or {})
         hide_task_source(self._task)  # our playbook's source lines would not help the user
         self._variables = task_vars or {}
         steps: dict[str, Callable[..., Any]] = {

@@ -116,6 +116,7 @@ import socket
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._config.topology import parse_topology
 from ..module_utils._config.values import parse_duration
+from ..module_utils._io.awx_job import current_awx_job
 from ..module_utils._model.errors import OptionError
 from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, CommandRequest, run_as_module
@@ -173,6 +174,8 @@ def run_module(request: CommandRequest) -> ModuleResult:
 
 def _current_user() -> str:
     """Return the current user's name, or the user ID if there is no name, as is common in containers."""
+    if job := current_awx_job():  # the container's user is always root
+        return f"{job.user} in {job.name}" if job.user else job.name
     try:
         return getpass.getuser()
     except (KeyError, OSError):

@@ -10,7 +10,7 @@ from typing import Sequence
 from .._model.reasons import Reason
 from .._rules.base import ReasonToRefuse
 from .._state.clock import format_utc
-from .._state.maintenance import is_process_on_this_host, pid_if_still_running
+from .._state.maintenance import describe_other_controller, is_process_on_this_host, pid_if_still_running
 from .._state.schema import MaintenanceRecord
 from .._state.topology_state import TopologyState
 from .request import MaintenanceRequest
@@ -36,7 +36,7 @@ def refuse_if_other_play_holds(
         is_elsewhere = record.holder not in ("", request.holder) and not is_process_on_this_host(record.holder)
         if is_elsewhere and state.store.is_remote and not request.take_over:
             detail = (
-                f"a run on another controller ({record.holder}) has {record.name} in maintenance until "
+                f"{describe_other_controller(record.holder)} has {record.name} in maintenance until "
                 f"{format_utc(record.until)} at the latest. If that run has ended, continue with take_over: true "
                 "(or rolling_take_over)"
             )

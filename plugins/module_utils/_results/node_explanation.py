@@ -12,6 +12,7 @@ from __future__ import annotations
 from typing import Any, Callable, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Tuple
 
 from .._drivers.base import ConnectionPhase
+from .._io.awx_job import current_awx_job
 from .._model.addresses import normalize_host
 from .._model.endpoints import Endpoint
 from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED
@@ -219,7 +220,8 @@ def _choose_advice(
     belongs = "" if listed else "if the node belongs in the cluster, add it to the source; otherwise "
     if actions[0].kind in (REFUSE, KEEP):
         return f"{belongs}look up the reason code shown on the 'plan' line above", REFUSED
-    return f"{belongs}run the playbook selfheal.cluster.converge", CONVERGE
+    job = current_awx_job()
+    return belongs + (job.describe_converge() if job else "run the playbook selfheal.cluster.converge"), CONVERGE
 
 
 def _advice_lines(advice: Advice) -> List[ExplanationLine]:

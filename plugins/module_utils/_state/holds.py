@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import AbstractSet, Callable, Iterable, Optional, Sequence
 
+from .._io.awx_job import current_awx_job
 from .._model.harm import Baseline, Harm, Hold, HoldStatus, StepKey
 from .._model.plan import CONNECT
 from .._model.results import HoldResult
@@ -37,8 +38,11 @@ class Holds:
         return self._state.baseline
 
     @property
-    def clear_command(self) -> str:
-        return f"selfheal.cluster.converge with --limit {self._store.state.topology} -e converge_clear_holds=true"
+    def _how_to_clear(self) -> str:
+        topology, variable = self._store.state.topology, "converge_clear_holds=true"
+        if job := current_awx_job():
+            return job.describe_converge(topology, "clear_holds", variable)
+        return f"run selfheal.cluster.converge with --limit {topology} -e {variable}"
 
     def statuses(self) -> Sequence[HoldStatus]:
         holds = self._state.holds
@@ -50,8 +54,8 @@ class Holds:
 
     def describe_release(self, hold: Hold) -> str:
         if hold.until is None:
-            return f"The step is held until you fix the cause and run {self.clear_command}"
-        return f"The step is held until {format_utc(hold.until + 59)}. To try sooner, run {self.clear_command}"
+            return f"The step is held until you fix the cause and {self._how_to_clear}"
+        return f"The step is held until {format_utc(hold.until + 59)}. To try sooner, {self._how_to_clear}"
 
     def summarize(self) -> list[HoldResult]:
         """Return the holds that are in force, for the module's result."""

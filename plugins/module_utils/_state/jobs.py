@@ -10,6 +10,8 @@ import re
 import socket
 from typing import NamedTuple
 
+from .._io.awx_job import NAME_PREFIX, current_awx_job
+
 SCHEDULE_VARIABLE = "SELFHEAL_CLUSTER_SCHEDULE"
 """The role ``schedule`` sets this environment variable to the schedule's name."""
 _CRONJOB_POD = re.compile(r".+-[0-9]{8}-[a-z0-9]{5}|(?=.{63}$).+-[0-9]{5,8}[a-z0-9]{5}")
@@ -28,12 +30,23 @@ class RunContext(NamedTuple):
 
 def detect_run_context() -> RunContext:
     variables, host = os.environ, socket.gethostname()
-    if variables.get("JOB_ID") and (variables.get("AWX_HOST") or variables.get("AWX_PRIVATE_DATA_DIR")):
-        return RunContext(f"awx-{variables['JOB_ID']}", True)
+    if job := current_awx_job():
+        return RunContext(f"awx-{job.id}", job.is_scheduled)
     is_pod, is_scheduled = bool(variables.get("KUBERNETES_SERVICE_HOST")), bool(variables.get(SCHEDULE_VARIABLE))
     if is_pod and (is_scheduled or _CRONJOB_POD.fullmatch(host)):
         return RunContext(host, True)
     return RunContext("", is_scheduled)
+
+
+def controller_name() -> str:
+    """Return the name by which people find this run: its AWX job, or else the host name."""
+    job = current_awx_job()
+    return job.name if job else socket.gethostname()
+
+
+def describe_process(pid: int, controller: str) -> str:
+    """Return the words for a process, given the result of ``controller_name`` in that process."""
+    return controller if controller.startswith(NAME_PREFIX) else f"process {pid} on {controller}"
 
 
 def ends_with_container(path: str) -> bool:

@@ -13,7 +13,6 @@ import contextlib
 import json
 import os
 import secrets
-import socket
 import threading
 import time
 from typing import NamedTuple, Optional
@@ -21,6 +20,7 @@ from typing import NamedTuple, Optional
 from .._io.request_guard import RequestBlockedError
 from .backend import Lock, StateError
 from .clock import format_utc
+from .jobs import controller_name, describe_process
 from .state_object import LOCK_KEY, Data, StateObject
 
 DURATION = 45.0
@@ -107,7 +107,7 @@ class Lease(Lock):
             found, now = record, self._object.clock().wall
             if self._is_active(record):
                 return None
-            holder = f"process {os.getpid()} on {socket.gethostname()} (since {format_utc(now)})"
+            holder = f"{describe_process(os.getpid(), controller_name())} (since {format_utc(now)})"
             return _with_record(data, LeaseRecord(run, holder, now + DURATION))
 
         self._object.expire_cache()

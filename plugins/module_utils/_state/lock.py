@@ -9,11 +9,11 @@ import asyncio
 import contextlib
 import json
 import os
-import socket
 from typing import Optional
 
 from .backend import Lock, StateError
 from .directory import create_directory
+from .jobs import controller_name, describe_process
 from .private_files import open_private, try_to_lock
 
 _RETRY_INTERVAL = 0.1
@@ -62,7 +62,7 @@ class FileLock(Lock):
         except OSError as error:
             raise StateError(f"lock file {self._path} (option memory) cannot be opened: {error.strerror}") from error
         self.was_contended = self._marked != _read_last_acquired_time(self._path)
-        holder = json.dumps([os.getpid(), socket.gethostname(), self._began]).encode()
+        holder = json.dumps([os.getpid(), controller_name(), self._began]).encode()
         with contextlib.suppress(OSError):  # the lock is held even if a full disk prevents this write
             os.pwrite(file, holder, 0)
             os.ftruncate(file, len(holder))
@@ -96,6 +96,6 @@ def _read_last_acquired_time(path: str) -> int:
 def _describe_holder(holder: bytes) -> str:
     try:
         pid, host, began = json.loads(holder)
-        return f"process {int(pid)} on {host} (started at {began})"
+        return f"{describe_process(int(pid), str(host))} (started at {began})"
     except (ValueError, TypeError):
         return "another process"

@@ -7,15 +7,16 @@ from __future__ import annotations
 
 import hashlib
 import os
-import socket
 from typing import Mapping, Optional, Sequence
 
+from .._io.awx_job import NAME_PREFIX
 from .._model.member_table import MemberTable
 from .._model.names import abbreviate_names
 from .._model.nodes import Node
 from .backend import StateError
 from .clock import format_utc
 from .clock import now as local_time
+from .jobs import controller_name
 from .schema import MaintenanceRecord, State
 from .store import StateStore
 
@@ -132,6 +133,12 @@ def is_process_on_this_host(holder: str) -> bool:
     return holder.partition("@")[2] == _identify_host()
 
 
+def describe_other_controller(holder: str) -> str:
+    """Return the words for the run with a stored identity, which is not on this host."""
+    controller = holder.partition("@")[2].rpartition("/")[0]
+    return controller if controller.startswith(NAME_PREFIX) else f"a run on another controller ({holder})"
+
+
 def pid_if_still_running(holder: str) -> Optional[int]:
     """Return the PID from a stored process identity, if that process is still running on this host."""
     pid = holder.partition(":")[0]
@@ -146,12 +153,12 @@ def pid_if_still_running(holder: str) -> Optional[int]:
 
 
 def _identify_host() -> str:
-    """Return the host name, and a digest that differs between containers and machines of the same name."""
+    """Return the controller's name, and a digest that differs between containers and machines of the same name."""
     try:
         processes = os.stat("/proc/self/ns/pid").st_ino
     except OSError:
         processes = 0
-    return f"{socket.gethostname()}/{hashlib.sha256(f'{local_time().boot} {processes}'.encode()).hexdigest()[:8]}"
+    return f"{controller_name()}/{hashlib.sha256(f'{local_time().boot} {processes}'.encode()).hexdigest()[:8]}"
 
 
 def _process_start_time(pid: int) -> str:

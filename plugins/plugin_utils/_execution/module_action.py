@@ -20,6 +20,7 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ...module_utils._config.topology import discovery_options_with_defaults
+from ...module_utils._io.awx_job import export_awx_launch
 from ...module_utils._module import Command
 from ...module_utils._results.findings import REPORTED_VARIABLE, warnings_beside_report
 from .._inventory.controller_paths import with_controller_paths
@@ -43,6 +44,7 @@ class ModuleAction(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
+        export_awx_launch(task_vars or {})
         variables = task_vars or {}
         self._drop_become_meant_for_servers(variables)
         problem = self._find_configuration_error(variables)

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import accumulate, zip_longest
 from typing import Any
 
+from ...module_utils._io.awx_job import current_awx_job
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.names import natural_sorted
 
@@ -66,7 +67,10 @@ class RollingProgress:
         """Return the argument that makes a new run skip the members that are done. It is empty if there are none."""
         done = [self.current_name(step["name"]) for step in self._steps[: self._finished]]
         names = [*self._plan["skip"], *done]
-        return f"-e {shlex.quote('rolling_skip=' + ','.join(names))}" if names else ""
+        if not names:
+            return ""
+        variable = f"rolling_skip={','.join(names)}"
+        return variable if current_awx_job() else f"-e {shlex.quote(variable)}"
 
     def describe_stop(self) -> str:
         """Describe where the run has stopped, and how to resume it. The text is empty if all steps are done."""
@@ -77,10 +81,15 @@ class RollingProgress:
         outcome = _describe_outcome(visit, False) if visit else _NOT_STARTED
         until = (visit.get("end") or visit.get("begin") or {}).get("until")
         state = f"{name} stays in maintenance until {until}. " if until and not self._check_mode else ""
-        option = self.resume_option()
+        again, options = "run the same command again", [self.resume_option()]
+        if job := current_awx_job():
+            again = f'launch the template "{job.template}" again' if job.template else "launch its template again"
+            # The next job runs in another container, from where it cannot see that this job has ended.
+            options.append(state and "rolling_take_over=true (choose true to continue the maintenance)")
+        given = " and ".join(filter(None, options))
         return make_printable(
-            f"the rolling run stopped at {name} ({outcome}). {state}To resume, fix the cause and run the same command "
-            f"again{option and f' with {option}'}"
+            f"the rolling run stopped at {name} ({outcome}). {state}To resume, fix the cause and "
+            f"{again}{given and f' with {given}'}"
         )
 
     def _build_row(self, name: str, host: str | None, outcome: str, visit: Result, name_then: str) -> dict[str, Any]:

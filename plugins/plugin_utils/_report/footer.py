@@ -11,6 +11,7 @@ import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from ...module_utils._io.awx_job import current_awx_job
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._state.jobs import detect_run_context
@@ -49,20 +50,19 @@ def removal_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any
         if keys:
             names = {member["id"]: member["name"] for member in result.table.members} if result.table else {}
             members = result.abbreviate_display_names(names.get(key, key) for key in keys)
-            words = ["--limit", result.topology, "selfheal.cluster.converge", "-e", f"converge_remove={','.join(keys)}"]
-            command = shlex.join(["ansible-playbook", *_inventory_arguments(result.topology, variables), *words])
-            yield TableLine(make_printable(f"To remove {members} from {result.topology} now, run: {command}"), NOTICE)
+            variable = f"converge_remove={','.join(keys)}"
+            if job := current_awx_job():
+                how = job.describe_converge(result.topology, "remove", variable)
+            else:
+                words = ["--limit", result.topology, "selfheal.cluster.converge", "-e", variable]
+                how = f"run: {shlex.join(['ansible-playbook', *_inventory_arguments(variables), *words])}"
+            yield TableLine(make_printable(f"To remove {members} from {result.topology} now, {how}"), NOTICE)
 
 
-def _inventory_arguments(topology: str, variables: Mapping[str, Any]) -> Iterator[str]:
-    context, hostvars = detect_run_context(), variables.get("hostvars", {})
-    if context.job.startswith("awx-"):
-        # The job's inventory is a script. AWX read the cluster file earlier, from a checkout in /runner/project.
-        own = hostvars.raw_get(topology) if topology in hostvars else {}
-        yield from ("-i", str(own.get("topology_file", "INVENTORY")).split("/project/", 1)[-1])
-        return
+def _inventory_arguments(variables: Mapping[str, Any]) -> Iterator[str]:
+    is_scheduled = detect_run_context().is_scheduled
     for source in map(str, variables.get("ansible_inventory_sources", ())):
-        yield from ("-i", _path_in_project(source) if context.is_scheduled else source.removeprefix(f"{os.getcwd()}/"))
+        yield from ("-i", _path_in_project(source) if is_scheduled else source.removeprefix(f"{os.getcwd()}/"))
 
 
 def _path_in_project(source: str) -> str:

@@ -153,7 +153,7 @@ def test_workflow_removes_only_what_its_preview_showed(tmp_path: Path, controlle
         def approve(preview: Job) -> bool:
             assert preview.stats["artifact_data"]["converge_remove"] == {"chat": [chat[3].name]}
             assert "policy.prune: true" not in " ".join(preview.output.split())
-            assert "ansible-playbook -i chat.cluster.yml --limit chat " in preview.output
+            assert "ansible-playbook" not in preview.output
             assert is_whole(chat)
             _replace(file, f", {chat[2].name}", "")
             return True

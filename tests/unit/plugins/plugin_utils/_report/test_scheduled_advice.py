@@ -5,10 +5,14 @@
 
 from __future__ import annotations
 
+import asyncio
+import os
 from pathlib import Path
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.awx_job import TEMPLATES_VARIABLE, export_awx_launch
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.jobs import SCHEDULE_VARIABLE
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import FileLock
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.vault import describe_missing_password
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.footer import removal_lines
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import format_report_table
@@ -64,3 +68,32 @@ def test_remedy_for_a_missing_vault_password_fits_the_run(monkeypatch: pytest.Mo
     monkeypatch.setenv(SCHEDULE_VARIABLE, schedule)
     message = describe_missing_password()
     assert ("schedule_secrets" in message, "--ask-vault-pass" in message) == (bool(schedule), not schedule)
+
+
+@pytest.fixture
+def awx_job(monkeypatch):
+    monkeypatch.setattr(os, "environ", {**os.environ, "JOB_ID": "55", "AWX_HOST": "https://awx.example.net"})
+
+
+@pytest.mark.usefixtures("awx_job")
+@pytest.mark.parametrize(
+    ("templates", "advice"),
+    [
+        ({"converge": "heal", "remove": "heal remove"}, 'launch the template "heal remove" with the limit chat'),
+        ({"converge": "heal"}, "add remove to schedule_awx_operations"),
+        (None, f"with the limit chat and the extra variable converge_remove={NAMES[0]}"),
+    ],
+)
+def test_advice_in_an_awx_job_names_a_template(templates, advice):
+    export_awx_launch({"awx_job_launch_type": "manual", TEMPLATES_VARIABLE: templates})
+    (line,) = removal_lines([parse_result("chat", result([NAMES], removable=NAMES[:1]))], {})
+    assert advice in line.text
+    assert "ansible-playbook" not in line.text
+
+
+@pytest.mark.usefixtures("awx_job")
+def test_lock_names_the_awx_job_that_holds_it(tmp_path):
+    held = FileLock(str(tmp_path), "noon")
+    assert asyncio.run(held.acquire(0)) is None
+    assert FileLock(str(tmp_path), "later").describe_current_holder() == "AWX job 55 (started at noon)"
+    held.release()

@@ -1,0 +1,72 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The AWX job in which a run takes place, and how messages name it and its templates."""
+
+from __future__ import annotations
+
+import json
+import os
+from typing import Any, Mapping, NamedTuple, Optional
+
+NAME_PREFIX = "AWX job "
+TEMPLATES_VARIABLE = "__schedule_awx_templates"
+"""The role ``schedule`` gives its jobs this extra variable: the name of the template for each operation."""
+_LAUNCH_VARIABLE = "SELFHEAL_CLUSTER_AWX_LAUNCH"
+
+
+class AwxJob(NamedTuple):
+    """A running AWX job.
+
+    ``user``: the AWX user who launched it. A schedule has none.
+    ``template``: the name of the job's own template.
+    ``templates``: the templates that the role ``schedule`` has created, by operation.
+    """
+
+    id: str
+    is_scheduled: bool = True
+    user: str = ""
+    template: str = ""
+    templates: Optional[Mapping[str, str]] = None
+
+    @property
+    def name(self) -> str:
+        return f"{NAME_PREFIX}{self.id}"
+
+    def describe_converge(self, topology: str = "", operation: str = "converge", variable: str = "") -> str:
+        """Return the instruction that starts the playbook ``converge`` from AWX.
+
+        :param operation: the value of ``schedule_awx_operations`` whose template does what is needed.
+        :param variable: the extra variable that does the same in a template of the user's own.
+        """
+        limit = f" with the limit {topology}" if topology else ""
+        if not self.templates:
+            extra = f" and the extra variable {variable}" if variable else ""
+            return f"launch a job template of selfheal.cluster.converge{limit}{extra}"
+        if operation in self.templates:
+            return f'launch the template "{self.templates[operation]}"{limit}'
+        return f"add {operation} to schedule_awx_operations, apply the role, and launch the new template{limit}"
+
+
+def export_awx_launch(variables: Mapping[str, Any]) -> None:
+    """Copy how the job was launched from its extra variables to the environment, where modules can read it."""
+    if "awx_job_launch_type" not in variables:
+        return
+    templates = variables.get(TEMPLATES_VARIABLE)
+    # The slices of a job are the jobs of a workflow.
+    launch_types = (variables["awx_job_launch_type"], variables.get("awx_workflow_job_launch_type"))
+    launch = {
+        "is_scheduled": "scheduled" in launch_types,
+        "user": variables.get("awx_user_name", ""),
+        "template": variables.get("awx_job_template_name", ""),
+        "templates": dict(templates) if isinstance(templates, Mapping) else None,
+    }
+    os.environ[_LAUNCH_VARIABLE] = json.dumps(launch, default=str)
+
+
+def current_awx_job() -> Optional[AwxJob]:
+    """Return the job that runs this process, or None outside AWX."""
+    variables = os.environ
+    if not (variables.get("JOB_ID") and (variables.get("AWX_HOST") or variables.get("AWX_PRIVATE_DATA_DIR"))):
+        return None
+    return AwxJob(variables["JOB_ID"], **json.loads(variables.get(_LAUNCH_VARIABLE, "{}")))
