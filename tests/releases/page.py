@@ -1,25 +1,22 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Stores the results of the release tests, and generates the page "Tested versions" from them.
+"""Stores the results of the release tests, and generates the page "Supported versions" from them.
 
 python -m tests.releases.page      # rewrites the page from tried.json, without running tests
 """
 
 from __future__ import annotations
 
-import csv
-import io
 import json
 import re
-import textwrap
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
 from tests.harness.paths import ROOT
-from tests.releases.suites import SOFTWARE, SUITES
+from tests.releases.suites import SOFTWARE, SUITES, belongs
 from tests.releases.trial import BROKEN, NOT_TRIED, PASSED, TEST_BROKEN, UNDECIDED, Verdict
 
 RESULTS_FILE = ROOT / "tests" / "releases" / "tried.json"
@@ -38,40 +35,48 @@ _TEMPLATE = """.. Copyright (c) 2026, the selfheal.cluster maintainers
 
 .. _ansible_collections.selfheal.cluster.docsite.versions:
 
-Tested versions
-===============
+Supported versions
+==================
 
-The full test suite runs with the packages of Debian 12: Erlang/OTP 25, Elixir 1.14, RabbitMQ 3.10, etcd 3.4,
-ejabberd 23.01, Serf 0.9 and Knot 3.2. CI also runs the RabbitMQ tests with RabbitMQ 4.2 and Khepri (``make khepri``).
+The controller needs ansible-core 2.19 or newer. CI tests 2.19 and 2.22, and checks that the modules load on Python 3.8,
+the oldest version that they support.
 
-Other versions
---------------
-
-``make releases`` runs the tests of each server with other versions. The table shows the latest run of each version.
-A result applies only to the code at that commit: to see what has changed since, run ``git log COMMIT.. -- plugins``.
-
-.. csv-table::
-   :header: Software, Version, Packages, Result, Date and commit
-   :widths: 14, 12, 18, 26, 30
-
-{rows}
-
-{notes}
-
-etcd 3.6 and 3.7 have not been run. The source code of 3.6.14 and 3.7.1 was read and agrees with what the driver
-assumes, so the driver does not warn about these versions.
-
-Results
+Servers
 -------
 
-- **passed**: every test that ran passed. Tests of features that the version lacks are skipped.
-- **broken**: tests failed with this version and pass with the test machine's own version.
-- **failed**: tests failed, and the test machine has no other version that can run them.
-- **unknown**: the tests also fail with the test machine's own version.
-- **not tested**: there is no result, for the reason given.
+The versions in this table are supported. CI tests every change on real servers of the versions in the second column,
+which come from Debian 12 and conda-forge. The versions in the third column passed the last run of ``make releases``,
+which is not repeated for every change.
 
-What the tests cover
---------------------
+.. list-table::
+   :header-rows: 1
+
+{rows}
+{problems}
+CI also tests the Kubernetes strategy and state with the API server of Kubernetes 1.34, and the example program for
+:doc:`MongoDB <mongodb>` with MongoDB 8.0. The AWX, EC2 and Consul integrations are tested against simulated APIs only.
+
+Versions that are not in the table
+----------------------------------
+
+Try such a version on a staging cluster first, with ``--check`` and then with a real run. This matters most for
+RabbitMQ, because the driver calls RabbitMQ's internal functions.
+
+etcd 3.6 and 3.7 have not been tested. The source code of 3.6.14 and 3.7.1 agrees with what the driver assumes, so the
+driver warns only about versions outside 3.4 to 3.7 (``untested_version``).
+
+Testing other versions
+----------------------
+
+Run this in a checkout, as root:
+
+.. code-block:: shell
+
+   make releases
+
+It installs each version from Debian or conda-forge, runs the tests of that server, and rewrites this page. Tests of
+features that a version lacks are skipped. ``tests/releases/tried.json`` records the exact version, date and commit of
+each result, and :doc:`testing` describes the options. The tests cover:
 
 {coverage}
 """
@@ -119,35 +124,32 @@ def _parse_report(content: dict[str, Any]) -> Report:
 
 
 def page(reports: dict[str, Report]) -> str:
-    """Return the text of the page. A suite without a report is listed as not tested."""
-    table = io.StringIO()
-    csv.writer(table, lineterminator="\n").writerows(sorted(_table_rows(reports), key=_by_software_and_version))
+    """Return the text of the page. The table has only versions that passed; all other results are listed below it."""
+    results = list(_results(reports))
+    table = [("Software", "Tested in CI", "Tested by ``make releases``")]
+    for name, software in SOFTWARE.items():
+        passed = {series for series, row in results if row.software == name and row.verdict.word == PASSED}
+        others = sorted(passed - set(software.in_ci), key=lambda series: [*map(int, re.findall(r"\d+", series))])
+        table.append((name, ", ".join(software.in_ci) or "none", ", ".join(others) or "none"))
+    problems = [
+        f"- {row.software} {row.version}: {format_verdict(row.verdict)}\n"
+        for _series, row in results
+        if row.verdict.word != PASSED
+    ]
     return _TEMPLATE.format(
-        rows=textwrap.indent(table.getvalue().rstrip(), "   "),
-        notes="\n".join(_archive_note(reports[name]) for name in SUITES if name in reports and reports[name].archive),
+        rows="\n".join("   * - " + "\n     - ".join(cells) for cells in table),
+        problems=f"\nThese versions did not pass that run:\n\n{''.join(problems)}" if problems else "",
         coverage="\n".join(f"- **{software.name}**: {software.coverage}." for software in SOFTWARE.values()),
     )
 
 
-def _table_rows(reports: dict[str, Report]) -> Iterator[Sequence[str]]:
+def _results(reports: dict[str, Report]) -> Iterator[tuple[str, Row]]:
+    """Yield each result with the release series of its version. A suite without a report counts as not tested."""
     for name, suite in SUITES.items():
-        if name not in reports:
-            for software, series in suite.series.items():
-                yield software, series, suite.title, format_verdict(Verdict(NOT_TRIED, "no recorded run")), ""
-            continue
-        report = reports[name]
-        when = report.date if " " in report.date else f"{report.date} (commit not recorded)"
-        for row in report.rows:
-            yield row.software, row.version, suite.title, format_verdict(row.verdict), when
-
-
-def _by_software_and_version(cells: Sequence[str]) -> tuple[int, list[int]]:
-    return list(SOFTWARE).index(cells[0]), [int(number) for number in re.findall(r"\d+", cells[1])]
-
-
-def _archive_note(report: Report) -> str:
-    expired = " That package list may have been out of date." if report.expired else ""
-    return f"The packages of {SUITES[report.suite].title} were those available on {report.archive}.{expired}"
+        missing = (Row(*wanted, Verdict(NOT_TRIED, "no recorded run")) for wanted in suite.series.items())
+        for row in reports[name].rows if name in reports else missing:
+            series = suite.series.get(row.software, row.version)
+            yield series if belongs(row.version, series) else row.version, row
 
 
 def format_verdict(verdict: Verdict) -> str:

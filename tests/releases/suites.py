@@ -31,6 +31,7 @@ class Software:
     :param coverage: what the tests cover, for the docs.
     :param tests: pytest node IDs or files.
     :param environment: extra environment variables for the tests.
+    :param in_ci: the release series that ``.ci/run`` tests, for the docs.
     """
 
     name: str
@@ -39,6 +40,7 @@ class Software:
     coverage: str
     tests: tuple[str, ...]
     environment: dict[str, str] = field(default_factory=dict)
+    in_ci: tuple[str, ...] = ()
 
 
 _DNS_TESTS = ("tests/system/strategies/test_dns.py", "tests/system/strategies/test_dns_srv.py")
@@ -51,12 +53,13 @@ SOFTWARE = {
             ("erl", "epmd"),
             "healing a split, joining, pruning without losing other links, unresponsive nodes, TLS and fencing",
             (f"{_SMOKE}otp_version_matches_its_package_and_nodes_connect", *_MESH_TESTS),
+            in_ci=("25",),
         ),
         Software(
             "RabbitMQ",
             ("rabbitmq-server",),
             ("erl", "rabbitmqctl"),
-            "joining and replacing nodes without data loss, partitions, and that driver erlang leaves brokers alone",
+            "joining and replacing nodes without data loss, partitions, and that the erlang driver changes nothing",
             (
                 "tests/system/rabbitmq/test_rabbitmq.py",
                 "tests/system/rabbitmq/test_rabbitmq_doubt.py",
@@ -64,6 +67,7 @@ SOFTWARE = {
                 "tests/system/rabbitmq/test_rabbitmq_deployments.py",
                 "tests/system/erlang/test_member_tables.py",
             ),
+            in_ci=("3.10", "4.2"),
         ),
         Software(
             "ejabberd",
@@ -71,17 +75,19 @@ SOFTWARE = {
             ("erl", "ejabberdctl"),
             "joining, leaving, a dead member, a lost database, partitions and separate clusters",
             ("tests/system/erlang/test_ejabberd.py",),
+            in_ci=("23.01",),
         ),
         Software(
             "Serf",
             ("serf",),
             ("serf",),
-            "driver exec: joining, merging islands, pruning a failed agent, and frozen agents",
+            "the exec driver: joining, merging islands, pruning a failed agent, and frozen agents",
             ("tests/system/exec/test_exec_serf.py",),
+            in_ci=("0.9",),
         ),
-        Software("Knot", ("knot",), ("knotd",), "strategies dns and dns_srv", _DNS_TESTS),
+        Software("Knot", ("knot",), ("knotd",), "the strategies dns and dns_srv", _DNS_TESTS, in_ci=("3.2",)),
         Software(
-            "BIND", ("bind9",), ("named",), "strategies dns and dns_srv", _DNS_TESTS, {"TEST_NAMESERVER": "named"}
+            "BIND", ("bind9",), ("named",), "the strategies dns and dns_srv", _DNS_TESTS, {"TEST_NAMESERVER": "named"}
         ),
         Software(
             "etcd",
@@ -95,6 +101,7 @@ SOFTWARE = {
                     for suffix in ("", "_access", "_members", "_progress", "_runs")
                 ),
             ),
+            in_ci=("3.4",),
         ),
         *(
             Software(
@@ -109,8 +116,9 @@ SOFTWARE = {
                     ),
                     "tests/faults/test_redis_cluster.py",
                 ),
+                in_ci=in_ci,
             )
-            for name, program in (("Redis", "redis-server"), ("Valkey", "valkey-server"))
+            for name, program, in_ci in (("Redis", "redis-server", ("7.0", "8")), ("Valkey", "valkey-server", ("9",)))
         ),
         Software(
             "Elixir",
@@ -118,6 +126,7 @@ SOFTWARE = {
             ("elixir",),
             "connecting nodes that run Elixir",
             (f"{_SMOKE}elixir_version_matches_its_package_and_nodes_connect",),
+            in_ci=("1.14",),
         ),
     )
 }

@@ -339,29 +339,22 @@ def test_exit_code_of_the_release_tests_depends_on_their_result_and_the_ci_varia
     monkeypatch.setattr(releases, "try_suite", tried)
     monkeypatch.setenv("CI", ci)
     assert releases.main() == code
-    assert format_verdict(verdict) in page_file.read_text()
+    assert (format_verdict(verdict) in page_file.read_text()) is (verdict.word != PASSED)
 
 
-def test_release_page_shows_passed_only_for_suites_that_ran_with_their_date_and_commit() -> None:
+def test_release_page_lists_as_supported_only_the_versions_that_passed() -> None:
     rows = (
         Row("Serf", "0.10.1", Verdict(PASSED, passed=3)),
+        Row("Knot", "3.9.1", Verdict(PASSED, passed=3)),
         Row("etcd", "3.5", Verdict(NOT_TRIED, "the * mirror is off")),
     )
     shown = page({"trixie": Report("trixie", "2026-12-01 at 0123abcd", "2026-11-21", False, rows)})
-    assert "   Serf,0.10.1,Debian 13,passed (3 tests),2026-12-01 at 0123abcd\n" in shown
-    assert "   etcd,3.5,Debian 13,not tested: the \\* mirror is off,2026-12-01 at 0123abcd\n" in shown
-    assert "2026-11-21" in shown
-    assert "out of date" not in shown
-    assert shown.count("passed (") == 1
+    assert "   * - Serf\n     - 0.9\n     - 0.10\n" in shown
+    assert "   * - Knot\n     - 3.2\n     - 3.9.1\n" in shown
+    assert "   * - etcd\n     - 3.4\n     - none\n" in shown
+    assert "\n- etcd 3.5: not tested: the \\* mirror is off\n" in shown
     without_report = [suite for name, suite in SUITES.items() if name != "trixie"]
     assert shown.count("no recorded run") == sum(len(suite.series) for suite in without_report)
-
-
-def test_release_page_flags_an_unrecorded_commit_and_an_outdated_package_list() -> None:
-    row = Row("Serf", "0.10.1", Verdict(PASSED, passed=3))
-    shown = page({"forky": Report("forky", "2026-12-01", "2026-10-30", True, (row,))})
-    assert "2026-12-01 (commit not recorded)" in shown
-    assert "out of date" in shown
 
 
 def test_release_report_records_the_tested_commit(monkeypatch: pytest.MonkeyPatch) -> None:
