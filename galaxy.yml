@@ -28,10 +28,8 @@ tags:
   - valkey
   - discovery
 dependencies: {}
-repository: https://github.com/selfheal/cluster
-documentation: https://github.com/selfheal/cluster/tree/main/docs/docsite/rst
-homepage: https://github.com/selfheal/cluster
-issues: https://github.com/selfheal/cluster/issues
+# Galaxy requires this key. The domain is reserved for examples: set the real URL before you publish.
+repository: https://git.example.com/selfheal/cluster
 build_ignore:
   - .ansible
   - .build

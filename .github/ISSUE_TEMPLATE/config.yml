@@ -3,7 +3,3 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 blank_issues_enabled: false
-contact_links:
-  - name: Security vulnerability
-    url: https://github.com/selfheal/cluster/security/advisories/new
-    about: Please report it privately, as described in SECURITY.md.

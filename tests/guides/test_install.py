@@ -13,16 +13,18 @@ import pytest
 from tests.harness.ansible.command import Ansible, copy_checkout
 from tests.harness.docs.code_blocks import guide
 
+EXAMPLE_URL = "https://git.example.com/selfheal"
+
 
 @pytest.mark.isolated
 def test_collection_is_installed_from_git(tmp_path):
-    commands, requirements = guide("install")[:2]
+    _from_checkout, command_line, requirements = guide("install")[:3]
     repository = tmp_path / "cluster.git"
     copy_checkout(repository)
     commit = "git init -qb main && git add -A && git -c user.name=test -c user.email=test@example.net commit -qm All"
     subprocess.run(commit, shell=True, cwd=repository, check=True)
-    (tmp_path / "requirements.yml").write_text(requirements.text.replace("https://github.com/selfheal", str(tmp_path)))
-    by_url = commands.text.splitlines()[1].replace("https://github.com/selfheal", f"file://{tmp_path}")
+    (tmp_path / "requirements.yml").write_text(requirements.text.replace(EXAMPLE_URL, str(tmp_path)))
+    by_url = command_line.text.replace(EXAMPLE_URL, f"file://{tmp_path}")
     for number, command in enumerate((by_url, f"ansible-galaxy collection install -r {tmp_path}/requirements.yml")):
         place = tmp_path / str(number)
         ansible = Ansible(tmp_path, ANSIBLE_COLLECTIONS_PATH=str(place))

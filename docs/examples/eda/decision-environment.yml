@@ -9,7 +9,7 @@ images:
 dependencies:
   galaxy:
     collections:
-      - name: https://github.com/selfheal/cluster.git
+      - name: https://git.example.com/selfheal/cluster.git  # replace with the URL that you cloned
         type: git
   python:
     - kubernetes  # for the kubernetes strategy
