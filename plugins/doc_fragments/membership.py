@@ -18,7 +18,7 @@ options:
       - V(etcd) manages the member list of an etcd cluster, over etcd's JSON gateway.
       - V(rabbitmq) manages the members of a RabbitMQ cluster, over the Erlang distribution protocol.
       - V(redis_cluster) manages the nodes, replicas and slots of a Redis or Valkey cluster.
-      - V(external) manages any other system with a quorum, through the program in O(driver_config.argv).
+      - V(external) manages any other system, through the program in O(driver_config.program) or O(driver_config.argv).
       - V(exec) manages any other mesh. It runs the commands in O(list_nodes), O(connect) and O(disconnect) on the
         host where the module runs.
     type: str
@@ -35,7 +35,7 @@ options:
       - V(exec) takes C(down_path), C(format), C(parallel), C(path), C(reversible), C(timeout), C(transitive) and
         C(unsettled_path).
       - V(external) takes C(argv), C(change_timeout), C(directory), C(lost), C(max_lag), C(options), C(parallel),
-        C(port), C(secrets) and C(timeout).
+        C(port), C(program), C(secrets) and C(timeout).
       - V(rabbitmq) takes C(cookie), C(cookie_file), C(epmd_port), C(grow), C(node_name), C(parallel), C(port),
         C(timeout), C(tls) and C(transport).
       - V(redis_cluster) takes C(accept_eviction), C(create), C(min_primaries), C(password), C(port), C(rebalance),
@@ -51,8 +51,9 @@ options:
         type: bool
       argv:
         description:
-          - For V(external). Required. The program and its arguments, as a list. It runs without a shell, on the host
-            where the module runs. Put secrets into O(driver_config.secrets), because other users can see arguments.
+          - For V(external). Your own program and its arguments, as a list. It runs without a shell, on the host where
+            the module runs. Put secrets into O(driver_config.secrets), because other users can see arguments.
+          - Either this option or O(driver_config.program) is required.
         type: raw
       backup:
         description:
@@ -205,6 +206,11 @@ options:
       preset:
         description:
           - For V(erlang). The value V(ejabberd) selects O(driver=ejabberd). It is kept for compatibility.
+        type: str
+      program:
+        description:
+          - For V(external). A program that the collection ships, instead of O(driver_config.argv). It runs with the
+            Python that runs the module. V(mongodb) needs the library C(pymongo).
         type: str
       rebalance:
         description:

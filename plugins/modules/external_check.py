@@ -28,14 +28,14 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Check a program for MongoDB
+- name: Check your own program
   selfheal.cluster.external_check:
     strategy: static
     config:
       nodes: [db1.example.net, db2.example.net, db3.example.net]
     driver: external
     driver_config:
-      argv: [python3, mongodb.py]
+      argv: [python3, my_system.py]
 """
 
 RETURN = r"""
@@ -56,7 +56,7 @@ problems:
   returned: if the program was run
   type: list
   elements: str
-  sample: ["db1: mongodb.py (read) printed a bad reply: members[0].voter is missing"]
+  sample: ["db1: my_system.py (read) printed a bad reply: members[0].voter is missing"]
 replies:
   description: The valid reply for each node, by the node's name.
   returned: with C(-v) or more

@@ -80,5 +80,5 @@ def test_image_is_built_and_heals_a_cluster(tmp_path):
     assert in_image("sh", "-c", "command -v ssh") == "/usr/bin/ssh"
     _run("chroot", "--userspec=1000:1000", root, "getent", "passwd", "1000")  # the default user of a schedule's pod
     assert in_image("ansible-runner", "--version").startswith("2.4.")
-    in_image("python3", "-c", "import cryptography, dns, jmespath, kubernetes, websockets")
+    in_image("python3", "-c", "import cryptography, dns, jmespath, kubernetes, pymongo, pymysql, websockets")
     shutil.rmtree(storage)

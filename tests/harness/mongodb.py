@@ -8,7 +8,6 @@ from __future__ import annotations
 import signal
 import socket
 import subprocess
-import sys
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
@@ -135,8 +134,9 @@ def majority_writes(servers: Sequence[Mongod]) -> Iterator[None]:
 
 
 def driver(**config: Any) -> dict[str, Any]:
-    """Return the options of a topology that uses the example program."""
-    return {"driver": "external", "driver_config": {"argv": [sys.executable, str(PROGRAM)], "timeout": 30, **config}}
+    """Return the options of a topology that uses the shipped program, unless ``config`` has ``argv``."""
+    program = {} if "argv" in config else {"program": "mongodb"}
+    return {"driver": "external", "driver_config": {**program, "timeout": 30, **config}}
 
 
 def heal(servers: Sequence[Mongod], check: bool = False, **config: Any) -> dict[str, Any]:

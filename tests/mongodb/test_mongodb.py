@@ -72,8 +72,7 @@ def test_example_is_checked_and_restarted_with_the_primary_last(tmp_path):
     ansible = Ansible(tmp_path)
     with mongods(tmp_path, 3) as servers:
         initiate(servers, settings={})
-        shutil.copy(PROGRAM, tmp_path)
-        text = files(guide("mongodb"))["db.cluster.yml"].replace("mongodb.py]", "mongodb.py], timeout: 30")
+        text = files(guide("mongodb"))["db.cluster.yml"].replace("mongodb}", "mongodb, timeout: 30}")
         (tmp_path / "db.cluster.yml").write_text(
             re.sub(r"10\.0\.4\.(\d)", lambda n: servers[int(n[1]) - 1].address, text)
         )

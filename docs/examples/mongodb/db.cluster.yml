@@ -9,4 +9,4 @@ topologies:
     strategy: static
     config: {nodes: [10.0.4.1, 10.0.4.2, 10.0.4.3]}
     driver: external
-    driver_config: {argv: [python3, mongodb.py]}
+    driver_config: {program: mongodb}

@@ -95,6 +95,7 @@ def parse_topology(params: Mapping[str, Any], uses_driver: bool = True) -> Topol
     driver_config = _fill_in_defaults("driver_config", driver, options, params.get("driver_config") or {})
     check_driver_supports_options(f"driver {driver!r}", options, params)
     _check_ranges("driver_config", options, driver_config)
+    options.check_combination(driver_config)
     nodes = _validate_source_nodes(driver, options, source) if uses_driver else ()
     overridden = options.check_nodes(driver_config, nodes)
     options.check_source(driver_config, source.strategy, strategy_options)

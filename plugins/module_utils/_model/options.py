@@ -104,7 +104,7 @@ class Options:
 
 
 def return_config_unchanged(config: dict[str, Any]) -> dict[str, Any]:
-    """Return the config unchanged. This is the default for a strategy's ``check_combination``."""
+    """Return the config unchanged. This is the default for ``check_combination``."""
     return config
 
 
@@ -190,6 +190,7 @@ class DriverOptions(Options):
     ``builtin_calls``: values of ``connect``, ``disconnect`` and ``list_nodes`` that equal the driver's default
     behaviour. They are treated as unset.
     ``keeps_table``: the cluster keeps a member table, which determines membership.
+    ``check_combination``: receives ``driver_config``, and raises :class:`OptionError` if its options conflict.
     ``check_source``: receives ``driver_config`` and the strategy's name and options, and raises :class:`OptionError` if
     they are incompatible.
     ``check_nodes``: receives ``driver_config`` and the nodes of a static list, and returns warnings or raises
@@ -207,6 +208,7 @@ class DriverOptions(Options):
     other_driver: Optional[str] = None
     builtin_calls: Mapping[str, list[Any]] = field(default_factory=dict)
     keeps_table: bool = False
+    check_combination: Callable[[dict[str, Any]], object] = return_config_unchanged
     check_source: Callable[[Mapping[str, Any], str, StrategyOptions], None] = accept_any_source
     check_nodes: Callable[[Mapping[str, Any], Sequence[Node]], Sequence[str]] = accept_any_nodes
     operations: tuple[BaseOperation, ...] = ()

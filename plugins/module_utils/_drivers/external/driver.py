@@ -29,6 +29,7 @@ from ..table_driver import MembershipChange, RetryableRefusal, TableDriver
 from .program import PROGRAM_PHASE, Program
 from .protocol import ADD, DONE, FAILED, HAND_OVER, PROMOTE, READ, REMOVE, RETRY, SETTLE, Json
 from .rules import ExternalRules
+from .shipped import LIBRARIES
 from .table_builder import (
     Report,
     Snapshot,
@@ -57,9 +58,17 @@ def _check_secrets(option: str, secrets: Json) -> None:
             raise OptionError(f"{option}.{name}", "is not a string: quote it")
 
 
+def _check_one_program(config: Json) -> None:
+    if config["argv"] and config["program"]:
+        raise OptionError("driver_config.argv", "cannot be combined with driver_config.program. Remove one of them")
+    if not config["argv"] and not config["program"]:
+        shipped = ", ".join(LIBRARIES)
+        raise OptionError("driver_config.argv", f"is required by 'external', unless program is set ({shipped})")
+
+
 OPTIONS = DriverOptions(
     {
-        "argv": ARGV,
+        "argv": replace(ARGV, required=False),
         "change_timeout": duration_option(60.0),
         "directory": Option("path"),
         "lost": Option("list", elements="str", may_be_empty=True),
@@ -67,11 +76,13 @@ OPTIONS = DriverOptions(
         "options": Option("dict"),
         "parallel": positive_int_option(16),
         "port": port_option(),
+        "program": Option(choices=tuple(LIBRARIES)),
         "secrets": Option("dict", no_log=True, check=_check_secrets),
         "timeout": duration_option(10.0),
     },
     policy=("allow_new_cluster", "drain", "min_tolerance"),
     keeps_table=True,
+    check_combination=_check_one_program,
     columns=(Column("Caught up", lambda member: {True: "yes", False: "no", None: None}[member["caught_up"]]),),
 )
 

@@ -19,6 +19,7 @@ from ..._model.findings import Code
 from ..._model.nodes import Node
 from ..common.member_lists import node_host
 from .protocol import READ, VERSION, BadReplyError, Json, check_reply
+from .shipped import build_command
 
 PROGRAM_PHASE = "program"
 _FREE_TEXT = ("error", "message", "needed", "problems", "system", "version")
@@ -32,19 +33,24 @@ class ProgramError(UnreachableError):
 
 
 class Program:
-    """The program in ``driver_config.argv``. ``label`` names it in messages, without its arguments.
+    """The program in ``driver_config.program`` or ``argv``. ``label`` names it in messages, without its arguments.
 
     :raises OptionError: the program or its directory does not exist.
+    :raises MissingLibraryError: a shipped program lacks its library.
     """
 
     def __init__(self, config: Json) -> None:
-        directory, (program, *arguments) = config["directory"], config["argv"]
+        directory = config["directory"]
         if directory and not os.path.isdir(directory):
             raise OptionError("driver_config.directory", f"{directory} is not a directory")
         self._config = config
-        self._argv = [find_program("driver_config.argv[0]", program, directory), *arguments]
-        script = [word for word in arguments[:1] if os.path.isfile(os.path.join(directory or "", word))]
-        self.label = os.path.basename((script or [program])[0])
+        if config["program"]:
+            self._argv, self.label = build_command(config["program"]), f"{config['program']}.py"
+        else:
+            program, *arguments = config["argv"]
+            self._argv = [find_program("driver_config.argv[0]", program, directory), *arguments]
+            script = [word for word in arguments[:1] if os.path.isfile(os.path.join(directory or "", word))]
+            self.label = os.path.basename((script or [program])[0])
         # A program that prints its request shows the secrets with escapes.
         self._secrets = {
             form

@@ -1,0 +1,252 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A program for the driver ``external`` that manages a MongoDB replica set. It needs pymongo 4."""
+
+from __future__ import annotations
+
+import json
+import socket
+import sys
+from typing import Any, Dict
+
+try:
+    from pymongo import MongoClient
+    from pymongo.errors import OperationFailure, PyMongoError
+except ImportError:
+    if __name__ == "__main__":  # ansible-test imports this file without any library
+        raise
+
+Json = Dict[str, Any]
+OPTIONS, SECRETS = {"assume_empty", "client", "members"}, {"key", "password", "tlsCertificateKeyFilePassword"}
+LEARNER_TAG = "selfheal_learner"  # distinguishes a joining member from one that never votes
+UNAUTHORIZED, REMOVED, NOT_INITIALIZED = 13, 93, 94
+BUSY = (109, 308)  # another reconfig is running, or is not committed yet
+NOTHING_DONE = (2, 9, 13, 14, 74, 93, 103, 40415)  # any other error, such as a timeout, can follow a stored change
+
+
+class Refusal(Exception):
+    """The change was not requested."""
+
+
+def connect(request: Json) -> tuple[MongoClient[Json], Json]:
+    """Return a client for the request's node, and the node's reply to ``hello``."""
+    address = request["node"]["host"], request["node"]["port"] or 27017
+    socket.create_connection(address).close()  # pymongo would retry a refused connection until its timeout
+    settings = {"directConnection": True, "serverSelectionTimeoutMS": 800 * request["timeout"]}
+    login, secrets = request["options"].get("client", {}), request["secrets"]
+    settings.update((key, value) for key, value in {**login, **secrets}.items() if key.startswith("tls"))
+    client: MongoClient[Json] = MongoClient(host_text(request["node"]), **settings)
+    hello = client.admin.command("hello")
+    has_users = hello["isWritablePrimary"] or hello.get("secondary")  # an arbiter or a new node has none of the set's
+    if "key" in secrets and not (has_users and {"username", "authMechanism"} & login.keys()):
+        login = {"username": "__system", "password": "".join(secrets["key"].split()), "authSource": "local"}
+    elif has_users:
+        login = {**login, "password": secrets["password"]} if "password" in secrets else login
+    else:
+        login = {}
+    return (MongoClient(host_text(request["node"]), **{**login, **settings}) if login else client), hello
+
+
+def host_text(node: Json) -> str:
+    host = f"[{node['host']}]" if ":" in node["host"] else node["host"]
+    return f"{host}:{node['port'] or 27017}"
+
+
+def read(request: Json) -> Json:
+    client, hello = connect(request)
+    try:
+        server = client.admin.command("serverStatus", metrics=0, wiredTiger=0)
+        return read_member(client, server, request["timeout"])
+    except OperationFailure as error:
+        if error.code == REMOVED:
+            config = client.admin.command("replSetGetConfig")["config"]
+            return {"cluster": str(config["settings"]["replicaSetId"]), "id": None, "may_join": True}
+        if error.code == NOT_INITIALIZED:  # joining would drop the databases of a former standalone server
+            counts = [server["catalogStats"][kind] for kind in ("collections", "timeseries", "views")]
+            return {"cluster": None, "empty": not any(counts)}
+        if error.code == UNAUTHORIZED and not (hello["isWritablePrimary"] or hello.get("secondary")):
+            if hello.get("isreplicaset") and request["node"]["name"] in request["options"].get("assume_empty", ()):
+                return {"cluster": None, "empty": True}
+            return {"error": "this node does not have the users of the set. Put the key file's text in secrets.key"}
+        raise
+
+
+def read_member(client: MongoClient[Json], server: Json, timeout: float) -> Json:
+    status = client.admin.command("replSetGetStatus")
+    own = next(one for one in status["members"] if one.get("self"))
+    position, confirmed, problems = own.get("optime", {}).get("ts"), False, []
+    if own["stateStr"] == "PRIMARY":  # only a write proves a quorum: a primary keeps its role for seconds without one
+        noted = write_note(client, "majority", 0.4 * timeout)
+        confirmed = "writeConcernError" not in noted
+        if not confirmed:
+            problems.append("it is primary, but majority writes stall. Start the missing secondary, or rs.remove() it")
+        elif not reaches_all_secondaries(client, status):
+            position = noted["operationTime"]  # the driver reads a secondary again until it has this write
+    stored = client.admin.command("replSetGetConfig", commitmentStatus=confirmed)
+    config = stored["config"]
+    if sum(one["votes"] for one in config["members"]) != status["votingMembersCount"]:
+        config = client.local.system.replset.find()[0]  # replSetGetConfig hides newlyAdded
+    applies_writes = own["stateStr"] in ("PRIMARY", "SECONDARY")
+    applies_writes = applies_writes and not client.admin.command("currentOp", active=False).get("fsyncLock")
+    members = {one["_id"]: describe_member(one) for one in config["members"]}
+    if confirmed:
+        default = client.admin.command("getDefaultRWConcern").get("defaultWriteConcern", {}).get("w")
+        healthy = {one["_id"] for one in status["members"] if one["stateStr"] in ("PRIMARY", "SECONDARY")}
+        unmet = unmet_write_concerns(config, default, healthy)
+        problems += [f"too few members are left for the write concern w: {one}" for one in sorted(unmet)]
+        for number in healthy & members.keys():
+            for one in sorted(unmet_write_concerns(config, default, healthy - {number}) - unmet):
+                members[number]["needed"] = f"writes with w: {one} would fail. Add a member that can take them"
+        if not any(one["priority"] for one in config["members"] if one["_id"] in healthy - {own["_id"]}):
+            members[own["_id"]]["needed"] = "no other running member has a priority above 0, so none could take over"
+        for one in status["members"]:
+            if members.get(one["_id"], {}).get("learner") and not one["health"]:
+                problems.append(f"the primary cannot reach {one['name']}: {one.get('lastHeartbeatMessage')}")
+        for one in config["members"]:
+            if one["votes"] and LEARNER_TAG in one["tags"]:
+                problems.append(f"{one['host']} was promoted halfway. Set its priority, and delete {LEARNER_TAG}")
+    return {
+        "cluster": str(config["settings"]["replicaSetId"]),
+        "id": str(own["_id"]),
+        "members": list(members.values()),
+        "list_version": str(config["version"]),
+        "confirmed": confirmed and stored["commitmentStatus"],
+        "leader": next((str(one["_id"]) for one in (own, *status["members"]) if one["stateStr"] == "PRIMARY"), None),
+        "position": (position.time << 32) + position.inc if applies_writes else None,
+        "unreachable": [str(one["_id"]) for one in status["members"] if not one["health"] and one["_id"] in members],
+        "operations": ["add", "promote", "remove", "hand_over", "settle"],
+        "problems": problems,
+        "system": "MongoDB",
+        "version": server["version"],
+        "run_id": str(server["repl"]["topologyVersion"]["processId"]),
+    }
+
+
+def write_note(client: MongoClient[Json], members: int | str, seconds: float) -> Json:
+    concern = {"w": members, "wtimeout": max(1, int(1000 * seconds))}
+    return client.admin.command("appendOplogNote", data={"selfheal": 1}, writeConcern=concern)
+
+
+def reaches_all_secondaries(client: MongoClient[Json], status: Json) -> bool:
+    """Check by a write, because ``status`` shows the secondaries' positions only as of their last heartbeats."""
+    others = [one["stateStr"] for one in status["members"] if not one.get("self") and one["stateStr"] != "ARBITER"]
+    return set(others) == {"SECONDARY"} and "writeConcernError" not in write_note(client, 1 + len(others), 0.3)
+
+
+def describe_member(member: Json) -> Json:
+    voter = bool(member["votes"]) and not member.get("newlyAdded")
+    learner = not voter and (bool(member["votes"]) or LEARNER_TAG in member["tags"])
+    described = {"id": str(member["_id"]), "address": member["host"], "voter": voter, "learner": learner}
+    return {**described, "holds_data": holds_data(member)}
+
+
+def holds_data(member: Json) -> bool:
+    return not (member["arbiterOnly"] or member.get("secondaryDelaySecs"))
+
+
+def unmet_write_concerns(config: Json, default: Any, ids: set[int]) -> set[str]:
+    """Return the default write concern and the named write modes that these members cannot satisfy."""
+    tags = [one["tags"] for one in config["members"] if one["_id"] in ids and holds_data(one)]
+    unmet = {str(default)} if isinstance(default, int) and len(tags) < default else set()
+    for mode, needs in config["settings"]["getLastErrorModes"].items():
+        if any(len({one[tag] for one in tags if tag in one}) < count for tag, count in needs.items()):
+            unmet.add(mode)
+    return unmet
+
+
+def edit_members(request: Json, config: Json) -> list[list[Json]]:
+    """Return the member lists to store, in order. Each differs from the one before in one member at most."""
+    operation, members, target = request["operation"], config["members"], request["member"]
+    if operation == "settle":  # a new version makes every earlier request fail
+        return [members]
+    if operation == "remove":
+        return [[one for one in members if str(one["_id"]) != target["id"]]]
+    own = request["options"].get("members", {}).get(target["name"], {})
+    advice = f"in options.members for {target['name']}"
+    if operation == "add":
+        if own.get("arbiterOnly"):
+            raise Refusal("an arbiter votes at once, so it is not added. Use rs.addArb()")
+        if own.get("votes", 1) and own.get("secondaryDelaySecs"):
+            raise Refusal(f"the vote of a delayed member can stall writes. Set votes: 0 {advice}")
+        if own.get("votes", 1) and sum(one["votes"] for one in members) >= 7:
+            raise Refusal(f"a set can have only 7 voters. Remove one first, or set votes: 0 {advice}")
+        if config["settings"]["getLastErrorModes"] and "tags" not in own:
+            raise Refusal(f"the write modes of the set depend on tags. Set tags {advice}")
+        tags = {**own.get("tags", {}), **({LEARNER_TAG: "true"} if own.get("votes", 1) else {})}
+        number = max(256 + config["version"], *(one["_id"] + 1 for one in members))  # not a removed member's _id
+        return [[*members, {"host": host_text(target), **own, "_id": number, "votes": 0, "priority": 0, "tags": tags}]]
+    old = next(one for one in members if str(one["_id"]) == target["id"])
+    if LEARNER_TAG not in old["tags"]:
+        raise Refusal("another tool added this member, and MongoDB gives it its vote if the set has fewer than 7")
+    is_electable = holds_data(old) and old["buildIndexes"] and not old["hidden"]
+    tags = {tag: value for tag, value in old["tags"].items() if tag != LEARNER_TAG}
+    steps = [{**old, "votes": 1, "priority": own.get("priority", int(is_electable)), "tags": tags}]
+    if any(one["arbiterOnly"] for one in members):  # beside an arbiter, MongoDB may require the vote first
+        steps.insert(0, {**old, "votes": 1})
+    return [[step if one is old else one for one in members] for step in steps]
+
+
+def check_history(request: Json, primary: MongoClient[Json]) -> None:
+    """Refuse a former member whose last write the primary lacks, because joining would roll that write back."""
+    to_member = {**request, "node": request["member"]}
+    found = read(to_member)
+    if found.get("empty"):
+        return
+    if found.get("cluster") != request["cluster"]:
+        raise Refusal("the node has changed since it was read. Run again")
+    last = connect(to_member)[0].local.oplog.rs.find_one(sort=[("$natural", -1)])
+    if last and not primary.local.oplog.rs.find_one({"ts": last["ts"], "t": last.get("t")}):
+        raise Refusal(
+            "the node's last write is not in the primary's oplog, so it may have writes that the set lacks, as after a "
+            "forced reconfig. Joining would roll them back. Save any data that you need, and start the node empty"
+        )
+
+
+def change(request: Json) -> Json:
+    try:
+        client = connect(request)[0]
+        config = client.admin.command("replSetGetConfig")["config"]
+        found = str(config["settings"]["replicaSetId"]), str(config["version"])
+        if found != (request["cluster"], request["list_version"]):
+            raise Refusal("the configuration has changed since it was read. Run again")
+        if request["operation"] == "hand_over":
+            client.admin.command("replSetStepDown", 60)
+            return {"outcome": "done"}
+        lists = edit_members(request, config)
+        if request["operation"] == "add":
+            check_history(request, client)
+    except (Refusal, PyMongoError, OSError) as error:
+        return {"outcome": "failed", "message": describe_error(error)}
+    for step, members in enumerate(lists, 1):
+        try:
+            new = {**config, "members": members, "version": config["version"] + step}
+            client.admin.command("replSetReconfig", new, maxTimeMS=int(500 * request["timeout"]))
+        except PyMongoError as error:
+            code = getattr(error, "code", None) if step == 1 else None
+            outcome = "retry" if code in BUSY else "failed" if code in NOTHING_DONE else "unknown"
+            return {"outcome": outcome, "message": describe_error(error)}
+    return {"outcome": "done"}
+
+
+def describe_error(error: Exception) -> str:
+    text = str(error).partition(", full error")[0].partition(" (configured timeouts")[0]
+    return f"{text}. Check the TLS settings in options.client" if text.endswith("connection closed") else text
+
+
+def main() -> None:
+    request = json.load(sys.stdin)
+    for option, known in (("options", OPTIONS), ("secrets", SECRETS)):
+        if unknown := request[option].keys() - known:
+            sys.exit(f"{option}.{min(unknown)} is unknown. Use {', '.join(sorted(known))}")
+    if not isinstance(request["options"].get("assume_empty", []), list):
+        sys.exit("options.assume_empty must be a list of node names")
+    try:
+        reply = read(request) if request["operation"] == "read" else change(request)
+    except (PyMongoError, OSError) as error:
+        reply = {"error": describe_error(error), "refused": isinstance(error, ConnectionRefusedError)}
+    json.dump({"protocol": 1, **reply}, sys.stdout)
+
+
+if __name__ == "__main__":
+    main()
