@@ -369,6 +369,9 @@ options:
             messages, or the messages of a non-durable, exclusive or auto-delete queue.
           - With O(driver=redis_cluster), the data of a dead primary is named by its ranges, such as V(slots:0-5460).
             The same names allow a replica to copy a primary that may lack some of the replica's keys.
+          - With O(driver=etcd), O(driver=rabbitmq) and O(driver=external), the exact word V(majority) allows a stop
+            that cannot avoid the loss of a majority, as in a cluster of one or two voters. The other voters and
+            replicas must still run and have caught up, and all other checks apply. It never allows a removal.
         type: list
         elements: str
         default: []

@@ -72,8 +72,10 @@ options:
     default: 1h
   force:
     description:
-      - With O(state=present), go on with a warning although the stop is not safe. Use it where a stop can never be
-        safe, such as in a cluster with one member. The module still waits for the maintenance of another member.
+      - With O(state=present), go on with a warning although the stop is not safe. This drops every check, also that
+        of lag. The module still waits for the maintenance of another member.
+      - For a cluster of one or two voters, add V(majority) to O(policy.accept_loss) instead, which keeps the other
+        checks.
       - With O(state=absent), delete the record with a warning although the member is not back.
     type: bool
     default: false

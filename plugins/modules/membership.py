@@ -431,10 +431,11 @@ table:
       description: The name of the leader, or V(none) if there is no leader.
       type: str
     quorum:
-      description: How many voters must agree on a change.
+      description: How many votes a change needs, or V(none) if the system has no votes.
       type: int
     tolerance:
-      description: How many more voters can fail before quorum is lost. A negative value means that quorum is lost.
+      description: How many more voters can fail before quorum is lost. A negative value means that quorum is lost. In a
+        system without votes, this counts the members with current data.
       type: int
     shards:
       description: The shards that have slots, in the order of their slots (Redis Cluster). Otherwise V(none).
@@ -477,7 +478,7 @@ table:
           type: str
         role:
           description: V(leader), V(voter), V(learner) or V(non_voter). V(member) if all are equal, as in RabbitMQ.
-            V(primary) or V(replica) in Redis Cluster.
+            V(primary) or V(replica) in Redis Cluster. V(leader) or V(replica) in a system without votes.
           type: str
         voter:
           description: Whether the member votes. It is false for a learner. In Redis Cluster, primaries with slots vote.
@@ -501,6 +502,9 @@ table:
         caught_up:
           description: With O(driver=external), whether the member holds all data up to the leader's position.
           type: bool
+        weight:
+          description: With O(driver=external), the number of the member's votes, if the votes are unequal.
+          type: int
         raft_term:
           description: Its Raft term (etcd).
           type: int

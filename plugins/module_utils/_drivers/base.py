@@ -173,6 +173,7 @@ class Driver:
         The caller repeats the call until the member has no such work left. If the run is interrupted, the current call
         finishes first.
 
+        :raises PermanentError: the call must not be repeated.
         :raises ClusterError: the hand-over failed. A driver may also raise ``OSError`` or ``ValueError``.
         """
 

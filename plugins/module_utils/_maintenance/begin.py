@@ -5,9 +5,9 @@
 
 from __future__ import annotations
 
-from functools import partial
+import asyncio
 
-from .._model.errors import RoundAborted
+from .._model.errors import PermanentError, RoundAborted
 from .._model.findings import Code, Finding, findings_with_code
 from .._model.names import abbreviate_names
 from .._model.reasons import Reason
@@ -19,6 +19,9 @@ from .selection import Selection
 from .session import Session
 from .waiting import POLL_SECONDS, format_obstacles
 
+_RESPONSE_TIMEOUT = 30.0
+"""Seconds for which a member that has handed over its work is given to respond again."""
+
 
 class Beginning:
     """One attempt to begin a maintenance, and the changes to undo if it times out."""
@@ -27,6 +30,8 @@ class Beginning:
         self._session = session
         self._is_new = False  # whether this call began the maintenance
         self._handed_over: set[str] = set()
+        self._handed_over_at = 0.0
+        self._cannot_hand_over = False
 
     async def run(self, poll: ClusterPoll, members: Selection) -> None:
         """Wait until the members can stop safely, record the maintenance, hand over their work, and check again."""
@@ -61,8 +66,13 @@ class Beginning:
                     obstacles = self._apply_force_option([ReasonToRefuse(Reason.CHANGING, detail)])
             outcome.obstacles = obstacles
             if not obstacles:
-                return
-            if not await session.waiter.wait_for_next_poll(f"{members.subject} may not stop yet", obstacles):
+                if not await self._is_restarting_after_hand_over():
+                    return
+                await asyncio.sleep(POLL_SECONDS)
+            elif self._cannot_hand_over:
+                consequence = await self._roll_back(poll, members)
+                raise RoundAborted(f"{members.subject} may not stop: {format_obstacles(obstacles)}. {consequence}")
+            elif not await session.waiter.wait_for_next_poll(f"{members.subject} may not stop yet", obstacles):
                 consequence = await self._roll_back(poll, members)
                 raise session.waiter.timeout_error(f"{members.subject} may not stop", obstacles, consequence)
             poll, members = await session.read_again(members)
@@ -133,9 +143,32 @@ class Beginning:
             session.outcome.add_operation("record")
 
     async def _hand_over(self, name: str, members: Selection) -> str:
+        session = self._session
+
+        async def hand_over(member: str) -> None:
+            try:
+                await session.driver.hand_over(member, frozenset(members.names))
+            except PermanentError:
+                self._cannot_hand_over = True
+                raise
+
+        if name not in self._handed_over and not session.request.check_mode:
+            session.outcome.processes[name] = await session.driver.read_process(name)
         self._handed_over.add(name)
-        hand_over = partial(self._session.driver.hand_over, stopping=frozenset(members.names))
-        return await self._session.call_driver("hand_over", hand_over, name)
+        problem = await session.call_driver("hand_over", hand_over, name)
+        self._handed_over_at = session.waiter.elapsed
+        return problem
+
+    async def _is_restarting_after_hand_over(self) -> bool:
+        """Return True while a member that had a run id before its hand-over reports none, for a limited time.
+
+        A former primary may restart to become a replica. That restart must not count as the work of the user's tasks.
+        """
+        session = self._session
+        if session.waiter.elapsed >= min(self._handed_over_at + _RESPONSE_TIMEOUT, session.request.wait_timeout):
+            return False
+        known = [name for name, process in session.outcome.processes.items() if process.run_id]
+        return not all(one.run_id for one in await asyncio.gather(*map(session.driver.read_process, known)))
 
     async def _roll_back(self, poll: ClusterPoll, members: Selection) -> str:
         """Undo this call's changes, unless an earlier call began the maintenance. Return a message on the outcome."""

@@ -105,7 +105,9 @@ class MaintenanceRun:
             else:
                 await end_maintenance(session, Reconnector(self._topology.policy, driver, state), poll, members)
             names = outcome.members.names
-            outcome.processes = dict(zip(names, await asyncio.gather(*map(driver.read_process, names))))
+            for name, process in zip(names, await asyncio.gather(*map(driver.read_process, names))):
+                if process.run_id or name not in outcome.processes:  # otherwise keep what was read before a hand-over
+                    outcome.processes[name] = process
         finally:
             state.lock.release()
             outcome.waited = session.waiter.elapsed

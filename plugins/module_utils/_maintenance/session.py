@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import logging
 from dataclasses import dataclass, field
-from typing import Awaitable, Callable, Mapping, Optional, Sequence
+from typing import Awaitable, Callable, Optional, Sequence
 
 from .._drivers.base import Driver
 from .._drivers.common.atomic import run_uninterrupted
@@ -34,7 +34,7 @@ class Outcome:
     obstacles: Sequence[ReasonToRefuse] = ()
     operations: list[str] = field(default_factory=list)
     findings: list[Finding] = field(default_factory=list)
-    processes: Mapping[str, ServerProcess] = field(default_factory=dict)
+    processes: dict[str, ServerProcess] = field(default_factory=dict)
     waited: float = 0.0
 
     def add_operation(self, operation: str) -> None:

@@ -43,6 +43,10 @@ class MissingLibraryError(ClusterError):
         self.traceback = traceback
 
 
+class PermanentError(ClusterError):
+    """A driver's call has failed in a way that repeating it will not fix."""
+
+
 class DiscoveryError(ClusterError):
     """The discovery source could not be read. No member is ever removed after a failed discovery."""
 

@@ -7,8 +7,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from functools import cached_property
+from itertools import accumulate
 from types import MappingProxyType
-from typing import Any, Mapping, NamedTuple, Optional
+from typing import Any, Iterable, Mapping, NamedTuple, Optional
 
 from .findings import Finding
 from .reasons import Reason, Role
@@ -63,6 +64,7 @@ class MemberEntry(NamedTuple):
     ``awaits_vote``: whether the member is a non-voter that is to be promoted. Other non-voters block no change.
     ``role``: the system's own word for the member's role. By default, the role follows from the vote.
     ``hosts``: the hosts at which the other members reach the member, unless its name contains the host.
+    ``weight``: the number of votes that the member has if it is a voter.
     """
 
     name: str
@@ -82,6 +84,7 @@ class MemberEntry(NamedTuple):
     awaits_vote: bool = False
     role: str = ""
     hosts: tuple[str, ...] = ()
+    weight: int = 1
 
 
 class MemberDetails(NamedTuple):
@@ -134,6 +137,9 @@ class MemberTable:
     ``member_lists``: the other members in each responding node's own copy of the table.
     ``extra``: the driver's own keys for the table in the result.
     ``driver_data``: the facts that only the driver and its rules read.
+    ``has_votes``: whether the system decides by a majority. If not, all members count as voters, and the quorum is 1.
+    ``unassigned_votes``: the votes that count towards the quorum's size, but whose members are not known.
+    ``is_self_managed``: whether the system alone decides which members it drops, so that none is pruned.
     """
 
     system: str
@@ -161,12 +167,17 @@ class MemberTable:
     driver_data: Any = None
     fork_peer: str = ""
     broken_links: tuple[Finding, ...] = field(default=(), compare=False)
+    has_votes: bool = True
+    unassigned_votes: int = 0
+    is_self_managed: bool = False
 
     def member_role(self, entry: MemberEntry) -> str:
         if entry.role or not self.needs_leader:
             return entry.role or Role.MEMBER.value
         if entry.name == self.leader:
             return Role.LEADER.value
+        if not self.has_votes:
+            return Role.REPLICA.value
         return str(Role.VOTER if entry.voter else Role.LEARNER if entry.awaits_vote else Role.NON_VOTER)
 
     @cached_property
@@ -192,14 +203,32 @@ class MemberTable:
         """Whether the cluster can commit a change: it has a leader, or a quorum if the system has no leader."""
         return self.leader is not None if self.needs_leader else self.failure_tolerance >= 0
 
+    @cached_property
+    def total_votes(self) -> int:
+        return sum(entry.weight for entry in self.voters) + self.unassigned_votes
+
     @property
     def quorum(self) -> int:
-        return quorum_size(len(self.voters))
+        return self.quorum_after_change(0)
+
+    def quorum_after_change(self, added_votes: int) -> int:
+        """Return the quorum if the cluster had so many more votes, or fewer if the number is negative."""
+        return quorum_size(self.total_votes + added_votes) if self.has_votes else 1
+
+    def count_votes(self, names: Iterable[str]) -> int:
+        """Return the votes of these voters."""
+        return sum(self.by_name[name].weight for name in names)
+
+    def count_spare_voters(self, names: Iterable[str]) -> int:
+        """Return how many of these voters may fail, the heaviest first. It is negative if they are no quorum."""
+        weights = sorted((self.by_name[name].weight for name in names), reverse=True)
+        spare_votes = sum(weights) - self.quorum
+        return spare_votes if spare_votes < 0 else sum(lost <= spare_votes for lost in accumulate(weights))
 
     @property
     def failure_tolerance(self) -> int:
         """The number of further voter failures that the cluster tolerates. Negative if the quorum is lost."""
-        voters = len(self.running_voters) - self.quorum
+        voters = self.count_spare_voters(entry.name for entry in self.running_voters)
         return voters if self.data_tolerance is None else min(voters, self.data_tolerance)
 
 

@@ -8,10 +8,13 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import AbstractSet, Callable, Iterable, Mapping, NamedTuple, Optional
 
+from .member_table import quorum_size
 from .reasons import Reason
 
 FORCE = "force: true (or rolling_force)"
 """The option that accepts the risk of a stop, and its name in the playbook ``rolling``."""
+MAJORITY = "majority"
+"""The entry of ``policy.accept_loss`` that allows a stop whose only cost is an unavoidable loss of the majority."""
 
 
 class ReplicaGroup(NamedTuple):
@@ -20,7 +23,7 @@ class ReplicaGroup(NamedTuple):
     ``name``: the data's name in messages, such as ``queue:shop/orders``.
     ``replicas``: the members that hold a replica, whether or not they are running.
     ``current``: the members whose replica has just responded and has caught up.
-    ``needs_majority``: whether the data needs a majority of its replicas to stay available, rather than just one.
+    ``needs_majority``: whether the data needs a majority of its replicas to stay available, rather than ``minimum``.
     ``is_optional``: an outage of this data causes a warning and does not block a stop.
     """
 
@@ -29,6 +32,12 @@ class ReplicaGroup(NamedTuple):
     current: frozenset[str]
     needs_majority: bool = True
     is_optional: bool = False
+    minimum: int = 1
+
+    @property
+    def required(self) -> int:
+        """The number of current replicas that keep the data available."""
+        return quorum_size(len(self.replicas)) if self.needs_majority else self.minimum
 
 
 class StopRisk(NamedTuple):
@@ -38,6 +47,7 @@ class StopRisk(NamedTuple):
     ``reason``: the reason to refuse the stop. With None, ``detail`` is only a warning.
     ``is_lasting``: for a joint risk, whether it would also exist in a healthy cluster.
     ``loses``: the names of the data that the stop deletes. The stop is refused unless ``policy.accept_loss`` has them.
+    ``loses_majority``: whether the risk is only that a majority is lost, although all other members are healthy.
     """
 
     member: str
@@ -45,6 +55,7 @@ class StopRisk(NamedTuple):
     reason: Optional[Reason] = None
     is_lasting: bool = False
     loses: tuple[str, ...] = ()
+    loses_majority: bool = False
 
 
 @dataclass(frozen=True)
@@ -59,6 +70,7 @@ class ReplicationState:
     ``lag_causes``: why the replicas on a member have not caught up, where that is known.
     ``risks``: the further costs of stopping each running member.
     ``joint_risks``: returns the reasons not to stop several members together that do not apply to any of them alone.
+    ``maybe_running``: the unresponsive members whose ``risks`` apply even if they look down.
     """
 
     groups: tuple[ReplicaGroup, ...] = ()
@@ -69,6 +81,7 @@ class ReplicationState:
     lag_causes: Mapping[str, str] = field(default_factory=dict)
     risks: tuple[StopRisk, ...] = ()
     joint_risks: Optional[Callable[[AbstractSet[str]], Iterable[StopRisk]]] = field(default=None, compare=False)
+    maybe_running: frozenset[str] = frozenset()
 
 
 class ServerProcess(NamedTuple):

@@ -39,6 +39,7 @@ class Reason(StringEnum):
 
     # Why a connect or a prune is refused.
     AWAITING_START = "awaiting_start"
+    BLOCKED = "blocked"
     CHANGING = "changing"
     CLAIMED = "claimed"
     DATA = "data"

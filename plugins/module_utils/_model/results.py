@@ -141,7 +141,7 @@ class MemberResult(TypedDict):
 
     ``name``: the name used in steps and events.
     ``state``: runs, silent, dead or unstarted.
-    ``voter``: whether the member has a vote yet.
+    ``voter``: whether the member has a vote yet, or None in a system without votes.
     ``start``: the environment variables that an unstarted member needs in order to join.
     ``role``: the member's role, such as leader or learner.
     """
@@ -149,7 +149,7 @@ class MemberResult(TypedDict):
     name: str
     id: str
     state: str
-    voter: bool
+    voter: Optional[bool]
     start: Dict[str, str]
     role: str
     display_name: str
@@ -159,6 +159,7 @@ class MemberResult(TypedDict):
     holds: Optional[Dict[str, int]]
     db_size: Optional[int]
     caught_up: Optional[bool]
+    weight: Optional[int]
     raft_term: Optional[int]
     raft_index: Optional[int]
     memory_used: Optional[int]
@@ -181,7 +182,7 @@ class MemberTableResult(TypedDict):
 
     system: str
     leader: Optional[str]
-    quorum: int
+    quorum: Optional[int]
     tolerance: int
     shards: Optional[List[ShardResult]]
     members: List[MemberResult]

@@ -135,6 +135,8 @@ def _keep_if_exempt(name: str, observation: Observation, policy: Policy) -> Opti
         return Action(
             KEEP, name, Reason.PROTECTED, detail=f"the member matches policy.protect ({', '.join(policy.protect)})"
         )
+    if observation.member_table and observation.member_table.is_self_managed:
+        return Action(KEEP, name, Reason.OUT_OF_SCOPE, detail="the system manages its member list itself")
     if name in observation.views and observation.views[name].stopping:
         return Action(KEEP, name, Reason.TERMINATING, detail="the member reports that it is stopping")
     return None

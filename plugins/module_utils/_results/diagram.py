@@ -55,7 +55,8 @@ def draw_table_diagram(topology: str, desired: frozenset[str], observation: Obse
             remarks.append(f"would {planned[name]} {name}")
         rows.append((_display_name(name, table), ", ".join(remarks)))
     width = max((len(name) for name, _remarks in rows), default=0)
-    members = f"{len(table.entries)} members, quorum {table.quorum}" if table else "no member list"
+    quorum = f", quorum {table.quorum}" if table and table.has_votes else ""
+    members = f"{len(table.entries)} members{quorum}" if table else "no member list"
     heading = f"{topology}: {len(desired)} desired, {members}"
     return [heading, "", *(f"  {name:<{width}}  {remarks}".rstrip() for name, remarks in rows)]
 

@@ -518,7 +518,7 @@ def _member_table_to_dict(table: Optional[MemberTable]) -> Optional[MemberTableR
     return {
         "system": table.system,
         "leader": table.leader,
-        "quorum": table.quorum,
+        "quorum": table.quorum if table.has_votes else None,
         "tolerance": table.failure_tolerance,
         "shards": table.extra.get("shards"),
         "members": [_member_to_dict(entry, table) for entry in table.entries],
@@ -532,7 +532,7 @@ def _member_to_dict(entry: MemberEntry, table: MemberTable) -> MemberResult:
         "name": entry.name,
         "id": entry.id,
         "state": entry.state,
-        "voter": entry.voter,
+        "voter": entry.voter if table.has_votes else None,
         "start": dict(entry.start),
         "role": table.member_role(entry),
         "display_name": details.display_name or entry.name,

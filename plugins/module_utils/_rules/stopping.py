@@ -13,17 +13,21 @@ from functools import cached_property
 from typing import AbstractSet, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
 
 from .._model.graph import find_connected_groups
-from .._model.member_table import DEAD, RUNS, UNSTARTED, MemberTable, quorum_size
+from .._model.member_table import DEAD, RUNS, UNSTARTED, MemberTable
 from .._model.names import abbreviate_names, natural_sorted
 from .._model.observation import Observation
 from .._model.policy import Policy
-from .._model.readiness import FORCE, ReplicaGroup, ReplicationState, StopRisk
+from .._model.readiness import FORCE, MAJORITY, ReplicaGroup, ReplicationState, StopRisk
 from .._model.reasons import Reason
 from .base import ReasonToRefuse, is_data_loss_accepted
 
 _NEVER_SAFE = (
     f"With so few members or replicas, every stop causes an outage. Add members or replicas, or set {FORCE} to "
     "accept the outage"
+)
+_ACCEPT_MAJORITY = (
+    "This stop always causes an outage. Add members or replicas on other machines, or accept the outage with "
+    f"policy.accept_loss: [{MAJORITY}]"
 )
 
 
@@ -76,7 +80,7 @@ class StopRules:
         entry = table.by_name.get(name) if table else None
         if entry and entry.state in (RUNS, DEAD, UNSTARTED):
             return entry.state != RUNS
-        if name in observation.peer_lists or not observation.peer_lists:
+        if name in observation.peer_lists or not observation.peer_lists or name in self._readiness.maybe_running:
             return False
         if table and not table.can_commit_changes:
             # The members that respond may be the minority of a partition, so their word proves nothing.
@@ -102,9 +106,13 @@ class StopRules:
         table = self._table
         obstacles += self._quorum_stop_blockers(running, table) if table else self._mesh_stop_blockers(running)
         at_risk = [group for group in self._readiness.groups if _is_replica_group_at_risk(group, running)]
-        obstacles += _replica_stop_blockers([group for group in at_risk if not group.is_optional], running)
-        risks = [*(risk for risk in self._readiness.risks if risk.member in running), *self._joint_risks(running)]
-        risks = [self._refuse_unaccepted_loss(risk) for risk in risks]
+        risks = [
+            *(self._vote_risks(running, table) if table else ()),
+            *_replica_risks([group for group in at_risk if not group.is_optional], running),
+            *(risk for risk in self._readiness.risks if risk.member in running),
+            *self._joint_risks(running),
+        ]
+        risks = [self._apply_accept_loss(risk) for risk in risks]
         obstacles += [ReasonToRefuse(risk.reason, risk.detail) for risk in risks if risk.reason]
         warnings = (*self._stop_warnings(running, at_risk), *(risk.detail for risk in risks if not risk.reason))
         return StopDecision(tuple(dict.fromkeys(obstacles)), warnings)
@@ -117,16 +125,16 @@ class StopRules:
             is_enough = staying >= policy.min_nodes
             return "" if is_enough else f"{staying} nodes would run, and policy.min_nodes is {policy.min_nodes}"
         voters = {entry.name for entry in table.voters}
-        if not table.fails_over and voters & names and len(voters - names) < table.quorum + policy.min_tolerance:
-            needed = table.quorum + policy.min_tolerance
-            return f"{len(voters - names)} of {len(voters)} voters would run, and {needed} are needed"
+        needs_votes = table.has_votes and not table.fails_over and voters & names
+        if needs_votes and table.count_spare_voters(voters - names) < policy.min_tolerance:
+            return f"{_describe_votes(voters - names, table)}, and {table.quorum + policy.min_tolerance} are needed"
         tolerance = policy.min_tolerance if table.fails_over else 0
         lost = [
             group.name
             for group in self._readiness.groups
             if group.replicas & names
             and not group.is_optional
-            and len(group.replicas - names) < _min_replicas_to_stay_available(group) + tolerance
+            and len(group.replicas - names) < group.required + tolerance
         ]
         if lost:
             return f"too few replicas of {abbreviate_names(lost)} would be left"
@@ -154,7 +162,15 @@ class StopRules:
         lagging = f"the member's replicas of {abbreviate_names(behind)} have not caught up" if behind else ""
         return table.blocker or self._readiness.problem or self._readiness.lag_causes.get(name) or lagging
 
-    def _refuse_unaccepted_loss(self, risk: StopRisk) -> StopRisk:
+    def _apply_accept_loss(self, risk: StopRisk) -> StopRisk:
+        """Return the risk as a warning if ``policy.accept_loss`` covers it, and otherwise as a refusal with advice."""
+        if risk.loses_majority:
+            if MAJORITY not in self._policy.accept_loss:  # a pattern such as * is about data only
+                return risk._replace(detail=f"{risk.detail}. {_ACCEPT_MAJORITY}")
+            if self._policy.min_tolerance:
+                detail = f"{risk.detail}. To accept this outage, also set policy.min_tolerance to 0"
+                return risk._replace(detail=detail, reason=Reason.MIN_TOLERANCE)
+            return risk._replace(detail=f"{risk.detail}. policy.accept_loss accepts this outage", reason=None)
         lost = [name for name in risk.loses if not is_data_loss_accepted(name, self._policy.accept_loss)]
         advice = f"Wait until that data is gone, or add {abbreviate_names(lost)} to policy.accept_loss"
         return risk._replace(detail=f"{risk.detail}. {advice}", reason=Reason.LAST_COPY) if lost else risk
@@ -198,29 +214,46 @@ class StopRules:
     def _quorum_stop_blockers(self, names: AbstractSet[str], table: MemberTable) -> Iterator[ReasonToRefuse]:
         if table.blocker:
             yield ReasonToRefuse(Reason.PARTITIONED if table.is_partitioned else Reason.NO_QUORUM, table.blocker)
-            return
+        elif table.fails_over:
+            yield from self._shard_stop_blockers(names, {entry.name for entry in table.voters})
+
+    def _vote_risks(self, names: AbstractSet[str], table: MemberTable) -> Iterator[StopRisk]:
+        """Yield a risk if too few votes would be left without these members."""
         voters = {entry.name for entry in table.voters}
-        if table.fails_over:
-            yield from self._shard_stop_blockers(names, voters)
-            return
-        if not names & voters:
+        if table.blocker or table.fails_over or not table.has_votes or not names & voters:
             return
         staying = {entry.name for entry in table.running_voters} - names
-        tolerance = len(staying) - table.quorum
+        tolerance = table.count_spare_voters(staying)
         failed = voters - staying - names
         cause = f"Down or behind: {abbreviate_names(failed)}" if failed else ""
         if tolerance < 0:
-            fact = f"without {_list(names)}, {len(staying)} of {len(voters)} voters would run"
-            fact += f", and the quorum is {table.quorum}"
-            advice = cause if len(voters - names) >= table.quorum else _advise_on_too_few_voters(table, names)
-            yield ReasonToRefuse(Reason.NO_QUORUM, f"{fact}. {advice}")
+            fact = f"without {_list(names)}, {_describe_votes(staying, table)}, and the quorum is {table.quorum}"
+            advice = self._advise_on_lost_quorum(names, failed, table)
+            yield StopRisk(
+                min(names), f"{fact}. {advice}" if advice else fact, Reason.NO_QUORUM, loses_majority=not advice
+            )
         elif tolerance < self._policy.min_tolerance:
-            yield ReasonToRefuse(
-                Reason.MIN_TOLERANCE,
+            yield StopRisk(
+                min(names),
                 f"without {_list(names)}, the cluster would tolerate {tolerance} more failures, and "
                 f"policy.min_tolerance is {self._policy.min_tolerance}. "
                 f"{cause or 'Add members, or lower policy.min_tolerance'}",
+                Reason.MIN_TOLERANCE,
             )
+
+    def _advise_on_lost_quorum(self, stopping: AbstractSet[str], failed: AbstractSet[str], table: MemberTable) -> str:
+        """Return the next step, or an empty string if a healthy cluster cannot avoid the loss of its quorum."""
+        others = {entry.name for entry in table.voters} - stopping
+        unhealthy = {*failed, *(one for one in others if one in self._readiness.lag_causes)}
+        if unhealthy:
+            return f"Down or behind: {abbreviate_names(unhealthy)}"
+        joining = {entry.name for entry in table.entries if entry.awaits_vote and entry.state == RUNS}
+        if table.count_votes((others | joining) - stopping) >= table.quorum_after_change(table.count_votes(joining)):
+            advice = "If the cluster does not do that, run converge"
+            return f"This needs the promotion of {abbreviate_names(joining)}. {advice}"
+        if len(table.voters) > 1 and not others:  # no member could take over the work
+            return f"Spread the voters over more machines, or set {FORCE} to accept the outage"
+        return ""
 
     @cached_property
     def _serving_nodes(self) -> frozenset[str]:
@@ -299,41 +332,36 @@ class StopRules:
                 )
 
 
-def _min_replicas_to_stay_available(group: ReplicaGroup) -> int:
-    return quorum_size(len(group.replicas)) if group.needs_majority else 1
+def _describe_votes(running: AbstractSet[str], table: MemberTable) -> str:
+    if table.unassigned_votes or any(entry.weight > 1 for entry in table.voters):
+        return f"{table.count_votes(running)} of {table.total_votes} votes would be left"
+    return f"{len(running)} of {len(table.voters)} voters would run"
 
 
 def _is_replica_group_at_risk(group: ReplicaGroup, names: AbstractSet[str]) -> bool:
-    return bool(names & group.replicas) and len(group.current - names) < _min_replicas_to_stay_available(group)
+    return bool(names & group.replicas) and len(group.current - names) < group.required
 
 
-def _replica_stop_blockers(at_risk: Sequence[ReplicaGroup], names: AbstractSet[str]) -> Iterator[ReasonToRefuse]:
-    too_small = {one.name for one in at_risk if len(one.replicas - names) < _min_replicas_to_stay_available(one)}
-    if too_small:
-        yield ReasonToRefuse(
-            Reason.LAST_COPY,
-            f"stopping {_list(names)} would leave too few replicas of {abbreviate_names(too_small)}. {_NEVER_SAFE}",
-        )
-    degraded = [group for group in at_risk if group.name not in too_small]
+def _replica_risks(at_risk: Sequence[ReplicaGroup], names: AbstractSet[str]) -> Iterator[StopRisk]:
+    too_small = [one for one in at_risk if len(one.replicas - names) < one.required]
+    lasting = [one.name for one in too_small if not one.needs_majority]
+    healthy = [one.name for one in too_small if one.needs_majority and one.replicas - names <= one.current]
+    fact = f"stopping {_list(names)} would leave too few replicas of"
+    if lasting:
+        yield StopRisk(min(names), f"{fact} {abbreviate_names(lasting)}. {_NEVER_SAFE}", Reason.LAST_COPY)
+    if healthy:
+        yield StopRisk(min(names), f"{fact} {abbreviate_names(healthy)}", Reason.LAST_COPY, loses_majority=True)
+    explained = {*lasting, *healthy}
+    degraded = [group for group in at_risk if group.name not in explained]
     if degraded:
         behind = {member for group in degraded for member in group.replicas - group.current} - names
-        yield ReasonToRefuse(
-            Reason.NO_QUORUM,
+        yield StopRisk(
+            min(names),
             f"stopping {_list(names)} would leave too few up-to-date replicas of "
             f"{abbreviate_names(group.name for group in degraded)}. Down or behind: the replicas on "
             f"{abbreviate_names(behind)}",
+            Reason.NO_QUORUM,
         )
-
-
-def _advise_on_too_few_voters(table: MemberTable, stopping: AbstractSet[str]) -> str:
-    """Return the next step if a stop would lose the quorum even though all other voters were running."""
-    joining = [entry.name for entry in table.entries if entry.awaits_vote and entry.state == RUNS]
-    voters = {*joining, *(entry.name for entry in table.voters)}
-    if len(voters - stopping) >= quorum_size(len(voters)):
-        return f"This needs the promotion of {abbreviate_names(joining)}. If the cluster does not do that, run converge"
-    if len(table.voters) > table.quorum:
-        return f"Spread the voters over more machines, or set {FORCE} to accept the outage"
-    return _NEVER_SAFE
 
 
 def _list(names: AbstractSet[str]) -> str:

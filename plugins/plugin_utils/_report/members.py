@@ -51,7 +51,7 @@ def _state_label(member: MemberResult, result: TopologyResult) -> tuple[str, str
     """Return the label for the member's state, and its severity level."""
     is_cut_off = member["state"] == SILENT and member["name"] in result.views
     state = "cut off" if is_cut_off else STATE_WORDS.get(member["state"], member["state"])
-    if member["state"] == RUNS and (member["voter"] or member["role"] in (Role.REPLICA, Role.NON_VOTER)):
+    if member["state"] == RUNS and (member["voter"] is not False or member["role"] in (Role.REPLICA, Role.NON_VOTER)):
         return state, GOOD
     return state, NOTICE if member["state"] in (RUNS, UNSTARTED) else BAD
 

@@ -63,12 +63,13 @@ class MemberTableDisplayData(NamedTuple):
     """The data for the status page's table of cluster members.
 
     ``votes``: one flag per voting member, True if the member is running. Running members come first.
+    ``quorum``: how many of these members must run, or None if the system has no votes, or unequal votes.
     """
 
     headings: list[str]
     rows: list[MemberRow]
     votes: list[bool]
-    quorum: int
+    quorum: int | None
     outlook: Status
     data_bar: Bar | None
 
@@ -172,10 +173,8 @@ def _build_mesh_drawing(result: TopologyResult) -> MeshDrawing:
 def _build_member_table(result: TopologyResult, table: MemberList) -> MemberTableDisplayData:
     rows = member_rows(result, table)
     votes = [number < table.running_voter_count for number in range(len(table.voters))]
-    outlook = describe_outlook(table)
-    return MemberTableDisplayData(
-        non_empty_column_headings(rows), rows, votes, table.data["quorum"], outlook, table.display.data_bar
-    )
+    outlook, quorum = describe_outlook(table), None if table.is_weighted else table.data["quorum"]
+    return MemberTableDisplayData(non_empty_column_headings(rows), rows, votes, quorum, outlook, table.display.data_bar)
 
 
 def _titled_lists(result: TopologyResult, command: str) -> Iterator[TitledList]:

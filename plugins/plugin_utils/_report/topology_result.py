@@ -51,8 +51,9 @@ class MemberList:
             one["name"]: one["name"] if one["state"] == UNSTARTED else one["display_name"] or one["name"]
             for one in data["members"]
         }
-        self.voters = [one for one in data["members"] if one["voter"]]
+        self.voters = [one for one in data["members"] if one["voter"] is not False]  # without votes, all count
         self.running_voter_count = sum(one["state"] == RUNS for one in self.voters)
+        self.is_weighted = any(one["weight"] is not None for one in self.voters)
 
     @cached_property
     def display(self) -> TableDisplay:
@@ -80,7 +81,7 @@ class TopologyResult:
         self.verdict = data["verdict"] or ""
         self.memory, self.unreachable = data["memory"], data["unreachable_nodes"]
         self.desired, self.members = frozenset(data["desired"]), frozenset(data["members"])
-        self.table = MemberList(data["table"]) if data["table"] and data["table"]["quorum"] else None
+        self.table = MemberList(data["table"]) if data["table"] and data["table"]["members"] else None
         self.keeps_table = data["keeps_table"] or self.table is not None
         self.plan = [_action_row(one, one["action"]) for one in data["plan"]] if "plan" in returned else None
         self.refused, self.done = list(_refusals(data)), list(_finished_actions(data))

@@ -89,20 +89,27 @@ def summarize_cluster(result: TopologyResult, with_causes: bool = True) -> str:
 
 def describe_quorum(result: TopologyResult, table: MemberList) -> Status:
     """Return a status line on the cluster's quorum: the running voters, the leader and the failures it can tolerate."""
-    running = table.display.summary or (
-        f"{table.running_voter_count} of {format_count(table.voters, 'voter' if _has_leader(table) else 'member')} "
-        "running"
-    )
+    quorum = _format_quorum(table)
+    noun = "voter" if quorum and _has_leader(table) else "member"
+    running = table.display.summary or f"{table.running_voter_count} of {format_count(table.voters, noun)} running"
     leader = f", leader {result.display_name(table.data['leader'])}" if table.data["leader"] else ""
     outlook = describe_outlook(table)
-    return outlook._replace(label=f"{running}{leader}, quorum {table.data['quorum']}: {outlook.label}")
+    return outlook._replace(label=f"{running}{leader}{quorum and f', quorum {quorum}'}: {outlook.label}")
+
+
+def _format_quorum(table: MemberList) -> str:
+    """Return the size of the quorum, with its unit if votes are weighted. It is empty in a system without votes."""
+    quorum = table.data["quorum"]
+    if not quorum:
+        return ""
+    return format_count(quorum, "vote") if table.is_weighted else str(quorum)
 
 
 def describe_outlook(table: MemberList) -> Status:
     """Return how many failures the cluster tolerates, or which outage it has."""
     if table.display.outage:
         return Status(0, BAD, table.display.outage)
-    if table.data["tolerance"] < 0:
+    if table.data["tolerance"] < 0 and table.data["quorum"]:
         return Status(0, BAD, "the quorum is lost")
     if _has_leader(table) and not table.data["leader"]:
         return Status(0, BAD, "no leader can commit a write")
@@ -113,8 +120,12 @@ def describe_outlook(table: MemberList) -> Status:
 
 def describe_stop_reason(reason: str, table: MemberList | None) -> str:
     """Return why a member may not stop. In a cluster that has its quorum, ``no_quorum`` would read as an outage."""
-    if reason != Reason.NO_QUORUM or not table or describe_outlook(table).level == BAD:
+    if reason != Reason.NO_QUORUM or not table:
         return reason
+    if describe_outlook(table).level == BAD:
+        return reason if table.data["quorum"] else "no leader"
+    if not table.data["quorum"]:
+        return "replicas behind"
     return "needed for quorum" if table.data["tolerance"] == 0 else "quorum at risk"
 
 
@@ -192,6 +203,7 @@ REASONS: dict[str, str] = {
     Reason.PROTECTED: "the node matches policy.protect",
     Reason.PAUSED: "changes are paused",
     Reason.AWAITING_START: "the node was added to the member list and must now be started",
+    Reason.BLOCKED: "the program of the driver external reports that no member may stop now",
     Reason.CHANGING: "membership changes are made one at a time, and another change must finish first",
     Reason.CLAIMED: "another topology lists the node",
     Reason.DATA: "the change would lose data, or leave it on a node that cannot serve it",

@@ -123,6 +123,7 @@ class ClusterSnapshot(Generic[R]):
     ``refusing``: the desired nodes whose host refused the connection.
     ``unresponsive``: the desired nodes that accepted the connection and did not reply.
     ``listed_as``: for each member id, the name that discovery gave the member in an earlier run.
+    ``known_as``: for each member that has no address, the name of the desired node that is this member, by id.
     ``endpoints``: the address and port at which each member responded, by id.
     ``broken_links``: why members have no link to each other.
     """
@@ -141,6 +142,7 @@ class ClusterSnapshot(Generic[R]):
     endpoints: Mapping[str, Node] = field(default_factory=dict)
     unresponsive: Mapping[str, Node] = field(default_factory=dict)
     broken_links: tuple[Finding, ...] = ()
+    known_as: Mapping[str, str] = field(default_factory=dict)
 
     def with_reports(self, changed: Mapping[str, R]) -> ClusterSnapshot[R]:
         """Return a copy in which these reports, given by member id, replace the earlier reports."""
@@ -171,6 +173,7 @@ class ClusterSnapshot(Generic[R]):
         members = self.main.members
         names = {report.id: name for name, report in sorted(self.reports.items(), reverse=True)}
         unnamed = [one for one in members if one.id not in self.responding_reports and one.id not in self.lost]
+        names.update((one.id, self.known_as[one.id]) for one in unnamed if one.id in self.known_as)
         for fits in (_has_client_port, _has_peer_port, partial(_is_only_member_on_host, members)):
             for member in (one for one in unnamed if one.id not in names):
                 node = next(

@@ -83,7 +83,7 @@ OPTIONS = DriverOptions(
         "update_peer_urls": Option("bool", default=False),
         "username": Option(),
     },
-    policy=("allow_new_cluster", "drain", "min_tolerance"),
+    policy=("accept_loss", "allow_new_cluster", "drain", "min_tolerance"),
     keeps_table=True,
     check_nodes=check_nodes,
     operations=tuple(EtcdOperation),

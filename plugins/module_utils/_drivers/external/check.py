@@ -9,7 +9,7 @@ import asyncio
 from typing import Iterator, Mapping, NamedTuple, Sequence
 
 from ..._model.errors import UnreachableError
-from ..._model.member_table import MemberTable
+from ..._model.member_table import SILENT, MemberTable
 from ..._model.names import abbreviate_names
 from ..._model.nodes import Node
 from ..._model.options import Topology
@@ -57,7 +57,9 @@ async def check_program(topology: Topology, nodes: Sequence[Node]) -> Findings:
     if not table:
         return Findings(replies, problems, [])
     inside = {name: one for name, one in sorted(reports.items()) if name in table.by_name and one.id}
-    members = {member.id: member for one in inside.values() for member in one.members if member.started}
+    members = {
+        member.id: member for one in inside.values() for member in one.members if member.started and member.clients
+    }
     problems += filter(None, await asyncio.gather(*(_check_address(driver, one) for one in members.values())))
     problems += _find_inconsistencies(table, inside)
     for name, report in inside.items():
@@ -69,7 +71,7 @@ async def check_program(topology: Topology, nodes: Sequence[Node]) -> Findings:
     if first is not None and not table.blocker and all((reports[name].position or 0) <= first for name in inside):
         notes.append(
             "position does not grow from one read to the next, so only leader and unreachable can show that an idle "
-            "member is cut off. Confirm the quorum by a write"
+            "member is cut off. If the program may write, confirm by a write"
         )
     nameless = [name for name, reply in replies.items() if reply.get("empty") and "id" not in reply]
     if nameless and ADD in facts_of(table).operations:
@@ -96,11 +98,18 @@ def _find_inconsistencies(table: MemberTable, reports: Mapping[str, Report]) -> 
     facts = facts_of(table)
     yield from (f"{name}: {why}" for name, (reason, why) in table.unjoinable.items() if reason == Reason.OTHER_NAME)
     yield from (f"{entry.name}: {entry.peer_problem}" for entry in table.entries if entry.peer_problem)
+    for entry in table.entries:
+        if entry.state == SILENT and not entry.hosts and not entry.peer_problem:
+            yield (
+                f"member {entry.id} has no address, and no listed node reports that id. List the node in the source. "
+                "For an arbiter that cannot be read, report holds_data: false and unreachable"
+            )
     for name, report in reports.items():
         if name in facts.behind:
             fact = "is missing" if report.position is None else "does not reach the leader's position"
             yield f"{name}: position {fact}, so the member does not count as caught up"
-        if table.by_name[name].voter and report.connected is None and REMOVE in facts.operations:
+        is_witness = table.by_name[name].voter if table.has_votes else report.proven
+        if is_witness and report.connected is None and REMOVE in facts.operations:
             yield f"{name}: unreachable or members is missing, so this voter cannot confirm that a member is dead"
         if report.proven and report.reply.get("list_version") != facts.list_version:
             yield f"{name}: list_version differs between two confirmed replies, but the member list is the same"
@@ -109,14 +118,17 @@ def _find_inconsistencies(table: MemberTable, reports: Mapping[str, Report]) -> 
 def _describe_limits(table: MemberTable, reports: Mapping[str, Report]) -> Iterator[str]:
     facts = facts_of(table)
     for operation, effect in _WITHOUT_OPERATION.items():
-        if operation not in facts.operations:
+        is_due = table.needs_leader if operation == HAND_OVER else not table.is_self_managed
+        if is_due and operation not in facts.operations:
             yield f"operations lacks {operation}, so {effect}"
-    if ADD in facts.operations and PROMOTE not in facts.operations:
+    if ADD in facts.operations and PROMOTE not in facts.operations and table.has_votes:
         yield "operations lacks promote, so the cluster must give a new member its vote"
     if facts.operations & {ADD, REMOVE} and not facts.list_version:
         yield "list_version is missing, so the program cannot detect a change that another tool has just made"
-    if not any("unreachable" in one.reply for one in reports.values()):
+    if not table.is_self_managed and not any("unreachable" in one.reply for one in reports.values()):
         yield "unreachable is missing, so no member ever counts as dead"
     if not all("run_id" in one.reply for one in reports.values()):
         yield "run_id is missing, so a rolling restart cannot show whether a member has restarted"
+    if facts.blocked:
+        yield f"no member may stop: {facts.blocked}"
     yield from (f"{name}: {problem}" for name, one in reports.items() for problem in one.reply.get("problems", ()))

@@ -6,12 +6,13 @@
 from __future__ import annotations
 
 import asyncio
+from collections import Counter
 from dataclasses import replace
-from typing import AbstractSet, Any, Callable, Hashable, Optional, Union
+from typing import AbstractSet, Any, Callable, Hashable, Optional, Sequence, Union
 
 from ..._io.programs import ARGV
 from ..._model.display import Column
-from ..._model.errors import ClusterError, OptionError, UnreachableError
+from ..._model.errors import ClusterError, OptionError, PermanentError, UnreachableError
 from ..._model.findings import Code
 from ..._model.member_table import RUNS, UNSTARTED, MemberEntry, MemberTable
 from ..._model.nodes import Node
@@ -25,9 +26,10 @@ from ..._rules.tables.voting import choose_request_target
 from ..base import ConnectionPhase
 from ..common.member_lists import PortsAndHostsForMatching, node_host
 from ..common.polling import poll_until
-from ..table_driver import MembershipChange, RetryableRefusal, TableDriver
-from .program import PROGRAM_PHASE, Program
-from .protocol import ADD, DONE, FAILED, HAND_OVER, PROMOTE, READ, REMOVE, RETRY, SETTLE, Json
+from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver
+from .inference import match_members_without_address
+from .program import PROGRAM_PHASE, Program, ProgramError
+from .protocol import ADD, DONE, FAILED, HAND_OVER, PROMOTE, READ, REMOVE, RETRY, SETTLE, UNKNOWN, Json
 from .rules import ExternalRules
 from .shipped import LIBRARIES
 from .table_builder import (
@@ -39,6 +41,7 @@ from .table_builder import (
     describe_contradiction,
     facts_of,
     find_lagging_reports,
+    find_outsiders,
     leading_report,
     parse_report,
     position_to_reach,
@@ -50,6 +53,8 @@ _CONFIRM_TIMEOUT = 20.0
 """Seconds for a change to appear in a confirmed member list."""
 _CATCH_UP_TIMEOUT = 30.0
 """Seconds for which a run waits for a new member to catch up."""
+_MAX_HAND_OVER_CRASHES = 3
+"""After so many crashes, timeouts or bad replies in a row, a hand-over is not tried again."""
 
 
 def _check_secrets(option: str, secrets: Json) -> None:
@@ -80,10 +85,13 @@ OPTIONS = DriverOptions(
         "secrets": Option("dict", no_log=True, check=_check_secrets),
         "timeout": duration_option(10.0),
     },
-    policy=("allow_new_cluster", "drain", "min_tolerance"),
+    policy=("accept_loss", "allow_new_cluster", "drain", "min_tolerance"),
     keeps_table=True,
     check_combination=_check_one_program,
-    columns=(Column("Caught up", lambda member: {True: "yes", False: "no", None: None}[member["caught_up"]]),),
+    columns=(
+        Column("Votes", lambda member: member["weight"]),
+        Column("Caught up", lambda member: {True: "yes", False: "no", None: None}[member["caught_up"]]),
+    ),
 )
 
 
@@ -112,6 +120,8 @@ class ExternalDriver(TableDriver[Report]):
         self._program = Program(config)
         self._max_lag, self._port = config["max_lag"], config["port"]
         self._rejected: dict[str, tuple[Reason, str]] = {}
+        self._failed_successors: Counter[str] = Counter()
+        self._hand_over_crashes = 0
 
     def start_run(self) -> None:
         super().start_run()
@@ -129,12 +139,22 @@ class ExternalDriver(TableDriver[Report]):
     def node_connection_id(self, node: Node) -> Hashable:
         return node_host(node), self._program.describe_node(node)["port"]
 
+    async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> ClusterReading[Report]:
+        """Read the cluster, and do not report a listed arbiter as unreachable while the members see it running."""
+        reading = await super().read_cluster(desired, in_scope)
+        observation, table = reading.observation, reading.observation.member_table
+        arbiters = table.running_member_names.difference(reading.responding) if table else frozenset()
+        unreachable = {name: why for name, why in observation.unreachable.items() if name not in arbiters}
+        return replace(reading, observation=replace(observation, unreachable=unreachable))
+
     async def complete_snapshot(self, snapshot: Snapshot) -> Snapshot:
         """Read each member that seems to be behind again, because the members were not read at the same instant."""
         ports = {
             name: PortsAndHostsForMatching(one.client or self._port, one.peer) for name, one in snapshot.ports.items()
         }
-        snapshot = replace(with_shared_facts(snapshot), ports=ports)
+        silent = (one for one in snapshot.main.members if one.id not in snapshot.responding_reports)
+        known_as = match_members_without_address(silent, self.desired.keys() - snapshot.reports.keys(), self.listed_as)
+        snapshot = replace(with_shared_facts(snapshot), ports=ports, known_as=known_as)
         target = position_to_reach(snapshot)
         if target is None or describe_contradiction(snapshot):
             return snapshot
@@ -147,11 +167,11 @@ class ExternalDriver(TableDriver[Report]):
 
     async def _discount_positions_read_later(self, snapshot: Snapshot, target: int) -> Snapshot:
         """Keep a node that copies the data before it joins from looking ahead of the cluster, as a fork's peer does."""
-        lead = leading_report(snapshot)
+        lead, outsiders = leading_report(snapshot), find_outsiders(snapshot)
         copying = {
             name: one
             for name, one in snapshot.foreign_nodes.items()
-            if one.blank and one.cluster == lead.cluster and (one.position or 0) > target
+            if (one.blank or name in outsiders) and one.cluster == lead.cluster and (one.position or 0) > target
         }
         highest = max((one.position or 0 for one in copying.values()), default=None)
         if highest is None or not await self._reaches(highest, snapshot.endpoints[lead.id], lead):
@@ -204,10 +224,8 @@ class ExternalDriver(TableDriver[Report]):
         before = {one.id for one in step.members}
 
         def find_entry(table: MemberTable) -> Optional[MemberEntry]:
-            found = (
-                one for one in table.entries if (one.id == step.member.id if step.member else one.id not in before)
-            )
-            return next(found, None)
+            wanted = {step.member.id} if step.member else {one.id for one in self._members} - before
+            return next((one for one in table.entries if one.id in wanted), None)
 
         def shows_change(table: MemberTable) -> bool:
             entry = find_entry(table)
@@ -224,9 +242,9 @@ class ExternalDriver(TableDriver[Report]):
         if voters and harmed:
             return Unknown(f"{harmed[0]} is no longer a voter, which was not requested. Check the program")
         if not is_shown:
-            addresses = {one.id: one.clients[0] for one in self._members}
+            addresses = {one.id: one.clients[0] for one in self._members if one.clients}
             for one in step.members:
-                if one.id in addresses and addresses[one.id] != one.clients[0]:
+                if one.clients and one.id in addresses and addresses[one.id] != one.clients[0]:
                     return Unknown(
                         f"member {one.id} has moved from {one.clients[0]} to {addresses[one.id]}, so the two servers "
                         "seem to have the same id. Keep the data of the first, and give the second another id"
@@ -258,17 +276,41 @@ class ExternalDriver(TableDriver[Report]):
         return ServerProcess(reply.get("run_id"), reply.get("version"))
 
     async def hand_over(self, member: str, stopping: AbstractSet[str]) -> None:
-        others = current_voters(self.table) - {member} if self.table else frozenset()
-        if others and member in self._responding:
-            successor = min(others, key=lambda name: (name in stopping, name))
-            await self._request(HAND_OVER, self._responding[member][0], self._describe_member(successor))
+        """Offer the leadership to each member that has caught up, until the program accepts one."""
+        table = self.table
+        others = current_voters(table) - {member} if table else frozenset()
+        if not (table and others and member in self._responding):
+            return
+        names = sorted(others - stopping or others, key=lambda name: (self._failed_successors[name], name))
+        via, candidates = self._responding[member][0], [table.by_name[name].id for name in names]
+        for index, name in enumerate(names):
+            try:
+                await self._request(HAND_OVER, via, self._describe_member(name), candidates=candidates[index:])
+            except ProgramError as error:
+                self._failed_successors[name] += 1
+                self._hand_over_crashes += 1
+                if self._hand_over_crashes >= _MAX_HAND_OVER_CRASHES:
+                    raise PermanentError(
+                        f"{error}. The program failed {self._hand_over_crashes} times in a row"
+                    ) from None
+                raise
+            except _NotDoneError as error:
+                self._failed_successors[name] += 1
+                self._hand_over_crashes = 0
+                if error.outcome == UNKNOWN or name == names[-1]:
+                    raise
+            else:
+                self._hand_over_crashes = 0
+                return
 
     def _describe_member(self, name: str) -> Json:
         member = next(one for one in self._members if self.table and one.id == self.table.by_name[name].id)
-        node = self.last_responding_endpoint(name) or self.endpoints_from_member_list(member, ())[0]
+        node = self.last_responding_endpoint(name) or next(iter(self.endpoints_from_member_list(member, ())), None)
+        if not node:
+            return {"name": name, "host": None, "port": None, "attributes": {}, "id": member.id}
         return {**self._program.describe_node(node), "id": member.id}
 
-    async def _request(self, operation: str, via: Node, member: Optional[Json]) -> None:
+    async def _request(self, operation: str, via: Node, member: Optional[Json], **fields: Any) -> None:
         """Have the program perform an operation on the member list that was last read.
 
         :raises ClusterError: the operation is not known to be done.
@@ -277,7 +319,8 @@ class ExternalDriver(TableDriver[Report]):
         basis: dict[str, Any] = (
             {"cluster": table.cluster_id, "list_version": facts_of(table).list_version} if table else {}
         )
-        reply = await self._program.call(operation, via, member=member, **basis)
+        via_id = next((report.id for node, report in self._responding.values() if node == via), None)
+        reply = await self._program.call(operation, via, via_id, member=member, **basis, **fields)
         if reply["outcome"] != DONE:
             message = reply.get("message") or reply["outcome"]
             raise _NotDoneError(reply["outcome"], f"{self._program.label} ({operation}): {message}")

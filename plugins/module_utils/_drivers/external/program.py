@@ -9,7 +9,7 @@ import asyncio
 import json
 import os
 from functools import cached_property
-from typing import Any
+from typing import Any, Optional
 
 from ..._io.process import CommandTimeoutError, run_to_exit
 from ..._io.programs import find_program, sanitize_program_message
@@ -22,7 +22,7 @@ from .protocol import READ, VERSION, BadReplyError, Json, check_reply
 from .shipped import build_command
 
 PROGRAM_PHASE = "program"
-_FREE_TEXT = ("error", "message", "needed", "problems", "system", "version")
+_FREE_TEXT = ("blocked", "error", "message", "needed", "problems", "system", "version", "warning")
 
 
 class ProgramError(UnreachableError):
@@ -72,16 +72,17 @@ class Program:
         port = node.known_port or self._config["port"] or node.port
         return {"name": node.name, "host": node_host(node), "port": port, "attributes": dict(node.attributes)}
 
-    async def call(self, operation: str, node: Node, **fields: Any) -> Json:
+    async def call(self, operation: str, node: Node, node_id: Optional[str] = None, **fields: Any) -> Json:
         """Run one operation on a node, and return the validated reply.
 
+        :param node_id: the node's member id, unless it is not known yet.
         :raises ProgramError: there is no valid reply.
         """
         config, limit = self._config, "timeout" if operation == READ else "change_timeout"
         request = {
             "protocol": VERSION,
             "operation": operation,
-            "node": self.describe_node(node),
+            "node": {**self.describe_node(node), **({"id": node_id} if node_id else {})},
             "timeout": config[limit],
             "options": config["options"] or {},
             "secrets": config["secrets"] or {},
@@ -110,6 +111,8 @@ class Program:
         safe = {key: self._make_safe(value) if key in _FREE_TEXT else value for key, value in reply.items()}
         if "members" in reply:
             safe["members"] = [self._with_safe_texts(member) for member in reply["members"]]
+        if "groups" in reply:
+            safe["groups"] = [{**group, "name": self._make_safe(group["name"])} for group in reply["groups"]]
         return safe
 
     def _make_safe(self, text: Any) -> Any:

@@ -17,6 +17,7 @@ from ..._model.suggestions import did_you_mean
 VERSION = 1
 READ, ADD, PROMOTE, REMOVE, HAND_OVER, SETTLE = "read", "add", "promote", "remove", "hand_over", "settle"
 OPERATIONS = (READ, ADD, PROMOTE, REMOVE, HAND_OVER, SETTLE)
+LIST_CHANGES = frozenset({ADD, PROMOTE, REMOVE})
 DONE, FAILED, RETRY, UNKNOWN = OUTCOMES = ("done", "failed", "retry", "unknown")
 
 Json = Mapping[str, Any]
@@ -54,6 +55,9 @@ _WORD = _Kind(
     "a string of 1 to 255 ASCII characters without spaces",
     lambda value: isinstance(value, str) and re.fullmatch("[!-~]{1,255}", value),
 )
+_COUNT = _Kind("an integer of 1 or more", lambda value: _is_integer(value) and value >= 1)
+_VOTES = _Kind("an integer of 0 or more", lambda value: _is_integer(value) and value >= 0)
+_OBJECTS = _list_of(_Kind("an object", lambda value: isinstance(value, dict)))
 _PROTOCOL = _Kind(str(VERSION), lambda value: _is_integer(value) and value == VERSION)
 
 MEMBER_FIELDS = {
@@ -65,12 +69,15 @@ MEMBER_FIELDS = {
     "holds_data": _FLAG,
     "needed": _TEXT,
     "started": _FLAG,
+    "warning": _TEXT,
+    "weight": _VOTES,
 }
+GROUP_FIELDS = {"name": _TEXT, "members": _list_of(_WORD), "min": _COUNT, "behind": _list_of(_WORD)}
 REPORT_FIELDS = {
     "protocol": _PROTOCOL,
     "cluster": _WORD,
     "id": _WORD,
-    "members": _list_of(_Kind("an object", lambda value: isinstance(value, dict))),
+    "members": _OBJECTS,
     "confirmed": _FLAG,
     "leader": _WORD,
     "position": _Kind("an integer", _is_integer),
@@ -84,6 +91,11 @@ REPORT_FIELDS = {
     "system": _TEXT,
     "version": _TEXT,
     "run_id": _TEXT,
+    "min_copies": _COUNT,
+    "groups": _OBJECTS,
+    "blocked": _TEXT,
+    "members_leave": _FLAG,
+    "total_weight": _VOTES,
 }
 ERROR_FIELDS = {"protocol": _PROTOCOL, "error": _TEXT, "refused": _FLAG}
 OUTCOME_FIELDS = {"protocol": _PROTOCOL, "outcome": _one_of(OUTCOMES), "message": _TEXT}
@@ -108,34 +120,62 @@ def check_reply(operation: str, reply: Any) -> Json:
         if key not in reply:
             raise BadReplyError(f"{key} is missing (it may be null)")
     report["members"] = [_check_member(one, f"members[{n}].") for n, one in enumerate(report.get("members", ()))]
+    if "groups" in report:
+        report["groups"] = [
+            _check_object(one, GROUP_FIELDS, ("name", "members"), f"groups[{n}].")
+            for n, one in enumerate(report["groups"])
+        ]
     _check_consistency(report)
     return report
 
 
 def _check_member(member: Json, path: str) -> Json:
-    required = ("id", "address", "voter", *(["learner"] if member.get("voter") is False else []))
+    required = ("id", *(["learner"] if member.get("voter") is False else []))
     checked = _check_object(member, MEMBER_FIELDS, required, path)
-    if checked["voter"] and checked.get("learner"):
+    if checked.get("voter") and checked.get("learner"):
         raise BadReplyError(f"{path}learner is true for a voter")
     return checked
 
 
+def _check_votes(report: Json) -> None:
+    members = report["members"]
+    has_votes = "min_copies" not in report or any("voter" in one for one in members)
+    for index, member in enumerate(members):
+        if has_votes and "voter" not in member:
+            advice = "A system without votes reports min_copies, and voter for no member"
+            raise BadReplyError(f"members[{index}].voter is missing. {advice}")
+        if not has_votes and member.get("learner"):
+            raise BadReplyError(f"members[{index}].learner is true, but the members have no votes")
+        if "weight" in member and not member.get("voter"):
+            raise BadReplyError(f"members[{index}].weight is set, but voter is not true")
+    if report.get("confirmed") and not members:
+        raise BadReplyError("confirmed is true, but members is empty")
+    if report.get("confirmed") and has_votes and not any(one["voter"] for one in members):
+        advice = "A system without votes reports min_copies, and leaves out voter"
+        raise BadReplyError(f"confirmed is true, but members has no voter. {advice}")
+    own: Json = next((one for one in members if one["id"] == report.get("id")), {})
+    if "total_weight" in report and (not has_votes or (own.get("voter") and "weight" not in own)):
+        raise BadReplyError("total_weight is set, but the node's own entry in members has no weight")
+    is_weighted = "total_weight" in report or any("weight" in one for one in members)
+    if is_weighted and LIST_CHANGES.intersection(report.get("operations", ())):
+        raise BadReplyError("operations has add, promote or remove, which need equal votes, but weight is set")
+
+
 def _check_consistency(report: Json) -> None:
-    votes = {member["id"]: member["voter"] for member in report["members"]}
+    ids = {member["id"] for member in report["members"]}
     operations = set(report.get("operations", ()))
-    if len(votes) < len(report["members"]):
+    if len(ids) < len(report["members"]):
         raise BadReplyError("members has the same id twice")
-    if votes and "cluster" not in report:
+    if ids and "cluster" not in report:
         raise BadReplyError("cluster is null, but members is not empty")
-    if report.get("confirmed") and not any(votes.values()):
-        raise BadReplyError("confirmed is true, but members has no voter")
-    if report.get("confirmed") and "leader" in report and report["leader"] not in votes:
+    _check_votes(report)
+    if report.get("confirmed") and "leader" in report and report["leader"] not in ids:
         raise BadReplyError("leader is not an id in members")
-    if votes and not votes.keys() >= set(report.get("unreachable", ())):
+    if ids and not ids >= set(report.get("unreachable", ())):
         raise BadReplyError("unreachable has an entry that is not an id in members")
     if report.get("empty") and "cluster" in report:
         raise BadReplyError("empty is true, but cluster is not null")
-    if operations & {ADD, PROMOTE, REMOVE} and SETTLE not in operations:
+    if operations & LIST_CHANGES and SETTLE not in operations:
         raise BadReplyError("operations lacks settle, which add, promote and remove need")
     if report.get("add_before_start") and ADD in operations and PROMOTE not in operations:
         raise BadReplyError("operations lacks promote, which add_before_start needs")

@@ -6,9 +6,10 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 from typing import AbstractSet, Iterator, Optional
 
-from ..._model.member_table import MemberEntry, MemberTable, quorum_size
+from ..._model.member_table import RUNS, MemberEntry, MemberTable
 from ..._model.names import abbreviate_names
 from ..._model.nodes import Discovery
 from ..._model.observation import Observation
@@ -18,7 +19,12 @@ from ..._model.reasons import BaseOperation, Operation, Reason
 from ..._rules.base import ReasonToRefuse, refuse_connect
 from ..._rules.tables.voting import VotingRules
 from .protocol import ADD, HAND_OVER, PROMOTE, REMOVE, SETTLE
-from .table_builder import current_voters, facts_of, survives_voter_without_data
+from .table_builder import Facts, count_spare_copies, current_voters, facts_of, survives_voter_without_data
+
+_STARTING = (
+    "{} does not respond, but the cluster reports it as connected, so it may be starting or receiving a copy of the "
+    "data. Wait, or check its log"
+)
 
 
 class ExternalRules(VotingRules):
@@ -49,7 +55,10 @@ class ExternalRules(VotingRules):
     def _why_additions_are_blocked(
         self, observation: Observation, staying: AbstractSet[str]
     ) -> Optional[ReasonToRefuse]:
-        obstacle, table = super()._why_additions_are_blocked(observation, staying), observation.member_table
+        table = observation.member_table
+        if table and not table.has_votes:  # a new member cannot raise a quorum
+            return self.why_all_removals_are_blocked(observation)
+        obstacle = super()._why_additions_are_blocked(observation, staying)
         if obstacle or not table or PROMOTE in facts_of(table).operations:
             return obstacle
         behind = facts_of(table).behind.intersection(entry.name for entry in table.voters)
@@ -75,13 +84,28 @@ class ExternalRules(VotingRules):
         return (
             _why_unsupported(REMOVE, table)
             or super().why_member_may_not_be_removed(name, observation)
+            or _why_program_needs_member(name, table)
+            or self._why_too_few_copies_would_be_left(name, table)
             or self._why_too_few_voters_would_be_current(table.by_name[name], table)
+        )
+
+    def _why_too_few_copies_would_be_left(self, name: str, table: MemberTable) -> Optional[ReasonToRefuse]:
+        facts, tolerance = facts_of(table), count_spare_copies(table, {name})
+        is_enough = tolerance >= min(self.min_tolerance, max(0, table.failure_tolerance))
+        if not facts.min_copies or name not in facts.current or is_enough:
+            return None
+        return ReasonToRefuse(
+            Reason.LAST_COPY if tolerance < 0 else Reason.MIN_TOLERANCE,
+            f"without this member, {len(facts.current) - 1} of the members would hold current data, which is too few"
+            f"{'' if tolerance < 0 else ' for policy.min_tolerance'}. Wait until the others have caught up, or add a "
+            "member first",
         )
 
     def _why_too_few_voters_would_be_current(self, entry: MemberEntry, table: MemberTable) -> Optional[ReasonToRefuse]:
         voters, left = len(table.voters) - 1, len(current_voters(table) - {entry.name})
-        tolerance = left - quorum_size(voters)
-        if not entry.voter or tolerance >= min(self.min_tolerance, max(0, table.failure_tolerance)):
+        tolerance = left - table.quorum_after_change(-entry.weight)
+        is_enough = tolerance >= min(self.min_tolerance, max(0, table.failure_tolerance))
+        if not entry.voter or facts_of(table).min_copies or is_enough:
             return None
         needed = "a quorum" if tolerance < 0 else "policy.min_tolerance"
         return ReasonToRefuse(
@@ -114,36 +138,97 @@ class ExternalRules(VotingRules):
     def build_readiness(self, table: MemberTable) -> ReplicationState:
         """Return what the gate for restarts checks beyond the votes."""
         facts, current = facts_of(table), current_voters(table)
-        voters = frozenset(entry.name for entry in table.voters)
         risks = [StopRisk(name, detail, reason) for name, (reason, detail) in table.unremovable.items()]
-        risks += [risk for name in sorted(voters) for risk in self._find_stop_risks({name}, table)]
+        if facts.blocked:
+            risks += [StopRisk(name, _describe_block(facts), Reason.BLOCKED) for name in table.by_name]
+        risks += [StopRisk(name, _STARTING.format(name), Reason.NO_ANSWER) for name in sorted(facts.starting)]
+        maybe_running = frozenset(risk.member for risk in risks)
+        risks += [risk for name in sorted(table.by_name) for risk in self._find_stop_risks({name}, table)]
+        risks += [StopRisk(name, f"stopping {name}: {warning}") for name, warning in facts.warnings.items()]
         leaders = frozenset({table.leader} if table.leader and current - {table.leader} else ())
         if HAND_OVER not in facts.operations:
             risks += [
                 StopRisk(one, f"the program has no hand_over, so stopping {one} causes an election") for one in leaders
             ]
         return ReplicationState(
+            facts.groups,
             active=leaders if HAND_OVER in facts.operations else frozenset(),
             lag_causes=dict.fromkeys(facts.behind, "the member has not reached the leader's position"),
             risks=tuple(risks),
-            joint_risks=lambda names: (*self._find_stop_risks(names, table), _warn_of_joint_stop(names)),
+            joint_risks=partial(self._find_joint_risks, table),
+            maybe_running=maybe_running,
         )
 
+    def _find_joint_risks(self, table: MemberTable, names: AbstractSet[str]) -> Iterator[StopRisk]:
+        yield from self._find_stop_risks(names, table)
+        if not (facts_of(table).min_copies or facts_of(table).groups):
+            yield _warn_of_joint_stop(names)
+
     def _find_stop_risks(self, names: AbstractSet[str], table: MemberTable) -> Iterator[StopRisk]:
-        """Yield a risk if enough voters would run without these members, but too few of them hold current data."""
+        """Yield a risk if too few members with current data would be left without these members."""
+        min_copies = facts_of(table).min_copies
+        if table.blocker or count_spare_copies(table, names) >= self.min_tolerance:
+            return
+        if min_copies:
+            yield from self._describe_too_few_copies(names, min_copies, table)
+        else:
+            yield from self._describe_too_few_current_voters(names, table)
+
+    def _describe_too_few_copies(self, names: AbstractSet[str], minimum: int, table: MemberTable) -> Iterator[StopRisk]:
+        facts, needed = facts_of(table), minimum + self.min_tolerance
+        if names <= facts.without_data:
+            return
+        left, others = facts.current - names, table.by_name.keys() - facts.without_data - names
+        is_lasting = len(others) < needed
+        if not is_lasting:
+            advice = f"Down or behind: {abbreviate_names(others - left)}"
+        elif len(others) >= minimum:
+            advice = "Add members, or lower policy.min_tolerance"
+        else:
+            advice = f"Add a member that holds data, or set {FORCE} to accept the outage"
+        yield StopRisk(
+            min(names),
+            f"without {abbreviate_names(names)}, {len(left)} of the members would hold current data, and {needed} "
+            f"must. {advice}",
+            Reason.LAST_COPY if len(left) < minimum else Reason.MIN_TOLERANCE,
+            is_lasting,
+        )
+
+    def _describe_too_few_current_voters(self, names: AbstractSet[str], table: MemberTable) -> Iterator[StopRisk]:
+        """Yield a risk unless too few voters would even run, which the common rules report."""
         running = {entry.name for entry in table.running_voters}
-        left, needed = current_voters(table) - names, table.quorum + self.min_tolerance
-        if running & names and not table.blocker and len(left) < needed <= len(running - names):
-            stale = running - names - left
-            is_lasting = len(left | (stale & facts_of(table).behind)) < needed
-            advice = f"Add a voter that holds data, or set {FORCE}" if is_lasting else "This clears when that changes"
-            yield StopRisk(
-                min(names),
-                f"without {abbreviate_names(names)}, {len(left)} of the voters would hold current data, and {needed} "
-                f"must. There is no current data on {abbreviate_names(stale)}. {advice}",
-                Reason.NO_QUORUM if len(left) < table.quorum else Reason.MIN_TOLERANCE,
-                is_lasting,
-            )
+        if not running & names or table.count_spare_voters(running - names) < self.min_tolerance:
+            return
+        left = current_voters(table) - names
+        stale = running - names - left
+        catching_up = stale & facts_of(table).behind
+        is_lasting = table.count_spare_voters(left | catching_up) < self.min_tolerance
+        loses_quorum = table.count_spare_voters(left) < 0
+        is_unavoidable = loses_quorum and not catching_up and len(running) == len(table.voters)
+        detail = (
+            f"without {abbreviate_names(names)}, {table.count_votes(left)} of the voters would hold current data, and "
+            f"{table.quorum + self.min_tolerance} must. There is no current data on {abbreviate_names(stale)}"
+        )
+        if not is_unavoidable:
+            unhealthy = catching_up | {entry.name for entry in table.voters if entry.state != RUNS} - names
+            advice = f"Down or behind: {abbreviate_names(unhealthy)}" if unhealthy else "Add a voter that holds data"
+            detail = f"{detail}. {advice if is_lasting else 'This clears when that changes'}"
+        reason = Reason.NO_QUORUM if loses_quorum else Reason.MIN_TOLERANCE
+        yield StopRisk(min(names), detail, reason, is_lasting, loses_majority=is_unavoidable)
+
+
+def _describe_block(facts: Facts) -> str:
+    return f"no member may stop: {facts.blocked}"
+
+
+def _why_program_needs_member(name: str, table: MemberTable) -> Optional[ReasonToRefuse]:
+    """Return why the program's rules for stops also forbid the removal of a member that is running."""
+    facts = facts_of(table)
+    if facts.blocked and name in table.running_member_names:
+        return ReasonToRefuse(Reason.BLOCKED, _describe_block(facts))
+    groups = [one.name for one in facts.groups if name in one.current and len(one.current) <= one.required]
+    detail = f"without this member, too few replicas of {abbreviate_names(groups)} would be left. Add one first"
+    return ReasonToRefuse(Reason.LAST_COPY, detail) if groups else None
 
 
 def _warn_of_joint_stop(names: AbstractSet[str]) -> StopRisk:

@@ -7,15 +7,17 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 from statistics import multimode
-from typing import Iterable, Iterator, NamedTuple, Optional
+from typing import AbstractSet, Iterable, Iterator, Mapping, NamedTuple, Optional
 
 from ..._model.findings import Code, Finding
-from ..._model.member_table import RUNS, UNSTARTED, MemberDetails, MemberEntry, MemberTable, quorum_size
+from ..._model.member_table import RUNS, SILENT, UNSTARTED, MemberDetails, MemberEntry, MemberTable
 from ..._model.names import abbreviate_names
+from ..._model.readiness import ReplicaGroup
 from ..._model.reasons import Reason
 from ..common.forks import find_fork
 from ..common.member_lists import ClusterSnapshot, Member, MemberReport, choose_trusted_report
-from .protocol import PROMOTE, Json
+from .inference import arbiter_ids, with_departed_members, with_reported_states, with_weights
+from .protocol import PROMOTE, REMOVE, Json
 
 
 @dataclass(frozen=True)
@@ -34,12 +36,24 @@ class Facts(NamedTuple):
 
     ``current``: the running members that hold all data up to the leader's position.
     ``behind``: the other running members, except those that are not meant to hold current data.
+    ``without_data``: the members that are not meant to hold current data.
+    ``min_copies``: how many members with current data must run, or None if a quorum of the voters must have the data.
+    ``groups``: the program's further rules on which members must run.
+    ``blocked``: why no member may stop, or an empty string.
+    ``warnings``: what it costs to stop a member, by name.
+    ``starting``: the members that do not respond, although their place in the list shows that they run.
     """
 
     operations: frozenset[str]
     list_version: Optional[str]
     current: frozenset[str]
     behind: frozenset[str]
+    without_data: frozenset[str]
+    min_copies: Optional[int]
+    groups: tuple[ReplicaGroup, ...]
+    blocked: str
+    warnings: Mapping[str, str]
+    starting: frozenset[str]
 
 
 def facts_of(table: MemberTable) -> Facts:
@@ -53,7 +67,15 @@ def current_voters(table: MemberTable) -> frozenset[str]:
 
 def survives_voter_without_data(table: MemberTable) -> bool:
     """Return True if the voters with current data would still be a quorum beside one more voter."""
-    return len(current_voters(table)) >= quorum_size(len(table.voters) + 1)
+    return len(current_voters(table)) >= table.quorum_after_change(1)
+
+
+def count_spare_copies(table: MemberTable, without: AbstractSet[str] = frozenset()) -> int:
+    """Return how many more members with current data may fail without these members. Negative if too few are left."""
+    facts = facts_of(table)
+    if facts.min_copies is None:
+        return table.count_spare_voters(current_voters(table) - without)
+    return len(facts.current - without) - facts.min_copies
 
 
 def parse_report(reply: Json) -> Report:
@@ -64,10 +86,10 @@ def parse_report(reply: Json) -> Report:
     members = tuple(
         Member(
             one["id"],
-            one.get("name", one["address"]),
-            peers=(one["address"],),
-            clients=(one["address"],),
-            voter=one["voter"],
+            one.get("name", one.get("address", "")),
+            peers=(one["address"],) if "address" in one else (),
+            clients=(one["address"],) if "address" in one else (),
+            voter=one.get("voter", True),
             started=one.get("started", True),
             awaits_vote=one.get("learner", False),
         )
@@ -102,6 +124,22 @@ def leading_report(snapshot: Snapshot) -> Report:
     )
 
 
+def find_outsiders(snapshot: Snapshot) -> dict[str, Report]:
+    """Return the responding nodes that have dropped out of the member list, if the system's members do that."""
+    if not _do_members_leave(snapshot):
+        return {}
+    cluster = leading_report(snapshot).cluster
+    return {name: one for name, one in snapshot.foreign_nodes.items() if one.cluster == cluster and not one.blank}
+
+
+def _has_votes(snapshot: Snapshot) -> bool:
+    return any("voter" in one for one in snapshot.main.reply["members"])
+
+
+def _do_members_leave(snapshot: Snapshot) -> bool:
+    return any(one.reply.get("members_leave") for one in snapshot.responding_reports.values())
+
+
 def describe_contradiction(snapshot: Snapshot) -> str:
     """Return why the reports cannot all describe one cluster at one moment, or an empty string."""
     lead, names = leading_report(snapshot), snapshot.member_names_by_id
@@ -114,6 +152,12 @@ def describe_contradiction(snapshot: Snapshot) -> str:
             return f"{name} and {names[lead.id]} list different members or votes. This clears when they agree"
         if report.reply["confirmed"] and report.reply.get("leader") not in (None, lead.leader):
             return f"{name} and {names[lead.id]} report different leaders. This clears when they agree"
+    for name, report in sorted(find_outsiders(snapshot).items()):
+        if report.proven:
+            return (
+                f"{name} confirms a member list of its own, and the list of {names[lead.id]} lacks {name}. If this "
+                "lasts, two parts of the cluster take writes"
+            )
     return ""
 
 
@@ -172,15 +216,14 @@ def _entries_of_all_replies(snapshot: Snapshot) -> list[Json]:
 def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
     """Add who has caught up, what the program can do, and what stands in the way of each change."""
     lead, names = leading_report(snapshot), snapshot.member_names_by_id
-    stale = {*(one.id for one in find_lagging_reports(snapshot)), *_cut_off_ids(snapshot)}
-    behind = table.running_member_names.intersection(map(names.get, stale))
-    current = table.running_member_names - behind - {names.get(key) for key in _ids_without_data(snapshot)}
+    table = _complete_entries(table, snapshot)
+    facts = _collect_facts(table, snapshot)
+    current, behind = facts.current, facts.behind
     fork_peer, fork = find_fork(snapshot, lambda report: report.position, "position")
     blocker = (table.blocker or describe_contradiction(snapshot)) if lead.proven else _describe_no_quorum(table)
     table = replace(
         table,
         system=lead.reply.get("system") or table.system,
-        entries=tuple(_annotate_entry(entry, snapshot) for entry in table.entries),
         needs_leader=bool(lead.leader or not lead.proven),
         blocker=fork or blocker,
         is_partitioned=bool(fork),
@@ -205,29 +248,87 @@ def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
             if one.get("needed") and one["id"] in names
         },
         details={
-            name: one._replace(extra={"caught_up": name in current if name in current | behind else None})
+            name: one._replace(extra={**one.extra, "caught_up": name in current if name in current | behind else None})
             for name, one in table.details.items()
         },
-        driver_data=Facts(frozenset(lead.reply.get("operations", ())), lead.reply.get("list_version"), current, behind),
+        is_self_managed=REMOVE not in facts.operations and bool(facts.min_copies or _do_members_leave(snapshot)),
+        driver_data=facts,
     )
     unjoinable = dict(_find_unjoinable_nodes(table, snapshot))
     waiting = (f"{name}: {why}" for name, (reason, why) in unjoinable.items() if reason == Reason.CHANGING)
+    spare = min((count_spare_copies(table), *(len(one.current) - one.required for one in facts.groups)))
     return replace(
         table,
         unjoinable=unjoinable,
         in_progress=next(waiting, ""),
         faults=tuple(_describe_faults(table, snapshot)),
-        data_tolerance=max(0, len(current_voters(table)) - table.quorum) if lead.proven else None,
+        data_tolerance=max(0, spare) if lead.proven else None,
     )
+
+
+def _complete_entries(table: MemberTable, snapshot: Snapshot) -> MemberTable:
+    lead = leading_report(snapshot).reply
+    replies = {key: one.reply for key, one in snapshot.responding_reports.items()}
+    table = replace(
+        table,
+        entries=tuple(_annotate_entry(entry, snapshot) for entry in table.entries),
+        has_votes=_has_votes(snapshot),
+    )
+    table = with_weights(with_reported_states(table, lead, replies), lead, replies)
+    if _do_members_leave(snapshot):
+        return with_departed_members(table, snapshot, lead, sorted(find_outsiders(snapshot)))
+    return table
+
+
+def _collect_facts(table: MemberTable, snapshot: Snapshot) -> Facts:
+    lead, names = leading_report(snapshot), {entry.id: entry.name for entry in table.entries}
+    replies = [one.reply for one in snapshot.responding_reports.values()]
+    stale = {*(one.id for one in find_lagging_reports(snapshot)), *_cut_off_ids(snapshot)}
+    behind = table.running_member_names.intersection(map(names.get, stale))
+    without_data = frozenset(names[key] for key in _ids_without_data(snapshot) & names.keys())
+    groups = (group for reply in replies for group in reply.get("groups", ()))
+    blocks = (one.get("blocked") for one in (*replies, *(one.reply for one in find_outsiders(snapshot).values())))
+    starting: set[str] = set()
+    if lead.proven and "unreachable" in lead.reply and _do_members_leave(snapshot):
+        starting = set(lead.member_ids).difference(
+            lead.reply["unreachable"], snapshot.responding_reports, arbiter_ids(lead.reply)
+        )
+    return Facts(
+        operations=frozenset(lead.reply.get("operations", ())),
+        list_version=lead.reply.get("list_version"),
+        current=table.running_member_names - behind - without_data,
+        behind=behind,
+        without_data=without_data,
+        min_copies=max((one["min_copies"] for one in replies if "min_copies" in one), default=None),
+        groups=tuple(dict.fromkeys(_parse_group(one, names, table.running_member_names - behind) for one in groups)),
+        blocked=next(filter(None, blocks), ""),
+        warnings={
+            names[one["id"]]: one["warning"]
+            for one in _entries_of_all_replies(snapshot)
+            if one.get("warning") and one["id"] in names
+        },
+        starting=frozenset(one.name for one in table.entries if one.id in starting and one.state == SILENT),
+    )
+
+
+def _parse_group(group: Json, names: Mapping[str, str], healthy: frozenset[str]) -> ReplicaGroup:
+    """Build a replica group. An id that is not in the member list counts as a replica that is down."""
+    current = healthy.intersection(map(names.get, set(group["members"]).difference(group.get("behind", ()))))
+    replicas = frozenset(names.get(key, key) for key in group["members"])
+    return ReplicaGroup(group["name"], replicas, current, "min" not in group, minimum=group.get("min", 1))
 
 
 def _describe_no_quorum(table: MemberTable) -> str:
     down = [entry.name for entry in table.voters if entry.state != RUNS]
+    if not table.has_votes:
+        advice = f"Bring back {abbreviate_names(down)}" if down else "All members respond, so check their logs"
+        return f"no member confirms that the cluster takes writes. {advice}"
     advice = f"Bring back {abbreviate_names(down)}" if down else "All voters respond, so check the links between them"
     return f"no member confirms that a quorum takes writes. {advice}"
 
 
 def _annotate_entry(entry: MemberEntry, snapshot: Snapshot) -> MemberEntry:
+    witnesses = "for a majority of the voters" if _has_votes(snapshot) else "in the confirmed reply"
     report = snapshot.responding_reports.get(entry.id)
     advice = f'If its data is gone for good, add "{entry.id}" to driver_config.lost'
     if report and entry.peer_problem:
@@ -236,8 +337,8 @@ def _annotate_entry(entry: MemberEntry, snapshot: Snapshot) -> MemberEntry:
     return entry._replace(
         to_remove="" if report or entry.lost else advice,
         start_instructions="start the server, and run again" if entry.state == UNSTARTED else "",
-        why="the program does not list it as unreachable for a majority of the voters. Bring it back, or remove "
-        "it with the system's own tools",
+        why=f"the program does not list it as unreachable {witnesses}. Bring it back, or remove it with the "
+        "system's own tools",
     )
 
 
@@ -279,6 +380,8 @@ def _find_unjoinable_nodes(table: MemberTable, snapshot: Snapshot) -> Iterator[t
 
 def _describe_faults(table: MemberTable, snapshot: Snapshot) -> Iterator[str]:
     facts = facts_of(table)
+    if facts.blocked:
+        yield f"no member may stop: {facts.blocked}"
     for entry in table.entries:
         report = snapshot.responding_reports.get(entry.id)
         yield from (f"{entry.name}: {problem}" for problem in (report.reply.get("problems", ()) if report else ()))
@@ -288,7 +391,7 @@ def _describe_faults(table: MemberTable, snapshot: Snapshot) -> Iterator[str]:
             continue
         elif entry.name in facts.behind:
             why = "it reports no position" if report and report.position is None else "see driver_config.max_lag"
-            why = "it is not connected to the quorum" if entry.id in _cut_off_ids(snapshot) else why
+            why = "it is not connected to the cluster" if entry.id in _cut_off_ids(snapshot) else why
             yield f"{entry.name} has not caught up ({why}), so it does not count as a copy of the data"
-        elif entry.voter and entry.name not in facts.current:
+        elif entry.voter and entry.name not in facts.current and not facts.min_copies:
             yield f"{entry.name} votes but holds no current data, so the cluster is weaker than its size suggests"

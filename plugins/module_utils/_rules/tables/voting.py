@@ -13,7 +13,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import AbstractSet, ClassVar, Iterable, Iterator, Mapping, Optional, Sequence
 
-from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberEntry, MemberTable, quorum_size
+from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberEntry, MemberTable
 from ..._model.nodes import Discovery
 from ..._model.observation import Observation
 from ..._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Stage
@@ -177,7 +177,7 @@ class VotingRules(Rules):
                     Reason.CHANGING, f"this member will be removed once the other members can reach {other.name}"
                 )
         voters, running = len(table.voters) - 1, len(table.running_voters) - 1
-        tolerance = running - quorum_size(voters)
+        tolerance = running - table.quorum_after_change(-entry.weight)
         if tolerance < 0:
             detail = f"without this member, only {running} of {voters} voters would run, which is not a quorum"
             return ReasonToRefuse(Reason.NO_QUORUM, f"{detail}: start or remove the unreachable voters first")

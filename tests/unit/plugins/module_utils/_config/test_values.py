@@ -181,7 +181,7 @@ def test_protect_pattern_that_can_match_nothing_is_an_error(pattern):
     [
         ("erlang", ["accept_loss", "drain", "min_tolerance", "silent_is_dead"]),
         ("ejabberd", ["drain", "min_tolerance", "silent_is_dead"]),
-        ("etcd", ["accept_loss", "silent_is_dead"]),
+        ("etcd", ["silent_is_dead"]),
         ("rabbitmq", []),
     ],
 )

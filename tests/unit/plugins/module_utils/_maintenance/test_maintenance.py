@@ -235,7 +235,7 @@ def test_member_that_does_not_return_stays_in_maintenance_until_forced(scene: Sc
 
 def test_force_lets_the_only_member_enter_maintenance_with_a_warning(scene: Scene) -> None:
     scene.driver.members, scene.listed = {A}, [A]
-    assert "force" in scene.begin(A, wait_timeout=0)["msg"]
+    assert "accept_loss: [majority]" in scene.begin(A, wait_timeout=0)["msg"]
     forced = scene.begin(A, force=True)
     assert scene.recorded == [A]
     assert "not safe" in forced["warnings"][0]

@@ -75,9 +75,39 @@ def test_refusal_to_stop_names_the_member_that_is_down() -> None:
     assert obstacle.detail.endswith("behind: c")
 
 
-def test_refusal_to_stop_a_member_suggests_force_if_stopping_it_can_never_be_safe() -> None:
-    assert "force" in rules(table(RUNS, RUNS)).may_stop("a").obstacles[0].detail
-    assert "force" in rules(HEALTHY, group("ab", "ab")).may_stop("a").obstacles[0].detail
+@pytest.mark.parametrize(
+    ("observation", "groups"), [(table(RUNS), ()), (table(RUNS, RUNS), ()), (HEALTHY, (group("ab", "ab"),))]
+)
+def test_unavoidable_loss_of_the_majority_must_be_accepted_by_name(
+    observation: Observation, groups: tuple[ReplicaGroup, ...]
+) -> None:
+    (obstacle,) = rules(observation, *groups, accept_loss=("*",)).may_stop("a").obstacles
+    assert obstacle.detail.endswith("policy.accept_loss: [majority]")
+    obstacles, (warning,) = rules(observation, *groups, accept_loss=("majority",)).may_stop("a")
+    assert (obstacles, warning.endswith("accepts this outage")) == ((), True)
+
+
+@pytest.mark.parametrize(
+    ("observation", "groups", "policy", "reason"),
+    [
+        (table(RUNS, SILENT), (), {}, "no_quorum"),
+        (table(RUNS, RUNS, DEAD), (), {}, "no_quorum"),
+        (table(RUNS, RUNS), (group("ab", "a"),), {}, "no_quorum"),
+        (table(RUNS, RUNS), (group("a", "a", needs_majority=False),), {}, "last_copy"),
+        (table(RUNS, RUNS), (), {"min_tolerance": 1}, "min_tolerance"),
+        (table(RUNS, RUNS, is_partitioned=True, blocker="a and b disagree"), (), {}, "partitioned"),
+    ],
+)
+def test_accepted_loss_of_the_majority_waives_no_other_check(
+    observation: Observation, groups: tuple[ReplicaGroup, ...], policy: dict[str, Any], reason: str
+) -> None:
+    assert reasons(rules(observation, *groups, accept_loss=("majority",), **policy))["a"] == [reason]
+
+
+def test_accepted_loss_of_the_majority_covers_a_machine_unless_it_has_all_voters() -> None:
+    decider = rules(HEALTHY, accept_loss=("majority",))
+    assert not decider.may_stop("a", "b").obstacles
+    assert "Spread the voters" in decider.may_stop("a", "b", "c").obstacles[0].detail
 
 
 def test_member_may_stop_only_if_the_cluster_still_tolerates_min_tolerance_failures() -> None:
