@@ -64,8 +64,8 @@ RUN_BY_PAGE = {
     ("quickstart.rst", "text"): "test_docs_quickstart.py::test_quick_start_prints_the_documented_output",
     ("quickstart.rst", "yaml"): "test_docs_quickstart.py::test_quick_start_prints_the_documented_output",
     ("rolling.rst", "text"): "test_rolling.py::test_documented_rolling_playbook_restarts_etcd_without_losing_a_write",
-    ("redis_cluster.rst", "shell"): "test_docs_redis_cluster.py::test_guide_creates_grows_and_shrinks_a_cluster",
-    ("redis_cluster.rst", "text"): "test_docs_redis_cluster.py::test_guide_creates_grows_and_shrinks_a_cluster",
+    ("redis_cluster.rst", "shell"): "test_docs_redis_cluster.py::test_guide_creates_repairs_and_resizes_a_cluster",
+    ("redis_cluster.rst", "text"): "test_docs_redis_cluster.py::test_guide_creates_repairs_and_resizes_a_cluster",
     ("extending.rst", "json"): "test_external.py::test_documented_messages_follow_the_protocol",
     ("awx.rst", "text"): "test_awx_jobs.py::test_workflow_removes_only_what_its_preview_showed",
     **dict.fromkeys(
@@ -241,13 +241,13 @@ def _debug_log(block: Block, ansible: Ansible) -> None:
 def _table(block: Block, ansible: Ansible) -> None:
     """Check the table's headings and verdicts, and that each detail line belongs to one of its topologies."""
     headings, *lines = block.text.splitlines()
-    empty = table_of([])[0].text
-    assert headings.split() == empty.split()
+    of_meshes = table_of([])[0].text.split()
+    assert headings.split() in (of_meshes, [one for one in of_meshes if one != "ISLANDS"])
     rows = [line for line in lines if not line.startswith(" ")]
     at = headings.index("VERDICT")
     assert {row[at : headings.index("NODES")].strip() for row in rows} <= LABELS
     names = {row.split()[0] for row in rows}
-    assert {line.strip().partition(":")[0] for line in lines if line not in rows} <= names
+    assert {line.strip().partition(":")[0] for line in lines if re.match(r"  \S", line)} <= names
 
 
 def _member_list(block: Block, ansible: Ansible) -> None:

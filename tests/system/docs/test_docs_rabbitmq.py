@@ -33,5 +33,6 @@ def test_fresh_nodes_become_one_cluster_with_the_command_in_the_guide(ansible: A
         file = tmp_path / "queue.cluster.yml"
         file.write_text(yaml.safe_dump(shown))
         run = ansible.playbook(*[str(file) if word == file.name else word for word in command[1:]]).ok()
-        assert "whole" in run.stdout
+        table = next(block.text for block in guide("rabbitmq") if block.language == "text")
+        assert " ".join(table.split()) in " ".join(run.stdout.split())
         assert all(node.members() == {one.name for one in nodes} for node in nodes)
