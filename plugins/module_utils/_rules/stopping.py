@@ -108,7 +108,7 @@ class StopRules:
         at_risk = [group for group in self._readiness.groups if _is_replica_group_at_risk(group, running)]
         risks = [
             *(self._vote_risks(running, table) if table else ()),
-            *_replica_risks([group for group in at_risk if not group.is_optional], running),
+            *_replica_risks([self._as_before_drain(one, running) for one in at_risk if not one.is_optional], running),
             *(risk for risk in self._readiness.risks if risk.member in running),
             *self._joint_risks(running),
         ]
@@ -174,6 +174,16 @@ class StopRules:
         lost = [name for name in risk.loses if not is_data_loss_accepted(name, self._policy.accept_loss)]
         advice = f"Wait until that data is gone, or add {abbreviate_names(lost)} to policy.accept_loss"
         return risk._replace(detail=f"{risk.detail}. {advice}", reason=Reason.LAST_COPY) if lost else risk
+
+    def _as_before_drain(self, group: ReplicaGroup, names: AbstractSet[str]) -> ReplicaGroup:
+        """Count the running replicas as current if the drain of these members has already cost the group its majority.
+
+        Without a majority no replica can prove that it is current, so the check before the drain must do.
+        """
+        left = group.replicas - (names & self._readiness.drained)
+        if self._table and group.needs_majority and len(left) < group.required:
+            return group._replace(current=left & self._table.running_member_names)
+        return group
 
     def _joint_risks(self, names: AbstractSet[str]) -> Iterable[StopRisk]:
         find = self._readiness.joint_risks

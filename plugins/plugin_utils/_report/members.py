@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from ...module_utils._drivers.registry import COLUMNS
 from ...module_utils._model.member_table import RUNS, SILENT, UNSTARTED
-from ...module_utils._model.reasons import Role
+from ...module_utils._model.reasons import Reason, Role
 from ...module_utils._model.results import MemberResult
 from ...module_utils._results.diagram import STATE_WORDS
 from .markup import format_time
@@ -86,7 +86,9 @@ def _drop_unknown_cells(cells: dict[str, object]) -> dict[str, str]:
 
 def _member_notes(member: MemberResult, result: TopologyResult) -> Iterator[str]:
     name = member["name"]
-    if name in result.undesired_members:
+    if any((row.node, row.reason) == (name, Reason.OUT_OF_SCOPE) for row in result.plan or ()):
+        yield "not in the source, kept"
+    elif name in result.undesired_members:
         since = result.memory["missing"].get(name)
         yield f"not desired since {format_time(since)}" if since else "not desired"
     elif name != result.display_name(name) and name in result.desired and name not in (member["endpoint"] or ""):

@@ -16,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.requ
 from tests.harness.amqp import client
 from tests.harness.erlang.clusters import run_once
 from tests.harness.erlang.rabbitmq import Rabbit, Rabbits, cluster
-from tests.harness.erlang.rabbitmq_runs import params
+from tests.harness.erlang.rabbitmq_runs import AT_ONCE, params
 from tests.harness.rolling import Writer, maintain_once
 from tests.harness.waiting import wait_until
 
@@ -25,10 +25,10 @@ _RA_NAME = "'%2F_orders'"
 
 
 class Brokers:
-    def __init__(self, nodes: list[Rabbit], memory: Path) -> None:
+    def __init__(self, nodes: list[Rabbit], memory: Path, **policy: Any) -> None:
         self.nodes = nodes
         self._memory = memory
-        self._topology = parse_topology(params(nodes))
+        self._topology = parse_topology(params(nodes, policy={**AT_ONCE, **policy}))
 
     def maintain(self, node: Rabbit, is_present: bool, wait: float = 120, **options: Any) -> dict[str, Any]:
         return maintain_once(
@@ -117,3 +117,31 @@ def test_rolling_restart_loses_no_confirmed_message(brokers: Brokers) -> None:
         assert confirmed <= set(iter(lambda: shop.take("orders"), None))
     # A confirmation needs only a majority of the replicas.
     wait_until(lambda: nodes[0].stream_end() >= len(confirmed) - 1, 60, "the stream to hold all confirmed messages")
+
+
+def test_two_brokers_restart_only_with_the_majority_accepted_and_no_replica_behind(
+    rabbits: Rabbits, tmp_path: Path
+) -> None:
+    with rabbits(2) as nodes:
+        cluster(nodes)
+        first, second = nodes
+        with client(first.address) as shop:
+            shop.declare("orders", "quorum")
+            shop.declare("log", "stream")
+            shop.publish("orders", b"1")
+        assert "accept_loss: [majority]" in Brokers(nodes, tmp_path).maintain(first, True, wait=0)["msg"]
+        brokers = Brokers(nodes, tmp_path, accept_loss=["majority"])
+        brokers.wait_until_all_may_stop()
+
+        second.eval(f"sys:suspend({_RA_NAME})")
+        assert "queue://orders" in brokers.maintain(first, True, wait=0)["msg"]
+        second.eval(f"sys:resume({_RA_NAME})")
+
+        begun = brokers.maintain(first, True, wait=60)
+        assert "msg" not in begun, begun["msg"]
+        assert "accepts this outage" in str(begun["warnings"])
+        first.restart()
+        ended = brokers.maintain(first, False)
+        assert "msg" not in ended, ended
+        with client(second.address) as shop:
+            assert shop.take("orders") == b"1"

@@ -296,3 +296,24 @@ def test_hosts_that_take_turns_need_no_serial_and_ctrl_c_in_the_tasks_prints_the
         play.descendants()
         os.killpg(play.process.pid, signal.SIGINT)
         assert outcomes(play.ends())["kv2"] == "the tasks did not finish"
+
+
+@pytest.mark.long
+def test_two_members_restart_with_the_documented_policy_while_the_other_member_is_healthy(tmp_path: Path) -> None:
+    (accepting,) = (yaml.safe_load(block.text) for block in guide("rolling") if "accept_loss" in block.text)
+    with etcds(2, configure=avoid_elections) as members:
+        source = {"topology": "kv", "strategy": "static", "config": {"nodes": [one.node for one in members]}}
+
+        def maintain(member: Member, is_present: bool, wait: float, options: dict[str, Any]) -> dict[str, Any]:
+            topology = parse_topology({**source, "driver": "etcd", **options})
+            return maintain_once(topology, tmp_path, MaintenanceRequest(member.name, is_present, wait))
+
+        leader, follower = sorted(members, key=lambda one: not one.leads())
+        assert "accept_loss: [majority]" in maintain(leader, True, 0, {})["msg"]
+        begun = maintain(leader, True, 60, accepting)
+        assert (begun["operations"], follower.leads()) == (["record", "hand_over"], True), begun
+        assert [one["code"] for one in begun["findings"] if "accepts this outage" in str(one)] == ["stop_risk"]
+        leader.kill()
+        assert "no_quorum" in str(maintain(follower, True, 0, accepting)["reasons"])
+        leader.start()
+        assert maintain(leader, False, 60, accepting)["operations"] == ["clear"]

@@ -237,6 +237,15 @@ def test_votes_of_several_unknown_weights_count_only_against_the_quorum(system):
     assert system.reasons("n1") == ["no_quorum"]
 
 
+def test_total_weight_keeps_the_vote_of_a_member_that_has_left_the_list(system):
+    system.without_leader("12345")
+    for number in "45":
+        system.leave(number)
+    assert system.reasons("n1") == []
+    system.with_weights(5, n1=1, n2=1, n3=1)
+    assert system.reasons("n1", **MAJORITY) == ["no_quorum"]
+
+
 def test_member_that_has_left_the_list_is_down_and_is_awaited(system):
     system.without_leader("123")
     system.leave("3")

@@ -104,6 +104,11 @@ def test_accepted_loss_of_the_majority_waives_no_other_check(
     assert reasons(rules(observation, *groups, accept_loss=("majority",), **policy))["a"] == [reason]
 
 
+def test_drain_that_has_cost_the_accepted_majority_does_not_block_the_stop() -> None:
+    assert not rules(HEALTHY, group("ab", ""), drained="a", accept_loss=("majority",)).may_stop("a").obstacles
+    assert rules(HEALTHY, group("abc", "b"), drained="a", accept_loss=("majority",)).may_stop("a").obstacles
+
+
 def test_accepted_loss_of_the_majority_covers_a_machine_unless_it_has_all_voters() -> None:
     decider = rules(HEALTHY, accept_loss=("majority",))
     assert not decider.may_stop("a", "b").obstacles
