@@ -23,3 +23,9 @@
       vars:
         ansible_connection: local
         ansible_become: false
+      register: __playbook_removals
+
+    - name: Show the members that an approval removes
+      ansible.builtin.debug:
+        msg: "{{ __playbook_removals.removals }}"
+      run_once: true

@@ -18,6 +18,16 @@
       vars:
         __rolling_step: true
       block:
+        # The role schedule sets this variable in AWX, where an empty field would otherwise restart every cluster.
+        - name: Require a limit if there are several topologies
+          ansible.builtin.fail:
+            msg: >-
+              There are {{ groups.topologies | length }} topologies, and the job has no limit, so nothing was changed. Launch
+              it again with a topology as its limit, such as {{ inventory_hostname }}, or with the limit all.
+          when:
+            - __rolling_requires_limit | default(false)
+            - groups.topologies | length > 1 and not ansible_limit | default('')
+
         - name: Check the variables and the task file
           selfheal.cluster.rolling_step:
             step: check

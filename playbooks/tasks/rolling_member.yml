@@ -15,8 +15,8 @@
         unit: "{{ rolling_unit | default('member', true) }}"
         machines: "{{ __rolling_plan.machines }}"
         state: present
-        wait_timeout: "{{ rolling_wait_timeout | default(omit) }}"
-        expires_after: "{{ rolling_expires_after | default(omit) }}"
+        wait_timeout: "{{ omit if rolling_wait_timeout | default('') == '' else rolling_wait_timeout }}"
+        expires_after: "{{ omit if rolling_expires_after | default('') == '' else rolling_expires_after }}"
         force: "{{ rolling_force | default(omit) }}"
         take_over: "{{ rolling_take_over | default(omit) }}"
       become: false
@@ -55,7 +55,7 @@
         unit: "{{ rolling_unit | default('member', true) }}"
         machines: "{{ __rolling_plan.machines }}"
         state: absent
-        wait_timeout: "{{ rolling_wait_timeout | default(omit) }}"
+        wait_timeout: "{{ omit if rolling_wait_timeout | default('') == '' else rolling_wait_timeout }}"
         take_over: "{{ rolling_take_over | default(omit) }}"
       become: false
       timeout: 0

@@ -67,7 +67,7 @@ class ActionModule(ActionBase):
         if "topology_list_nodes_tasks" in self._variables:
             raise OptionError("list_nodes_tasks", "is not supported by selfheal.cluster.rolling, which needs a driver")
         for name in ("rolling_wait_timeout", "rolling_expires_after"):
-            if name in self._variables:
+            if name in self._variables and self._resolve_variable(name) != "":  # a survey's field was left empty
                 parse_duration(name, self._resolve_variable(name))
         check_known_choice("rolling_unit", self._resolve_variable("rolling_unit") or "member", ("member", "machine"))
         if not tasks or not isinstance(tasks, str):

@@ -13,6 +13,8 @@
         schedule_awx_host: https://awx.example.net
         schedule_awx_image: registry.example.net/selfheal:1.0.0
         schedule_awx_project_url: https://git.example.net/clusters.git
+        schedule_awx_project_dir: "{{ playbook_dir }}"
+        schedule_awx_state_namespace: ops
         schedule_awx_inventories: [chat.cluster.yml]
         schedule_awx_operations: [status, pause, rolling, remove]
         schedule_secrets:

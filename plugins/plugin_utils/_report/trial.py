@@ -12,6 +12,7 @@ import re
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from ...module_utils._model.findings import Code
 from ...module_utils._model.reasons import Reason, Verdict
 from .topology_result import TopologyResult
 from .words import topology_status
@@ -20,6 +21,7 @@ TRIAL_VARIABLE = "__schedule_trial"
 """The extra variable that makes the playbook ``status`` a trial."""
 _PREFIX = "selfheal.cluster trial: "
 _UNREAD = (Verdict.DISCOVERY_FAILED, Verdict.NO_NODE_ANSWERS)
+_NO_STATE = (Code.STATE_UNUSABLE, Code.STATE_UNAVAILABLE)
 
 
 class TrialOutcome(NamedTuple):
@@ -43,11 +45,13 @@ def explain_stateless_refusals(results: Sequence[TopologyResult]) -> None:
 
 
 def format_trial_line(results: Sequence[TopologyResult], table: Sequence[str]) -> str:
-    """Return the outcome. A run that failed before it had a verdict shows a mistake in the project."""
+    """Return the outcome. A failure before the verdict, or state that cannot be read, shows a mistake in the set-up."""
+    without_state = [one for one in results if any(found.code in _NO_STATE for found in one.findings)]
     outcome = TrialOutcome(
         list(table),
         [one.topology for one in results],
-        {one.topology: one.failure for one in results if one.failure and not one.verdict},
+        {one.topology: "the job cannot use its state, see the cause above" for one in without_state}
+        | {one.topology: one.failure for one in results if one.failure and not one.verdict},
         {one.topology: topology_status(one).label for one in results if one.verdict in _UNREAD},
         _find_unknown_user(),
     )

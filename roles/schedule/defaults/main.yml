@@ -37,6 +37,9 @@ schedule_awx_image: ""
 schedule_awx_image_pull: missing
 schedule_awx_project_url: ""
 schedule_awx_project_branch: ""
+schedule_awx_project_dir: ""
+schedule_awx_state_namespace: ""
+schedule_awx_state_host: ""
 schedule_awx_inventories: []
 schedule_awx_playbook: converge.yml
 schedule_awx_cache: 300
@@ -46,5 +49,7 @@ schedule_awx_slices: 1
 schedule_awx_credentials: []
 schedule_awx_notify: []
 schedule_awx_operations: []
+schedule_awx_approvers: []
+schedule_awx_approver_teams: []
 schedule_awx_survey: []
 schedule_awx_update_secrets: false

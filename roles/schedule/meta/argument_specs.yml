@@ -296,6 +296,27 @@ argument_specs:
       schedule_awx_project_credential:
         description: The name of the AWX credential for the repository, if the repository requires one.
         type: str
+      schedule_awx_project_dir:
+        description:
+          - Your checkout of O(schedule_awx_project_url) on the controller. The role writes the playbooks that AWX needs
+            there, and then fails, so that you can commit and push them. It never changes an existing file.
+          - By default the role writes no files.
+        type: str
+        default: ""
+      schedule_awx_state_namespace:
+        description:
+          - For the backend C(awx). The Kubernetes namespace that holds the state of each topology that does not set C(memory).
+          - The role creates the namespace, a service account with a Role, a binding and a lasting token, and the AWX
+            credential. It connects to Kubernetes with your kubeconfig, or as O(schedule_kubernetes_kubeconfig) and the
+            related options say.
+          - With O(schedule_state=absent), the role removes the account and its token. The namespace and the state stay.
+        type: str
+        default: ""
+      schedule_awx_state_host:
+        description: The URL at which AWX's jobs reach the API server of O(schedule_awx_state_namespace), such as
+          C(https://kubernetes.default.svc). The default is the URL at which the role reaches it.
+        type: str
+        default: ""
       schedule_awx_inventories:
         description: The inventory files and directories, as paths in the repository. At least one must end in
           C(cluster.yml). If the list is empty, the paths in O(schedule_inventories) are used.
@@ -333,8 +354,10 @@ argument_specs:
         elements: str
         default: []
       schedule_awx_notify:
-        description: The names of AWX's notification templates that are used when a scheduled job fails, and when a removal
-          waits for approval.
+        description:
+          - The names of AWX's notification templates that are used when a scheduled job, a rolling job or the workflow
+            for removals fails, and when a removal waits for approval.
+          - The role does not change these templates. It copies them to send the names of the members to remove.
         type: list
         elements: str
         default: []
@@ -349,6 +372,22 @@ argument_specs:
         elements: str
         choices: [status, pause, rolling, remove]
         default: []
+      schedule_awx_approvers:
+        description:
+          - The AWX users who may approve removals. Each gets the role Approve on the workflow, and Read on its preview.
+          - The role only grants these permissions. Revoke them in AWX.
+        type: list
+        elements: str
+        default: []
+      schedule_awx_approver_teams:
+        description: The AWX teams that get the same permissions as O(schedule_awx_approvers).
+        type: list
+        elements: str
+        default: []
+      schedule_awx_rolling_become:
+        description: Whether the operation V(rolling) runs your tasks with privilege escalation, as C(--become) does. By
+          default the role leaves that setting of the job template as it is, which is off in a new template.
+        type: bool
       schedule_awx_survey:
         description:
           - The questions of an AWX survey, which lets a user set variables when launching a job. Without a survey, a

@@ -49,6 +49,9 @@ __schedule_awx_surveys:
   rolling:
     - {variable: rolling_tasks, question_name: The task file in the project, type: text, required: true, default: ""}
     - {variable: rolling_skip, question_name: "Members to skip, separated by commas", type: text, required: false, default: ""}
+    # A default would override the project's own variables
+    - {variable: rolling_wait_timeout, question_name: "The time limit for each wait (default: 10m)", type: text, required: false}
+    - {variable: rolling_expires_after, question_name: "When a member's maintenance expires (default: 1h)", type: text, required: false}
     - {variable: rolling_take_over, question_name: "Continue the maintenance that a failed job has left?", type: multiplechoice,
        choices: ["false", "true"], required: true, default: "false"}
   preview_removals: []

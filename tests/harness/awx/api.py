@@ -13,6 +13,8 @@
         controller.events_to_wait_for = 2                     # forbid this many, because events are being stored
         controller.start_workflow("selfheal remove")          # add a running workflow job whose nodes have no jobs yet
         controller.queue("selfheal")                          # add a pending job for this template
+        controller.sent                                       # the notifications, see ``notifications``
+        controller.add_user("alice")                          # returns a token that has only the roles granted later
         controller.lost_credential                            # job templates whose credential was deleted
         controller.no_container = "no such image"             # fail each update with this error and no output
         controller.run_job = function                         # gives the status and the output of a launched template
@@ -27,16 +29,19 @@ from pending to running to successful or failed (``tests.harness.awx.updates``).
 from __future__ import annotations
 
 import base64
+import copy
 import json
 import re
 import threading
 import urllib.parse
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
+from datetime import UTC, datetime
 from pathlib import Path
 from types import MappingProxyType
 from typing import Any
 
+from tests.harness.awx.notifications import Notification
 from tests.harness.awx.rules import DEFAULTS, Refusal, check, data_to_store, hidden
 from tests.harness.awx.updates import advance, start_update
 from tests.harness.http_service import Handler, HttpService, running
@@ -44,6 +49,7 @@ from tests.harness.http_service import Handler, HttpService, running
 API = "/api/v2/"
 USER, PASSWORD = "admin", "a-password-of-the-tests"
 TOKEN = "a-token-of-the-tests"
+KUBERNETES = "OpenShift or Kubernetes API Bearer Token"
 
 _TYPES = {
     "organizations": "organization",
@@ -63,6 +69,7 @@ _TYPES = {
     "inventory_updates": "inventory_update",
     "teams": "team",
     "users": "user",
+    "roles": "role",
     "notification_templates": "notification_template",
     "workflow_job_templates": "workflow_job_template",
     "workflow_job_template_nodes": "workflow_job_template_node",
@@ -71,16 +78,22 @@ _TYPES = {
 _UNIFIED = ("projects", "inventory_sources", "job_templates")
 _RELATED_KINDS = {
     "organization": "organizations",
+    "credential_type": "credential_types",
     "unified_job_template": "job_templates",
     "workflow_job": "workflow_jobs",
 }
 _WITH_JOBS = (*_UNIFIED, "inventories", "organizations", "workflow_job_templates")
 """The kinds whose views have RelatedJobsPreventDeleteMixin (awx/api/views/mixin.py)."""
 _ACTIVE = ("new", "pending", "waiting", "running")
+_ROLES = {"job_templates": ("read_role",), "workflow_job_templates": ("read_role", "approval_role")}
 _ASSOCIATIONS = {
     ("organizations", "galaxy_credentials"): "credentials",
     ("job_templates", "credentials"): "credentials",
     ("job_templates", "notification_templates_error"): "notification_templates",
+    ("job_templates", "notification_templates_success"): "notification_templates",
+    ("workflow_job_templates", "notification_templates_error"): "notification_templates",
+    ("roles", "users"): "users",
+    ("roles", "teams"): "teams",
     ("workflow_job_templates", "notification_templates_approvals"): "notification_templates",
     ("workflow_job_template_nodes", "success_nodes"): "workflow_job_template_nodes",
     ("workflow_job_template_nodes", "failure_nodes"): "workflow_job_template_nodes",
@@ -100,12 +113,17 @@ class Awx(HttpService):
         self.no_container = ""
         self.run_job: Callable[[str], tuple[str, str]] = lambda _template: ("error", "")
         self.lost_credential: list[str] = []
+        self.sent: list[Notification] = []
+        self._users: dict[str, int] = {}
         self._objects: dict[str, dict[int, dict[str, Any]]] = {kind: {} for kind in _TYPES}
         self._last = 0
         galaxy = self.add("credential_types", {"name": "Ansible Galaxy/Automation Hub API Token", "managed": True})
         self.add("credentials", {"name": "Ansible Galaxy", "credential_type": galaxy["id"], "managed": True})
         password = {"id": "vault_password", "secret": True}
         self.add("credential_types", {"name": "Vault", "managed": True, "inputs": {"fields": [password]}})
+        fields = [{"id": "host"}, {"id": "verify_ssl"}]
+        secrets = [{"id": name, "secret": True} for name in ("bearer_token", "ssl_ca_cert")]
+        self.add("credential_types", {"name": KUBERNETES, "managed": True, "inputs": {"fields": fields + secrets}})
         self.made.clear()
 
     def all(self, kind: str) -> list[dict[str, Any]]:
@@ -128,12 +146,24 @@ class Awx(HttpService):
         self._last += 1
         url = f"{self.root}{kind}/{self._last}/"
         item = {"id": self._last, "type": _TYPES[kind], "url": url, **DEFAULTS.get(kind, {}), **data}
-        item["related"] = {part: f"{url}{part}/" for part in ("update", "launch", "cancel", "survey_spec")}
+        item["related"] = {part: f"{url}{part}/" for part in ("update", "launch", "cancel", "survey_spec", "copy")}
+        item["created"] = item["modified"] = now()
         self._objects[kind][self._last] = item
         self.made.append(kind)
         if item.get("scm_type"):
             start_update(self, kind, item)
+        for role in _ROLES.get(kind, ()):
+            self.add("roles", {"name": role, "of": item["id"]})
         return item
+
+    def add_user(self, name: str) -> str:
+        self._users[f"{TOKEN}-{name}"] = self.add("users", {"username": name})["id"]
+        return f"{TOKEN}-{name}"
+
+    def holders(self, role: str, template: dict[str, Any]) -> list[int]:
+        """Return the IDs of the users and teams that have this role on a job template or workflow."""
+        found = self.one("roles", name=role, of=template["id"])
+        return [*found.get("users", []), *found.get("teams", [])]
 
     def queue(self, template: str) -> None:
         wanted = self.one("job_templates", name=template)["id"]
@@ -168,6 +198,9 @@ class Awx(HttpService):
                 if kind == "credentials" and number in item.get(field, []):
                     item[field].remove(number)
                     self.lost_credential.append(item["name"])
+        for item in self.all("job_templates") + self.all("workflow_job_templates"):
+            for field in [field for field in item if field.startswith("notification_templates_")]:
+                item[field] = [one for one in item[field] if one != number]
 
     def respond(self, handler: Handler) -> None:
         body = handler.rfile.read(int(handler.headers.get("Content-Length") or 0))
@@ -190,6 +223,13 @@ class Awx(HttpService):
         scheme, _blank, given = (handler.headers.get("Authorization") or "").partition(" ")
         if scheme == "Bearer" and given in self.tokens:
             return
+        if scheme == "Bearer" and given in self._users:
+            # A job is visible to those who may read its template. A role on its workflow does not count.
+            job = re.fullmatch(rf"{self.root}jobs/(\d+)/(stdout/)?", path)
+            template = job and self.get("job_templates", self.get("jobs", int(job[1]))["job_template"])
+            if template and self._users[given] in self.holders("read_role", template):
+                return
+            raise Refusal(403, {"detail": "You do not have permission to perform this action."})
         if scheme == "Basic" and base64.b64decode(given).decode() == f"{USER}:{PASSWORD}":
             return
         raise Refusal(401, {"detail": "Authentication credentials were not provided. To establish a login session, "
@@ -232,7 +272,7 @@ class Awx(HttpService):
         if method == "PATCH":
             check(self, kind, data, item)
             before = {key: item.get(key) for key in ("scm_url", "scm_branch")}
-            item.update(data_to_store(kind, data, item))
+            item.update(data_to_store(kind, data, item), modified=now())
             if kind == "projects" and before != {key: item.get(key) for key in before}:
                 start_update(self, kind, item)
         elif method == "DELETE":
@@ -267,6 +307,11 @@ class Awx(HttpService):
             )
             threading.Thread(target=self._finish_job, args=(job,), daemon=True).start()
             return 201, self._serialize("jobs", job)
+        if part == "copy":
+            kept = ("description", "organization", "notification_type", "notification_configuration", "messages")
+            fields = {**copy.deepcopy({key: item.get(key) for key in kept}), "name": data["name"]}
+            check(self, kind, fields, {})
+            return 201, self._serialize(kind, self.add(kind, fields))
         if part == "stdout":
             return 200, item["stdout"]
         if part == "cancel":
@@ -280,7 +325,7 @@ class Awx(HttpService):
             item[part] = item.get(part, {}) if method == "GET" else data
             return 200, item[part]
         if part == "create_approval_template":
-            given: dict[str, Any] = {key: data[key] for key in ("name", "timeout") if key in data}
+            given: dict[str, Any] = {key: data[key] for key in ("name", "description", "timeout") if key in data}
             approval = self.add("workflow_approval_templates", given)
             item["unified_job_template"] = approval["id"]
             item["related"]["unified_job_template"] = approval["url"]
@@ -343,7 +388,17 @@ class Awx(HttpService):
         if kind == "workflow_job_template_nodes":
             workflow = self.get("workflow_job_templates", item["workflow_job_template"])
             shown["summary_fields"]["workflow_job_template"] = {key: workflow[key] for key in ("id", "name")}
+            for template in self.all("job_templates") + self.all("workflow_approval_templates"):
+                if template["id"] == item["unified_job_template"]:
+                    shown["summary_fields"]["unified_job_template"] = {"name": template["name"]}
+        if kind in _ROLES:
+            roles = [role for role in self.all("roles") if role["of"] == item["id"]]
+            shown["summary_fields"]["object_roles"] = {role["name"]: {"id": role["id"]} for role in roles}
         return shown
+
+
+def now() -> str:
+    return datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
 
 def _list(

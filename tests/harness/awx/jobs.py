@@ -9,6 +9,8 @@
     one.status, one.stats, one.output, one.files          # "successful", the stats, the output, the artifact files
     jobs.launch_workflow("prune", approve, limit="chat")  # approve(job) decides each approval step
 
+Each job and workflow job is stored in the double, and sends its notifications.
+
 A job's directory has the layout of AWX 24.6.1 (awx/main/tasks/jobs.py). In AWX it is /runner in a container; here
 there is no container. The collection is where AWX would install the project's collections/requirements.yml.
 """
@@ -21,13 +23,14 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
 import jinja2
 
 from tests.harness.awx.api import Awx
+from tests.harness.awx.notifications import notify_of_approval, notify_of_job
 from tests.harness.paths import ROOT
 
 _CONTAINER = "/runner"
@@ -46,6 +49,7 @@ class Job:
     stats: Mapping[str, Any]
     output: str
     files: Mapping[Path, bytes]
+    id: int = 0
 
     @property
     def rows(self) -> int:
@@ -60,12 +64,14 @@ class Job:
 class Jobs:
     vault_password = ""
     """The password of a Vault credential. AWX types it at a job's prompt, and does not give it to an update."""
+    launch_type = "scheduled"
 
     def __init__(self, controller: Awx, directory: Path) -> None:
         self._controller = controller
         self._directory = directory / "awx"
         self._number = 0
         self._hosts: dict[str, dict[str, Any]] = {}
+        self._imported: dict[int, Mapping[Path, bytes]] = {}
 
     def hosts(self) -> dict[str, dict[str, Any]]:
         """Return the variables of each imported host, keyed by host name."""
@@ -100,21 +106,46 @@ class Jobs:
         """Launch a job template: run the inventory updates, then one job per slice.
 
         :param prompts: the launch's ``limit``, ``job_slice_count`` and ``job_type``, for which the template must
-            prompt, and the survey answers in ``extra_data``.
-        :raises UpdateFailed: an update failed, so no job was started.
+            prompt, and the survey answers in ``extra_data``. AWX ignores variables that the survey does not ask for.
+        :raises UpdateFailed: an update failed, so the job failed before it started.
         """
         wanted = self._controller.one("job_templates", name=template)
-        prompted = prompts.keys() - {"extra_data"}
-        assert all(wanted.get(f"ask_{prompt}_on_launch") for prompt in prompted), (
+        asked = {question["variable"] for question in _questions(wanted)}
+        given = prompts.pop("extra_data", {})
+        answers = {key: value for key, value in given.items() if key in asked or wanted["ask_variables_on_launch"]}
+        return self._launch(wanted, answers, prompts)
+
+    def _launch(self, wanted: dict[str, Any], variables: Mapping[str, Any], prompts: Mapping[str, Any]) -> list[Job]:
+        assert all(wanted.get(f"ask_{prompt}_on_launch") for prompt in prompts), (
             "AWX would ignore a prompt that is not enabled"
         )
-        wanted = {**wanted, **prompts}
-        for source in self._controller.all("inventory_sources"):
-            if source["inventory"] == wanted["inventory"] and source["update_on_launch"]:
-                self.update_inventory(source["source_path"])
+        wanted = {**wanted, **prompts, "extra_data": variables}
+        try:
+            for source in self._controller.all("inventory_sources"):
+                if source["inventory"] == wanted["inventory"] and source["update_on_launch"]:
+                    self._update_unless_cached(source)
+        except UpdateFailed:
+            self._record(wanted, Job("failed", {}, "", {}))
+            raise
         count = max(1, min(wanted["job_slice_count"], len(self._hosts)))
         names = sorted(self._hosts)
-        return [self._run(wanted, names[number::count]) for number in range(count)]
+        return [self._record(wanted, self._run(wanted, names[number::count])) for number in range(count)]
+
+    def _update_unless_cached(self, source: Mapping[str, Any]) -> None:
+        """Run an inventory update, unless the project is as it was at the last one. That saves time."""
+        repository = self._controller.repositories[
+            self._controller.get("projects", source["source_project"])["scm_url"]
+        ]
+        content = {path: path.read_bytes() for path in repository.rglob("*") if path.is_file()}
+        if self._imported.get(source["id"]) != content:
+            self.update_inventory(source["source_path"])
+            self._imported[source["id"]] = content
+
+    def _record(self, template: Mapping[str, Any], job: Job) -> Job:
+        fields = {"name": template["name"], "job_template": template["id"], "status": job.status, "stdout": job.output}
+        stored = self._controller.add("jobs", {**fields, "artifacts": job.stats.get("artifact_data") or {}})
+        notify_of_job(self._controller, template, stored)
+        return replace(job, id=stored["id"])
 
     def launch_workflow(self, name: str, approve: Callable[[Job], bool], limit: str = "") -> list[Job]:
         """Run a workflow and return its jobs.
@@ -122,23 +153,30 @@ class Jobs:
         :param approve: called with the previous job at each approval step. False ends the workflow.
         :param limit: the limit for each job.
         """
-        templates = {template["id"]: template["name"] for template in self._controller.all("job_templates")}
+        templates = {template["id"]: template for template in self._controller.all("job_templates")}
         workflow = self._controller.one("workflow_job_templates", name=name)
         nodes = self._controller.all("workflow_job_template_nodes")
         later = {number for node in nodes for edge in _EDGES.values() for number in node.get(edge, [])}
         (next_one,) = {node["id"] for node in nodes if node["workflow_job_template"] == workflow["id"]} - later
         jobs: list[Job] = []
         artifacts: dict[str, Any] = {}  # see WorkflowJobNode.get_job_kwargs in awx/main/models/workflow.py
+        succeeded = True
         while next_one:
             node = self._controller.get("workflow_job_template_nodes", next_one)
             if template := templates.get(node["unified_job_template"]):
                 prompts = {key: node[key] for key in ("job_type", "job_slice_count") if node.get(key)}
-                jobs += self.launch(template, limit=limit, extra_data={**node["extra_data"], **artifacts}, **prompts)
+                jobs += self._launch(template, {**node["extra_data"], **artifacts}, {"limit": limit, **prompts})
                 artifacts |= jobs[-1].stats.get("artifact_data") or {}
                 succeeded = jobs[-1].status == "successful"
             else:
+                approval = self._controller.get("workflow_approval_templates", node["unified_job_template"])
+                notify_of_approval(self._controller, workflow, approval["name"])
                 succeeded = approve(jobs[-1])
             (next_one,) = node.get(_EDGES[succeeded]) or (None,)
+        # A workflow fails if a failed node has no successor, see has_workflow_failed in awx/main/scheduler
+        fields = {"name": name, "workflow_job_template": workflow["id"]}
+        stored = self._controller.add("workflow_jobs", {**fields, "status": "successful" if succeeded else "failed"})
+        notify_of_job(self._controller, workflow, stored)
         return jobs
 
     def _run(self, template: Mapping[str, Any], hosts: list[str]) -> Job:
@@ -150,14 +188,17 @@ class Jobs:
         shared = json.loads(self._controller.get("inventories", template["inventory"])["variables"] or "{}")
         inventory = self._inventory_script(root, hosts, shared)
         options = f"--forks {template['forks']}" + (f" --limit {template['limit']}" if template["limit"] else "")
+        options += " --become" if template["become_enabled"] else ""
+        if template.get("timeout"):
+            (root / "env" / "settings").write_text(json.dumps({"job_timeout": template["timeout"]}))
         if self.vault_password:
             options += " --ask-vault-pass"
             (root / "env" / "passwords").write_text(json.dumps({r"Vault password:\s*?$": self.vault_password}))
         (root / "env" / "cmdline").write_text(options + (" --check" if template.get("job_type") == "check" else ""))
-        questions = template.get("survey_spec", {}).get("spec", []) if template["survey_enabled"] else []
-        defaults = {one["variable"]: one["default"] for one in questions if "default" in one}
+        defaults = {one["variable"]: one["default"] for one in _questions(template) if "default" in one}
         extra = {**json.loads(template["extra_vars"] or "{}"), **defaults, **template.get("extra_data", {})}
-        (root / "env" / "extravars").write_text(json.dumps({"awx_job_template_name": template["name"], **extra}))
+        extra |= {"awx_job_template_name": template["name"], "awx_job_launch_type": self.launch_type}
+        (root / "env" / "extravars").write_text(json.dumps(extra))
         (root / "env" / "envvars").write_text(json.dumps(env))
         arguments = ("--ident", "job", "--inventory", inventory, "--playbook", template["playbook"], "--quiet")
         self._run_command(root, {}, "ansible-runner", "run", root, *arguments)
@@ -220,8 +261,13 @@ class Jobs:
         if "vault_password" in credential["inputs"]:
             self.vault_password = credential["inputs"]["vault_password"]
             return {}
+        if "bearer_token" in (inputs := credential["inputs"]):
+            (root / "env" / "ca").write_text(inputs["ssl_ca_cert"])
+            names = {"HOST": inputs["host"], "API_KEY": inputs["bearer_token"], "SSL_CA_CERT": str(root / "env" / "ca")}
+            names["VERIFY_SSL"] = str(inputs["verify_ssl"])
+            return {f"K8S_AUTH_{name}": value for name, value in names.items()}
         injectors = self._controller.get("credential_types", credential["credential_type"])["injectors"]
-        names: dict[str, str] = {}
+        names = {}
         for template, text in injectors["file"].items():
             file = root / "env" / f"tmp{len(names)}"
             file.touch(0o600)
@@ -233,9 +279,14 @@ class Jobs:
         }
 
 
+def _questions(template: Mapping[str, Any]) -> list[dict[str, Any]]:
+    return list(template.get("survey_spec", {}).get("spec", [])) if template["survey_enabled"] else []
+
+
 def _job(artifacts: Path) -> Job:
     files = {path: path.read_bytes() for path in artifacts.rglob("*") if path.is_file()}
     events = [json.loads(content) for path, content in files.items() if path.parent.name == "job_events"]
     stats = [event["event_data"] for event in events if event["event"] == "playbook_on_stats"]
     output = (artifacts / "stdout").read_text()
-    return Job((artifacts / "status").read_text(), stats[0] if stats else {"changed": {}}, output, files)
+    status = (artifacts / "status").read_text().replace("timeout", "failed")  # as in awx/main/tasks/jobs.py
+    return Job(status, stats[0] if stats else {"changed": {}}, output, files)

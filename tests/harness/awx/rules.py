@@ -9,6 +9,8 @@ import json
 import re
 from typing import TYPE_CHECKING, Any
 
+from tests.harness.awx.notifications import message_problems
+
 if TYPE_CHECKING:
     from tests.harness.awx.api import Awx
 
@@ -36,11 +38,13 @@ DEFAULTS: dict[str, dict[str, Any]] = {
         "limit": "",
         "job_slice_count": 1,
         "allow_simultaneous": False,
+        "become_enabled": False,
         "ask_inventory_on_launch": False,
         "ask_limit_on_launch": False,
         "ask_variables_on_launch": False,
         "survey_enabled": False,
     },
+    "notification_templates": {"description": "", "organization": None, "notification_type": "slack", "messages": None},
     "schedules": {"description": "", "enabled": True, "extra_data": {}, "limit": None, "inventory": None},
     "workflow_job_template_nodes": {"unified_job_template": None, "extra_data": {}},
 }
@@ -155,6 +159,14 @@ def _check_job_template(awx: Awx, new: dict[str, Any], before: dict[str, Any]) -
         refuse("credentials", "Cannot assign multiple credentials of the same type.")
 
 
+def _check_notification_template(awx: Awx, new: dict[str, Any], before: dict[str, Any]) -> None:
+    others = [one for one in awx.all("notification_templates") if one["id"] != before.get("id")]
+    if any((one["name"], one["organization"]) == (new["name"], new["organization"]) for one in others):
+        refuse("__all__", "Notification template with this Organization and Name already exists.")
+    if problems := message_problems(new["messages"] or {}):
+        refuse("messages", *problems)
+
+
 def _check_schedule(awx: Awx, new: dict[str, Any], before: dict[str, Any]) -> None:
     if reasons := _rrule_problems(new["rrule"]):
         refuse("rrule", *reasons)
@@ -210,6 +222,7 @@ _CHECKERS = {
     "credentials": _check_credential,
     "inventory_sources": _check_inventory_source,
     "job_templates": _check_job_template,
+    "notification_templates": _check_notification_template,
     "schedules": _check_schedule,
     "workflow_job_template_nodes": _check_workflow_node,
 }

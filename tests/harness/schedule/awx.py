@@ -31,13 +31,20 @@ OURS = [
 ]
 
 
+def copy_example(repository: Path) -> None:
+    """Create a repository from docs/examples/awx, with playbooks such as the role writes."""
+    shutil.copytree(ROOT / "docs" / "examples" / "awx", repository)
+    for name in ("converge", "status", "pause", "rolling", "preview_removals"):
+        (repository / f"{name}.yml").write_text(f"- ansible.builtin.import_playbook: selfheal.cluster.{name}\n")
+
+
 class Scheduler:
     """Runs the role with working default options and a copy of docs/examples/awx as the repository."""
 
     def __init__(self, directory: Path, controller: Awx) -> None:
         self.controller = controller
         self.repository = directory / "repository"
-        shutil.copytree(ROOT / "docs" / "examples" / "awx", self.repository)
+        copy_example(self.repository)
         controller.repositories[URL] = self.repository
         self.ansible = Ansible(directory, ANSIBLE_PIPELINING="1", **with_bundle())
         self._options = directory / "options.json"

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import json
-import shutil
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
@@ -22,7 +21,7 @@ from tests.harness.awx.api import TOKEN, Awx
 from tests.harness.awx.jobs import Job, Jobs, UpdateFailed
 from tests.harness.docs.code_blocks import guide
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join
-from tests.harness.paths import ROOT
+from tests.harness.schedule.awx import copy_example
 
 _URL = "https://git.example.net/clusters.git"
 _WEB = """  web:
@@ -51,7 +50,7 @@ def _names(nodes: Sequence[Beam]) -> str:
 def _repository(directory: Path, chat: list[Beam], web: Sequence[Beam] = ()) -> Path:
     """Copy docs/examples/awx into a new repository, and add a second cluster if it has nodes."""
     repository = directory / "repository"
-    shutil.copytree(ROOT / "docs" / "examples" / "awx", repository)
+    copy_example(repository)
     file = repository / "chat.cluster.yml"
     _replace(file, "strategy: dns", "strategy: static")
     _replace(file, "{query: chat.example.net, node_basename: chat}", f"{{nodes: [{_names(chat)}]}}")
@@ -68,6 +67,7 @@ def _schedule(directory: Path, controller: Awx, options: Mapping[str, Any]) -> A
     cookie.write_text(COOKIE)
     _replace(playbook, "/etc/chat/cookie", str(cookie))
     _replace(playbook, "https://awx.example.net", controller.url)
+    _replace(playbook, "schedule_awx_state_namespace: ops", "")  # see tests/state/test_awx_schedule.py
     ansible = Ansible(directory, ANSIBLE_PIPELINING="1", CONTROLLER_OAUTH_TOKEN=TOKEN, **with_bundle())
     run = ansible.playbook(str(playbook), "-e", json.dumps({"schedule_trial": False, **options})).ok()
     assert TOKEN not in run.output + json.dumps(run.results)
@@ -154,15 +154,18 @@ def test_workflow_removes_only_what_its_preview_showed(tmp_path: Path, controlle
             assert preview.stats["artifact_data"]["converge_remove"] == {"chat": [chat[3].name]}
             assert "policy.prune: true" not in " ".join(preview.output.split())
             assert "ansible-playbook" not in preview.output
+            assert 'launch the template "selfheal remove" with the limit chat' in preview.output
             assert is_whole(chat)
             _replace(file, f", {chat[2].name}", "")
             return True
 
-        _preview, removal = Jobs(controller, tmp_path).launch_workflow("selfheal remove", approve)
+        preview, removal = Jobs(controller, tmp_path).launch_workflow("selfheal remove", approve)
         assert is_whole(chat[:3]), removal.output
         assert not chat[3].peers()
 
-        (message,) = (block.text for block in guide("awx") if block.language == "text")
+        proposal, message = (block.text for block in guide("awx") if block.language == "text")
+        (line,) = preview.stats["artifact_data"]["selfheal_cluster_removals"]
+        assert line in proposal.replace("chat@10.0.0.4", chat[3].name)
         assert "\n" not in message.strip(), "AWX rejects a message of several lines"
         render = SandboxedEnvironment(undefined=StrictUndefined).from_string(message).render
         assert render(job={"artifacts": {}}, url="URL").strip() == "URL", "AWX checks a message without artifacts"
@@ -174,7 +177,8 @@ def test_operations_share_the_state_of_the_schedule_and_are_removed_with_it(tmp_
     with beams(2, basename="chat") as chat, tmp_path.joinpath("done").open("w+") as done:
         repository = controller.repositories[_URL] = _repository(tmp_path, chat)
         (repository / "work.yml").write_text(f"- shell: echo {{{{ rolling_node.host }}}} >>{done.name}")
-        people = controller.add("notification_templates", {"name": "people"})
+        theirs = controller.add("organizations", {"name": "Default"})
+        people = controller.add("notification_templates", {"name": "people", "organization": theirs["id"]})
         options = {"schedule_memory_path": str(tmp_path / "state"), "schedule_awx_notify": ["people"]}
         ansible = _schedule(tmp_path, controller, options)
         assert controller.one("workflow_job_templates")["notification_templates_approvals"] == [people["id"]]
@@ -191,7 +195,7 @@ def test_operations_share_the_state_of_the_schedule_and_are_removed_with_it(tmp_
         assert not is_whole(chat)
         launch("pause", **{"for": "0"})
         launch("")
-        launch("rolling", rolling_tasks="work.yml")
+        launch("rolling", rolling_tasks="work.yml", rolling_wait_timeout="", rolling_expires_after="")
         assert sorted(done.read().split()) == sorted(node.address for node in chat)
         preview, status = jobs.launch_workflow("selfheal remove", lambda _job: pytest.fail("nothing needs approval"))
         assert (preview.status, status.status) == ("failed", "successful")

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import json
-import shutil
 import urllib.error
 import urllib.request
 from collections.abc import Iterator
@@ -17,7 +16,7 @@ import pytest
 
 from tests.harness.awx.api import API, TOKEN, Awx, awx
 from tests.harness.awx.updates import REQUIREMENTS
-from tests.harness.paths import ROOT
+from tests.harness.schedule.awx import copy_example
 
 _URL = "https://git.test/clusters.git"
 _RRULE = "DTSTART:20260101T000000Z RRULE:FREQ=MINUTELY;INTERVAL=1"
@@ -28,7 +27,7 @@ class Client:
 
     def __init__(self, controller: Awx, directory: Path) -> None:
         self.controller = controller
-        shutil.copytree(ROOT / "docs" / "examples" / "awx", directory / "repository")
+        copy_example(directory / "repository")
         (directory / "repository" / "collections").mkdir()
         (directory / "repository" / REQUIREMENTS).write_text("collections: [selfheal.cluster]")
         controller.repositories[_URL] = directory / "repository"

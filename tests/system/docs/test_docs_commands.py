@@ -116,7 +116,7 @@ def _rulebook(words: list[str], files: PageFiles) -> None:
 
 def _builder(words: list[str], files: PageFiles) -> None:
     _has_options(_BIN / "ansible-builder", words, words[1])
-    assert files.has(words[words.index("--file") + 1])
+    assert files.has(Path(words[words.index("--file") + 1]).name)
 
 
 def _has_options(program: Path, words: list[str], *subcommand: str) -> None:
@@ -186,6 +186,11 @@ def _cron_script(words: list[str], files: PageFiles) -> None:
     assert "/etc/selfheal/" in (ROOT / "roles" / "schedule" / "vars" / "main.yml").read_text()
 
 
+def _kubectl(words: list[str], files: PageFiles) -> None:
+    """Check that the page shows the manifest. kubectl is not installed for the tests."""
+    assert "-f" not in words or files.has(words[words.index("-f") + 1]), words
+
+
 def _standard_program(words: list[str], files: PageFiles) -> None:
     """Check that the program is installed or is a shell builtin."""
     builtins = (".", "cd", "export", "wait", "deactivate")  # deactivate comes from a virtual environment
@@ -209,6 +214,7 @@ PROGRAMS: dict[str, Callable[[list[str], PageFiles], None]] = {
     "run": _cron_script,
     # podman is not installed for the tests, and its arguments name nothing from this collection.
     "podman": lambda words, files: None,
+    "kubectl": _kubectl,
     **dict.fromkeys(
         (
             *(".", "cat", "cd", "deactivate", "echo", "epmd", "erl", "export", "git", "kill", "mkdir", "printf"),

@@ -60,3 +60,17 @@
   when:
     - __schedule_awx_has_vault
     - __schedule_awx_organization_id != ''
+
+- name: Create the credential for the state
+  awx.awx.credential:
+    name: "{{ __schedule_awx_state_name }}"
+    description: "{{ __schedule_awx_mark }}"
+    organization: "{{ __schedule_awx_organization_id }}"
+    credential_type: "{{ __schedule_awx_state_type }}"
+    inputs: "{{ __schedule_awx_state_inputs }}"
+    update_secrets: "{{ schedule_awx_update_secrets }}"
+  register: __schedule_awx_applied_state
+  no_log: true
+  when:
+    - __schedule_awx_state_name != ''
+    - __schedule_awx_organization_id != ''

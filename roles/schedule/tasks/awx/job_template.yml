@@ -2,6 +2,16 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
+# The operations keep the notification templates that a user attached, unless schedule_awx_notify is or was in use
+- name: Find out whether the schedule has notifications
+  ansible.builtin.set_fact:
+    __schedule_awx_has_notify: >-
+      {{ __schedule_awx_notify | length > 0
+         or __schedule_awx_found.job_template.id is defined
+         and (lookup('ansible.builtin.url', __schedule_awx_url ~ 'job_templates/' ~ __schedule_awx_found.job_template.id
+                     ~ '/notification_templates_error/', **__schedule_awx_request) | from_json).count > 0 }}
+  when: __schedule_awx_operations | length > 0
+
 - name: Create the job template
   awx.awx.job_template:
     name: "{{ schedule_name }}"
@@ -32,6 +42,7 @@
     - __schedule_awx_applied_project.id is defined
     - __schedule_awx_applied_credential.id is defined or not __schedule_awx_secrets
     - __schedule_awx_applied_vault.id is defined or not __schedule_awx_has_vault
+    - __schedule_awx_applied_state.id is defined or not schedule_awx_state_namespace
 
 - name: Find the schedule
   ansible.builtin.set_fact:
@@ -48,13 +59,18 @@
     unified_job_template: "{{ schedule_name }}"
     organization: "{{ __schedule_awx_organization_id }}"
     rrule: "{{ __schedule_awx_rule }}"
-    enabled: true
+    enabled: "{{ __schedule_awx_found_schedule.enabled | default(true) }}"
   register: __schedule_awx_applied_schedule
   when:
     - __schedule_awx_applied_template.id is defined
-    - >-
-      [__schedule_awx_found_schedule.description | default, __schedule_awx_found_schedule.rrule | default, __schedule_awx_found_schedule.enabled | default]
-      != [__schedule_awx_mark, __schedule_awx_rule, true]
+    - "[__schedule_awx_found_schedule.description | default, __schedule_awx_found_schedule.rrule | default] != [__schedule_awx_mark, __schedule_awx_rule]"
   vars:
     # The start time is fixed, because otherwise every run of the role would report a change
     __schedule_awx_rule: "DTSTART:20260101T000000Z RRULE:FREQ=MINUTELY;INTERVAL={{ (__schedule_interval / 60) | int }}"
+
+- name: Report that the schedule is turned off
+  ansible.builtin.debug:
+    msg: >-
+      {{ __schedule_subject }}: the schedule was turned off in AWX, and stays off. No job heals the clusters until you turn it on at
+      {{ __schedule_awx_server }}/#/templates/job_template/{{ __schedule_awx_applied_template.id }}/schedules.
+  when: not __schedule_awx_found_schedule.enabled | default(true)

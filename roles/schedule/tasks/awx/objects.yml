@@ -18,6 +18,18 @@
          | rejectattr('value.description', 'eq', __schedule_awx_mark) | map(attribute='key') }}
     __schedule_awx_unchecked: "{{ ['organization'] + ([] if __schedule_awx_has_vault else ['vault_credential']) }}"
 
+- name: Check that no rolling job is in the way
+  ansible.builtin.import_tasks: check_rolling.yml
+
+- name: Check the account for the state
+  ansible.builtin.import_tasks: state_check.yml
+
+- name: Create the account for the state
+  ansible.builtin.include_tasks: awx/state.yml
+  vars:
+    __schedule_awx_state_tasks: awx/state_present.yml
+  when: schedule_awx_state_namespace is truthy
+
 - name: Create the organization
   ansible.builtin.import_tasks: organization.yml
   vars:
@@ -60,6 +72,11 @@
       {{ __schedule_awx_own_operations | rejectattr('key', 'in', __schedule_awx_operations + __schedule_awx_wanted_templates) }}
   when: __schedule_awx_obsolete_operations | length > 0
 
+- name: Copy the notification templates for the preview of removals
+  ansible.builtin.include_tasks: awx/notifications.yml
+  vars:
+    __schedule_awx_copied: "{{ __schedule_awx_notify if 'remove' in __schedule_awx_operations else [] }}"
+
 - name: Create the operations
   ansible.builtin.include_tasks: awx/operations.yml
   when:
@@ -83,7 +100,7 @@
   ansible.builtin.include_tasks: awx/remove_credentials.yml
   vars:
     __schedule_awx_kept_type: "{{ __schedule_awx_credential_type.id | default(0) }}"
-    __schedule_awx_kept_name: "{{ __schedule_awx_vault_name if __schedule_awx_has_vault else '' }}"
+    __schedule_awx_kept_names: "{{ [__schedule_awx_vault_name if __schedule_awx_has_vault else '', __schedule_awx_state_name] }}"
 
 - name: List the other objects that a real run would create
   ansible.builtin.debug:
@@ -94,6 +111,7 @@
     __schedule_awx_made:
       execution environment: "{{ __schedule_awx_execution_environment }}"
       credential: "{{ __schedule_awx_applied_credential if __schedule_awx_secrets else {'id': 'none'} }}"
+      credential for the state: "{{ __schedule_awx_applied_state if schedule_awx_state_namespace else {'id': 'none'} }}"
       project: "{{ __schedule_awx_applied_project }}"
       inventory: "{{ __schedule_awx_inventory }}"
       job template: "{{ __schedule_awx_applied_template }}"

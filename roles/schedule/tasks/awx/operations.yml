@@ -13,11 +13,17 @@
     playbook: "{{ (schedule_awx_playbook | dirname, item ~ '.yml') | path_join }}"
     execution_environment: "{{ __schedule_awx_execution_environment.id | string }}"
     credentials: "{{ __schedule_awx_job_credentials }}"
-    extra_vars: "{{ __schedule_awx_job_variables }}"
+    # The preview also fails if there is nothing to remove, so its workflow reports the real failures
+    notification_templates_error: "{{ __schedule_awx_notify if item == 'rolling' and __schedule_awx_has_notify else omit }}"
+    notification_templates_success: "{{ __schedule_awx_preview_notify if item == 'preview_removals' and __schedule_awx_has_notify else omit }}"
+    # AWX cannot require a limit
+    extra_vars: "{{ __schedule_awx_job_variables | combine({'__rolling_requires_limit': true} if item == 'rolling' else {}) }}"
+    become_enabled: "{{ schedule_awx_rolling_become | default(omit) if item == 'rolling' else omit }}"
     forks: "{{ schedule_awx_forks }}"
     timeout: "{{ 0 if item == 'rolling' else __schedule_deadline }}"
     ask_limit_on_launch: true
     ask_job_type_on_launch: true
+    ask_timeout_on_launch: "{{ true if item == 'rolling' else omit }}"
     survey_enabled: "{{ __schedule_awx_surveys[item] | length > 0 }}"
     survey_spec: "{{ {'name': '', 'description': '', 'spec': __schedule_awx_surveys[item]} if __schedule_awx_surveys[item] else omit }}"
   loop: "{{ __schedule_awx_wanted_templates }}"
@@ -32,12 +38,15 @@
     organization: "{{ __schedule_awx_organization_id }}"
     ask_limit_on_launch: true
     notification_templates_approvals: "{{ __schedule_awx_notify }}"
+    notification_templates_error: "{{ __schedule_awx_notify if __schedule_awx_has_notify else omit }}"
     # The module reports a change whenever it gets an approval node
     workflow_nodes: "{{ omit if __schedule_awx_has_all_nodes else __schedule_awx_nodes }}"
   when:
     - "'remove' in __schedule_awx_operations"
     - not (ansible_check_mode and __schedule_awx_applied_operations is changed)
   vars:
+    # The approval's notification shows only this name
+    __schedule_awx_question: "Remove the members that the job '{{ schedule_name }} preview removals' of this workflow lists?"
     __schedule_awx_job: {type: job_template, organization: {name: "{{ schedule_awx_organization }}"}}
     __schedule_awx_nodes:
       - identifier: preview
@@ -46,7 +55,13 @@
       - identifier: status
         unified_job_template: "{{ __schedule_awx_job | combine({'name': schedule_name ~ ' status'}) }}"
       - identifier: ask
-        unified_job_template: {name: "Remove the members that the preview names?", type: workflow_approval, timeout: 86400}
+        unified_job_template:
+          name: "{{ __schedule_awx_question }}"
+          description: >-
+            The names and reasons are at the end of that job's output, and in its notification. To open the job, you need the
+            role Read on its template.
+          type: workflow_approval
+          timeout: 86400
         related: {success_nodes: [{identifier: remove}]}
       - identifier: remove
         unified_job_template: "{{ __schedule_awx_job | combine({'name': schedule_name}) }}"
@@ -57,4 +72,27 @@
          | selectattr('unified_job_template') if 'remove' in __schedule_awx_found_operations else [] }}
     __schedule_awx_has_all_nodes: >-
       {{ __schedule_awx_linked_nodes | length >= 4
-         and __schedule_awx_linked_nodes | selectattr('identifier', 'eq', 'ask') | map(attribute='success_nodes', default=[]) | flatten | length > 0 }}
+         and __schedule_awx_linked_nodes | selectattr('identifier', 'eq', 'ask')
+             | selectattr('summary_fields.unified_job_template.name', 'eq', __schedule_awx_question)
+             | map(attribute='success_nodes', default=[]) | flatten | length > 0 }}
+
+# The role Approve alone does not let a user open the workflow's jobs
+- name: Let the approvers approve, and read the preview
+  awx.awx.role:
+    users: "{{ __schedule_awx_approvers or omit }}"
+    teams: "{{ __schedule_awx_approver_teams or omit }}"
+    role: "{{ item }}"
+    job_templates: "{{ [__schedule_awx_preview.id | string] if item == 'read' else omit }}"
+    workflows: "{{ [__schedule_awx_workflow.id | string] if item == 'approval' else omit }}"
+  loop: [read, approval]
+  when:
+    - __schedule_awx_approvers | length + __schedule_awx_approver_teams | length > 0
+    - __schedule_awx_preview.id is defined
+    - __schedule_awx_workflow.id is defined
+  vars:
+    # The module that creates the workflow returns the ID of its last node
+    __schedule_awx_workflow: >-
+      {{ __schedule_awx_found_operations.remove if 'remove' in __schedule_awx_found_operations
+         else (lookup('ansible.builtin.url', __schedule_awx_url ~ 'workflow_job_templates/' ~ __schedule_awx_marked, **__schedule_awx_request)
+               | from_json).results | first | default({}) }}
+    __schedule_awx_preview: "{{ __schedule_awx_applied_operations.results | selectattr('item', 'eq', 'preview_removals') | first }}"

@@ -8,13 +8,17 @@
 - name: Check that awx.awx is installed
   ansible.builtin.import_tasks: available.yml
 
+- name: Write the playbooks of the project
+  ansible.builtin.include_tasks: awx/playbooks.yml
+  when: schedule_awx_project_dir | length > 0
+
 - name: Explain where the jobs keep their state
   ansible.builtin.debug:
     msg: >-
       {{ __schedule_subject }}: each job starts in a new container. A topology keeps its state only if its cluster file
-      sets memory: kubernetes://NAMESPACE, or if schedule_memory_path is a mounted directory. Without stored state,
-      members that must first be missing for some time (as with DNS, etcd and RabbitMQ) are never pruned.
-  when: not schedule_memory_path
+      sets memory: kubernetes://NAMESPACE. Without stored state, members that must first be missing for some time (as
+      with DNS, etcd and RabbitMQ) are never pruned. To store the state of all topologies, set schedule_awx_state_namespace.
+  when: not schedule_memory_path and not schedule_awx_state_namespace
 
 - name: Create the objects in AWX
   ansible.builtin.include_tasks: awx/session.yml

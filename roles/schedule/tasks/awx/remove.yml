@@ -44,6 +44,12 @@
          | map('from_json') | map(attribute='results') | flatten | rejectattr('description', 'eq', __schedule_awx_mark) | map(attribute='name'))
          if __schedule_awx_parts else [] }}
 
+- name: Check that no rolling job is in the way
+  ansible.builtin.import_tasks: check_rolling.yml
+
+- name: Check the account for the state
+  ansible.builtin.import_tasks: state_check.yml
+
 - name: Remove the schedule
   awx.awx.schedule:
     name: "{{ schedule_name }}"
@@ -120,7 +126,18 @@
   ansible.builtin.include_tasks: awx/remove_credentials.yml
   vars:
     __schedule_awx_kept_type: 0
-    __schedule_awx_kept_name: ""
+    __schedule_awx_kept_names: []
+
+- name: Remove the copies of notification templates
+  ansible.builtin.include_tasks: awx/notifications.yml
+  vars:
+    __schedule_awx_copied: []
+
+- name: Remove the account for the state
+  ansible.builtin.include_tasks: awx/state.yml
+  vars:
+    __schedule_awx_state_tasks: awx/state_absent.yml
+  when: schedule_awx_state_namespace is truthy and __schedule_awx_state_own | length > 0
 
 - name: Remove the execution environment
   awx.awx.execution_environment:

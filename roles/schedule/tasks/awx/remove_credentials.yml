@@ -10,9 +10,10 @@
     state: absent
   loop: >-
     {{ (lookup('ansible.builtin.url', __schedule_awx_url ~ 'credentials/' ~ __schedule_awx_marked, **__schedule_awx_request) | from_json).results
-       | rejectattr('credential_type', 'eq', __schedule_awx_kept_type) | rejectattr('name', 'eq', __schedule_awx_kept_name) }}
+       | rejectattr('credential_type', 'eq', __schedule_awx_kept_type) | rejectattr('name', 'in', __schedule_awx_kept_names) }}
   loop_control:
     label: "{{ item.name }}"
+  register: __schedule_awx_removed_credentials
 
 - name: Remove each credential type
   awx.awx.credential_type:

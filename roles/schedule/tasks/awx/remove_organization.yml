@@ -26,7 +26,10 @@
   when: __schedule_awx_count == __schedule_awx_removable
   vars:
     __schedule_awx_count: "{{ __schedule_awx_inside | sum }}"
-    __schedule_awx_removable: "{{ __schedule_awx_ours | length + __schedule_awx_own_operations | length if ansible_check_mode else 0 }}"
+    __schedule_awx_removable: >-
+      {{ __schedule_awx_ours | length + __schedule_awx_own_operations | length + __schedule_awx_removed_credentials.results | length
+         + __schedule_awx_copies | selectattr('organization', 'eq', __schedule_awx_found.organization.id) | length
+         if ansible_check_mode else 0 }}
     __schedule_awx_ours: >-
-      {{ ['credential', 'execution_environment', 'inventory', 'job_template', 'project'] | map('extract', __schedule_awx_found)
+      {{ ['execution_environment', 'inventory', 'job_template', 'project'] | map('extract', __schedule_awx_found)
          | selectattr('description', 'defined') | selectattr('description', 'eq', __schedule_awx_mark) }}

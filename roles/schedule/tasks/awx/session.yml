@@ -2,6 +2,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
+- name: Load the variables for AWX
+  ansible.builtin.include_vars: awx.yml
+
 - name: Assume that the token parameter is controller_oauthtoken
   ansible.builtin.set_fact:
     __schedule_awx_takes_aap_token: false
@@ -34,8 +37,11 @@
     __schedule_awx_own_operations: "{{ __schedule_awx_found_operations | dict2items | selectattr('value.description', 'eq', __schedule_awx_mark) }}"
     __schedule_awx_job_credentials: >-
       {{ ([__schedule_awx_applied_credential.id | string] if __schedule_awx_secrets else [])
-         + ([__schedule_awx_applied_vault.id | string] if __schedule_awx_has_vault else []) + __schedule_awx_credentials }}
-    __schedule_awx_job_variables: "{{ __schedule_run_variables | combine({'converge_default_memory': schedule_memory_path} if schedule_memory_path else {}) }}"
+         + ([__schedule_awx_applied_vault.id | string] if __schedule_awx_has_vault else [])
+         + ([__schedule_awx_applied_state.id | string] if schedule_awx_state_namespace else []) + __schedule_awx_credentials }}
+    __schedule_awx_job_variables: >-
+      {{ __schedule_run_variables | combine({'__schedule_awx_templates': __schedule_awx_template_names},
+                                            {'converge_default_memory': __schedule_awx_default_memory} if __schedule_awx_default_memory else {}) }}
     # For up to a minute after a job, while it stores the job's events, AWX refuses a removal with 403
     __schedule_awx_is_busy: >-
       {{ __schedule_awx_removed is failed

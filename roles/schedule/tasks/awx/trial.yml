@@ -18,10 +18,13 @@
         playbook: "{{ __schedule_awx_status_playbook }}"
         execution_environment: "{{ __schedule_awx_execution_environment.id | string }}"
         credentials: "{{ __schedule_awx_job_credentials }}"
-        extra_vars: "{{ __schedule_awx_answers | combine(__schedule_awx_job_variables, __schedule_trial_variables) }}"
+        extra_vars: "{{ __schedule_awx_answers | combine(__schedule_awx_job_variables, __schedule_awx_trial_variables) }}"
         forks: "{{ schedule_awx_forks }}"
         timeout: "{{ __schedule_deadline }}"
       vars:
+        # A scheduled job only warns about an API server that it cannot reach, so the trial uses the role's state
+        __schedule_awx_trial_variables: >-
+          {{ __schedule_trial_variables | dict2items | rejectattr('key', 'eq', 'topology_memory' if schedule_awx_state_namespace else '') | items2dict }}
         __schedule_awx_answers: "{{ schedule_awx_survey | selectattr('default', 'defined') | items2dict(key_name='variable', value_name='default') }}"
       register: __schedule_awx_trial_template
       changed_when: false
@@ -63,7 +66,10 @@
              if __schedule_awx_trial_template.id is undefined
              else '' if __schedule_awx_has_run
              else __schedule_awx_trial_job.msg | default('the job has no output') ~ '. See ' ~ schedule_awx_host ~ '/#/jobs' }}
-        consequence: The schedule is installed, and its jobs will fail in the same way.
+        consequence: >-
+          The schedule is installed, and its jobs will have the same problem.{{
+          ' If they cannot reach ' ~ __schedule_awx_state_inputs.host ~ ' for their state, set schedule_awx_state_host.'
+          if schedule_awx_state_namespace else '' }}
       vars:
         # A job that could not start has no output, and one that AWX stopped has no error in it
         __schedule_awx_has_run: >-

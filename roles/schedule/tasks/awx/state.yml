@@ -1,0 +1,35 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Runs the file __schedule_awx_state_tasks with access to Kubernetes
+- name: Check that kubernetes.core is installed
+  ansible.builtin.assert:
+    that: "'kubernetes.core.k8s_config_resource_name' is filter"
+    quiet: true
+    fail_msg: >-
+      {{ __schedule_subject }}: schedule_awx_state_namespace needs the collection kubernetes.core on the controller. Run:
+      ansible-galaxy collection install kubernetes.core
+
+- name: Log in to Kubernetes
+  module_defaults:
+    group/kubernetes.core.k8s:
+      kubeconfig: "{{ schedule_kubernetes_kubeconfig | default(omit) }}"
+      context: "{{ schedule_kubernetes_context | default(omit) }}"
+      host: "{{ schedule_kubernetes_host | default(omit) }}"
+      api_key: "{{ schedule_kubernetes_api_key | default(omit) }}"
+      ca_cert: "{{ schedule_kubernetes_ca_cert | default(omit) }}"
+      validate_certs: "{{ schedule_kubernetes_validate_certs | default(omit) }}"
+  block:
+    - name: Read or change the account for the state
+      ansible.builtin.include_tasks: "{{ __schedule_awx_state_tasks }}"
+  rescue:
+    # The tasks hide their results, which can hold the token. Their error messages do not.
+    - name: Fail with the reason that Kubernetes gave
+      ansible.builtin.fail:
+        msg: >-
+          {{ __schedule_subject }}: schedule_awx_state_namespace: {{ schedule_awx_state_namespace }}: {{ __schedule_awx_cause | trim('.') }}.
+          The role needs to manage the ServiceAccount, Role, RoleBinding and Secret {{ __schedule_awx_account }} in that namespace.
+          Check your kubeconfig, or set up the state by hand, as the guide for AWX shows.
+      vars:
+        __schedule_awx_cause: "{{ (ansible_failed_result.results | default([ansible_failed_result]) | select('failed') | first).msg }}"

@@ -1,0 +1,16 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Read the account for the state, with its Role, binding and token
+  kubernetes.core.k8s_info:
+    api_version: "{{ item.apiVersion }}"
+    kind: "{{ item.kind }}"
+    name: "{{ __schedule_awx_account }}"
+    namespace: "{{ schedule_awx_state_namespace }}"
+  no_log: "{{ item.kind == 'Secret' }}"
+  loop: "{{ __schedule_awx_state_objects }}"
+  loop_control:
+    label: "{{ item.kind }}"
+    break_when: __schedule_awx_state_found is failed
+  register: __schedule_awx_state_found
