@@ -13,6 +13,8 @@ from contextvars import ContextVar
 from typing import Callable, Iterator, Optional
 
 _guard: ContextVar[Optional[Callable[[], None]]] = ContextVar("request_guard", default=None)
+request_listener: ContextVar[Optional[Callable[[], None]]] = ContextVar("request_listener", default=None)
+"""Called before each request. A run that sends requests does not hang, however long it takes."""
 
 
 class RequestBlockedError(Exception):
@@ -31,6 +33,5 @@ def guard_requests(check: Callable[[], None]) -> Iterator[None]:
 
 def check_request_allowed() -> None:
     """Raise :class:`RequestBlockedError` if the run may send no more requests."""
-    check = _guard.get()
-    if check:
-        check()
+    for call in filter(None, (request_listener.get(), _guard.get())):
+        call()

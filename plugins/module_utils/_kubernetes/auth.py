@@ -132,6 +132,18 @@ def build_api_connection(config: Mapping[str, Any], names: OptionNames = STRATEG
     )
 
 
+def build_pod_connection(names: OptionNames = STRATEGY_OPTIONS) -> ApiConnection:
+    """Build a connection with the service account of this pod, whichever server the environment selects.
+
+    :raises OptionError: the pod has no usable service account.
+    """
+    pod = TokenConfiguration()
+    load_service_account(SERVICE_ACCOUNT, pod)
+    token = pod.api_key["authorization"].partition(" ")[2]
+    options = {"host": pod.host, "api_key": token, "ca_cert": pod.ssl_ca_cert, "validate_certs": True}
+    return build_api_connection({**dict.fromkeys(_VARIABLES_BY_OPTION), **options}, names)
+
+
 def api_server_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
     """Return a key that identifies the API server and namespace that :func:`build_api_connection` would use.
 

@@ -191,6 +191,7 @@ class DriverOptions(Options):
     behaviour. They are treated as unset.
     ``keeps_table``: the cluster keeps a member table, which determines membership.
     ``check_combination``: receives ``driver_config``, and raises :class:`OptionError` if its options conflict.
+    ``step_timeout``: the seconds, beyond the option ``timeout``, for which a step may continue after an interruption.
     ``check_source``: receives ``driver_config`` and the strategy's name and options, and raises :class:`OptionError` if
     they are incompatible.
     ``check_nodes``: receives ``driver_config`` and the nodes of a static list, and returns warnings or raises
@@ -208,6 +209,7 @@ class DriverOptions(Options):
     other_driver: Optional[str] = None
     builtin_calls: Mapping[str, list[Any]] = field(default_factory=dict)
     keeps_table: bool = False
+    step_timeout: float = 10.0
     check_combination: Callable[[dict[str, Any]], object] = return_config_unchanged
     check_source: Callable[[Mapping[str, Any], str, StrategyOptions], None] = accept_any_source
     check_nodes: Callable[[Mapping[str, Any], Sequence[Node]], Sequence[str]] = accept_any_nodes

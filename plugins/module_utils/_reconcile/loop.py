@@ -7,17 +7,21 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from typing import Any, Coroutine, Optional
+from functools import partial
+from typing import Optional, cast
 
+from .._io.request_guard import request_listener
 from .._model.errors import OptionError, RoundAborted
 from .._model.options import Source, Topology
-from .._model.results import ModuleResult
+from .._model.results import ModuleResult, TimedEvent
 from .._results.events import Emit
 from .._results.history import LoopHistory
 from .._state.topology_state import TopologyState
 from .._strategies.registry import watch
+from .loop_observer import LoopObserver, current_observer, longest_configured_wait
 from .reconciler import Reconciler
 from .runs import check_max_rounds, run_reconciler
+from .secret_files import SecretFiles
 from .timing import Backoff, LoopTiming, wait_until_due
 
 _GRACE_PERIOD = 120.0
@@ -39,13 +43,23 @@ def run_loop(
     :param emit: receives each event as it happens.
     :returns: the result of ``membership``: the state after the last run, and the events of all runs.
     :raises OptionError: ``max_rounds`` is less than 1.
-    :raises RoundError: the last run was aborted, or the loop was interrupted.
+    :raises RoundError: the last run was aborted, or the loop was interrupted before a run had succeeded.
     """
     check_max_rounds(max_rounds)
-    history = LoopHistory(topology.name, full, emit, state.run_log.verdict if state else None)
+    observer, files = current_observer.get() or LoopObserver(), SecretFiles(topology)
 
-    def run_rounds(reconciler: Reconciler) -> Coroutine[Any, Any, None]:
-        return ReconcileLoop(reconciler, history, topology.source, max_rounds, timing).run()
+    def emit_and_observe(event: TimedEvent) -> None:
+        emit(event)
+        observer.record_event(event)
+
+    history = LoopHistory(topology.name, full, emit_and_observe, state.run_log.verdict if state else None)
+
+    async def run_rounds(reconciler: Reconciler) -> None:
+        task = cast("asyncio.Task[None]", asyncio.current_task())
+        cancel = partial(asyncio.get_running_loop().call_soon_threadsafe, task.cancel)
+        observer.start_loop(longest_configured_wait(topology, state.lock_timeout if state else 0.0), cancel)
+        request_listener.set(observer.record_progress)
+        await ReconcileLoop(reconciler, history, topology.source, max_rounds, timing, files=files).run()
 
     return run_reconciler(
         topology,
@@ -58,8 +72,17 @@ def run_loop(
 
 class ReconcileLoop:
     def __init__(
-        self, reconciler: Reconciler, history: LoopHistory, source: Source, max_rounds: int, timing: LoopTiming
+        self,
+        reconciler: Reconciler,
+        history: LoopHistory,
+        source: Source,
+        max_rounds: int,
+        timing: LoopTiming,
+        *,
+        files: Optional[SecretFiles] = None,
     ) -> None:
+        self._observer = current_observer.get() or LoopObserver()
+        self._files = files
         self._reconciler = reconciler
         self._history = history
         self._source = source
@@ -71,9 +94,9 @@ class ReconcileLoop:
         self._harm = ""
 
     async def run(self) -> None:
-        """Converge repeatedly until the duration is over.
+        """Converge repeatedly until the duration is over. A signal is an ordinary end for a loop that works.
 
-        :raises RoundAborted: the last run was aborted or did not finish in time, or any run did harm.
+        :raises RoundAborted: the last run was aborted or did not finish in time, any run did harm, or the loop hung.
         """
         self._history.emit_loop_event("started", self._timing.description)
         heartbeat = asyncio.ensure_future(self._emit_heartbeats())
@@ -84,6 +107,14 @@ class ReconcileLoop:
         except RoundAborted:
             why = "failed"
             raise
+        except asyncio.CancelledError:
+            if self._observer.hang:
+                why = "failed"
+                raise RoundAborted(self._observer.hang) from None
+            if self._history.problem or self._harm:
+                raise RoundAborted(f"interrupted after a failure: {self._history.problem or self._harm}") from None
+            if not self._has_succeeded:
+                raise
         finally:
             heartbeat.cancel()
             self._history.emit_loop_event(
@@ -131,13 +162,19 @@ class ReconcileLoop:
             self._changed.clear()
             await self._run_once()
             due = min(began + self._next_run_delay(), end)
+            self._observer.record_pause(max(0.0, due - now()))
             if await wait_until_due(self._changed, began, due) >= end:
                 return
 
     async def _run_once(self) -> None:
         problem = self._history.problem
         self._reconciler.record = self._history.start_next_run()
+        self._observer.record_progress()
         try:
+            driver = self._files.create_driver_if_changed() if self._files else None
+            if driver:
+                self._history.emit_loop_event("reloaded", "a file in driver_config has changed, and was read again")
+                await self._reconciler.replace_driver(driver)
             await self._reconciler.converge(False, self._max_rounds)
             problem = None
             self._has_succeeded = True
@@ -151,7 +188,8 @@ class ReconcileLoop:
             problem = str(error)
         finally:
             self._harm = "; ".join(self._reconciler.record.harm) or self._harm
-            self._history.record_run_end(problem, self._reconciler.state_problems)
+            result = self._history.record_run_end(problem, self._reconciler.state_problems)
+        self._observer.record_round(result, problem)
 
     def _next_run_delay(self) -> float:
         """Return the seconds until the next run. Failures are retried with backoff, since a node may be starting."""

@@ -102,6 +102,13 @@ class Reconciler:
         self._nodes: Sequence[Node] = ()  # from the last non-empty discovery; observed if the next is empty
         self._named_members: Optional[dict[str, str]] = None  # the name of each member in ``remove``, by ID
 
+    async def replace_driver(self, driver: Driver) -> None:
+        """Close the current driver, and use another one from the next run on."""
+        old, self.driver = self.driver, driver
+        self._executor = PlanExecutor(driver, self._state)
+        self._harm = self._executor.harm
+        await old.close()
+
     async def inspect(self) -> None:
         self._start_run(is_read_only=True)
         try:

@@ -112,7 +112,14 @@ def run_with_fail_on_check(words: Collection[str], run: Callable[[], ModuleResul
     """
     words = parse_fail_on(words)
     returned = run()
-    values = returned.values
+    matched, problem = match_fail_on(words, returned.values)
+    if matched:
+        raise RoundError(f"fail_on: {problem}", {**returned.values, "failed_on": matched}, returned.warnings)
+    return returned
+
+
+def match_fail_on(words: Collection[str], values: Mapping[str, Any]) -> tuple[list[str], str]:
+    """Return the entries of the option ``fail_on`` that match a result, and a message about those matches."""
     matched = [word for word in values["verdict_reasons"] if word in words]
     problem = f"the verdict is {values['verdict']}"
     if values["verdict"] not in matched:
@@ -123,9 +130,7 @@ def run_with_fail_on_check(words: Collection[str], run: Callable[[], ModuleResul
     if unusable.value in words and any(one["code"] == unusable.value for one in values["findings"]):
         cause = f"{unusable.summary} ({unusable.value})"  # the finding's warning has the details
         matched, problem = [*matched, unusable.value], f"{problem}, and {cause}" if matched else cause
-    if matched:
-        raise RoundError(f"fail_on: {problem}", {**values, "failed_on": matched}, returned.warnings)
-    return returned
+    return matched, problem
 
 
 def check_max_rounds(max_rounds: int) -> None:

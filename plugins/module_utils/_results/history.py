@@ -32,6 +32,7 @@ class LoopHistory:
     ``round_failed``, ``recovered``: a run was aborted, or a later run completed.
     ``watch``: the watch on the source reported a message.
     ``memory``: a problem with the stored state began or ended.
+    ``paused``, ``resumed``: a pause began, changed or ended.
 
     :param verdict: the verdict of the run before the loop, if known.
     """
@@ -52,6 +53,7 @@ class LoopHistory:
         self._emitted_at: dict[Optional[str], float] = {}
         self.problem: Optional[str] = None
         self._state_problems: Sequence[str] = ()
+        self._pause: Optional[str] = None
         self._counts = {CONNECT: 0, PRUNE: 0}
         self._rounds = 0
         self._timings: dict[str, float] = {}
@@ -66,8 +68,8 @@ class LoopHistory:
             self.record.confirmation_notes = previous.confirmation_notes
         return self.record
 
-    def record_run_end(self, problem: Optional[str], state_problems: Sequence[str] = ()) -> None:
-        """Add the finished run to the history. ``problem`` is the error message if the run was aborted."""
+    def record_run_end(self, problem: Optional[str], state_problems: Sequence[str] = ()) -> MembershipResult:
+        """Add the finished run to the history, and return its result. ``problem`` is why the run was aborted."""
         done = self.record.membership_result()
         # A run that was interrupted before its first discovery must not replace the previous result.
         if self.record.discovery or not self._last:
@@ -88,6 +90,9 @@ class LoopHistory:
         self._identities = merge_identities(self._identities, done["identities"], self._events)
         self._emit_state_problems(state_problems)
         self._emit_failure_or_recovery(problem)
+        if done["verdict"]:
+            self._emit_pause(done["memory"]["paused"])
+        return done
 
     def emit_watch_event(self, text: str) -> None:
         """Emit a ``watch`` event with a status message from the watch on the discovery source."""
@@ -105,7 +110,7 @@ class LoopHistory:
             return "no verdict yet"
         answering = len(set(last["desired"]) - last["unreachable_nodes"].keys())
         nodes = f", {answering} of {len(last['desired'])} nodes answer" if last["desired"] else ""
-        return f"{last['verdict']}{nodes}"
+        return f"{last['verdict']}{nodes}{', paused' if self._pause else ''}"
 
     @property
     def change_totals_text(self) -> str:
@@ -165,6 +170,11 @@ class LoopHistory:
         if self._state_problems and not problems:
             self._add_event(build_event("memory", None, "the stored state is usable again"))
         self._state_problems = problems
+
+    def _emit_pause(self, pause: Optional[str]) -> None:
+        if pause != self._pause:
+            self.emit_loop_event("paused" if pause else "resumed", pause or "the pause is over")
+        self._pause = pause
 
     def _emit_failure_or_recovery(self, problem: Optional[str]) -> None:
         if problem and problem != self.problem:

@@ -16,7 +16,6 @@ from .._io.sharing import get_shared_instance
 from .._kubernetes import auth
 from .._kubernetes.config_maps import ConfigMap, ConfigMapClient
 from .._kubernetes.list_requests import ApiError
-from .._kubernetes.token_configuration import TokenConfiguration, load_service_account
 from .._kubernetes.transport import OptionNames
 from .._model.errors import ClusterError, OptionError
 from .._model.options import Source
@@ -109,13 +108,7 @@ class StateNamespace:
         names = _NAMES_WITH_HOST if self._options["host"] else _NAMES_WITHOUT_HOST
         if not self._address.uses_pod_credentials:
             return auth.build_api_connection(self._options, names)
-        pod = TokenConfiguration()
-        load_service_account(auth.SERVICE_ACCOUNT, pod)
-        token = pod.api_key["authorization"].partition(" ")[2]
-        return auth.build_api_connection(
-            {**_NO_OPTIONS, "host": pod.host, "api_key": token, "ca_cert": pod.ssl_ca_cert, "validate_certs": True},
-            names,
-        )
+        return auth.build_pod_connection(names)
 
 
 class _Namespaces:

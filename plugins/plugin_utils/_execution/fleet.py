@@ -27,6 +27,7 @@ from ...module_utils._private_api import inventory_host
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.source_options import TopologyError
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
+from .._monitor.health_files import HealthFiles
 from .._report.topology_result import parse_result
 from .._report.trial import TRIAL_VARIABLE
 from .arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
@@ -99,6 +100,7 @@ class PlayRunner:
         self._templar = templar
         self._command = command
         self._converges = "duration" in command.spec
+        self._has_loops = False
         self.results: dict[str, dict[str, Any]] = {}
         self.pending: dict[str, str] = {}
 
@@ -111,18 +113,15 @@ class PlayRunner:
         hosts = self._select_hosts_for_shared_process(together)
         if self._converges and len(hosts) > 1 and not self.pending:
             hosts = self._assign_names_to_remove(hosts, directory)
+        health = HealthFiles.from_environment() if self._has_loops and not self._task.check_mode else None
         with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as scratch:
             path = os.path.join(scratch, "events")
             added = {} if self._converges else {"node": node}
-            requests = {}
-            for host, _options in hosts:
-                try:
-                    request = host.build_request(self._command, added, self._task.check_mode, directory)
-                    if self._converges and not request.params["events_file"]:
-                        request = request._replace(params={**request.params, "events_file": path})
-                    requests[host.name] = request
-                except _INVALID_VARIABLE_ERRORS as error:
-                    self._mark_host_failed(host, error)
+            with health.starting_up() if health and hosts else nullcontext():
+                requests = self._build_requests([host for host, _options in hosts], added, directory, path)
+            if health:
+                for name in self.results:  # a template's error may quote a secret, and more users can read Events
+                    health.mark_loop_failed(name, "its options or variables are invalid. The pod's log has the cause")
             if not requests:
                 return
             if any(options.loops for _host, options in hosts) and self._converges:
@@ -139,6 +138,21 @@ class PlayRunner:
                 self.pending[host.name] = "hooks/run"
             if TRIAL_VARIABLE in host.variables and host.name in requests:
                 self._check_vault_password(host, requests[host.name])
+
+    def _build_requests(
+        self, hosts: list[TopologyHost], added: Mapping[str, Any], directory: str, events_file: str
+    ) -> dict[str, CommandRequest]:
+        """Return the request of each host, and mark the hosts with invalid variables as failed."""
+        requests = {}
+        for host in hosts:
+            try:
+                request = host.build_request(self._command, added, self._task.check_mode, directory)
+                if self._converges and not request.params["events_file"]:
+                    request = request._replace(params={**request.params, "events_file": events_file})
+                requests[host.name] = request
+            except _INVALID_VARIABLE_ERRORS as error:
+                self._mark_host_failed(host, error)
+        return requests
 
     def _check_vault_password(self, host: TopologyHost, request: CommandRequest) -> None:
         encrypted, loader = host.resolve(TRIAL_VARIABLE)["encrypted"], self._task.get_loader()
@@ -191,7 +205,8 @@ class PlayRunner:
                     (for_runner if suits else for_role).append((host, options))
             except _INVALID_VARIABLE_ERRORS as error:
                 self._mark_host_failed(host, error)
-        if self._converges and for_role and any(options.loops for _host, options in (*for_runner, *for_role)):
+        self._has_loops = self._converges and any(options.loops for _host, options in (*for_runner, *for_role))
+        if for_role and self._has_loops:
             # The role's tasks would not start until the runner's loops are over.
             for_runner, for_role = [], [*for_runner, *for_role]
         for host, options in for_role:

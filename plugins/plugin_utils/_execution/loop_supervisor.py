@@ -19,10 +19,12 @@ from ...module_utils._config.values import parse_duration
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._model.results import ModuleResult
 from ...module_utils._module import CommandRequest, CommandResult
+from ...module_utils._reconcile.loop_observer import current_observer
 from ...module_utils._reconcile.runs import check_max_rounds
 from ...module_utils._reconcile.timing import Backoff, LoopTiming, parse_loop_timing
 from ...module_utils._results.events import add_timestamp, build_event
 from ...module_utils._results.events_file import EventsFile
+from .._monitor.loop_reporter import LoopReporter
 
 _POLL_SECONDS = 0.5
 _MIN_DURATION = 0.1
@@ -40,12 +42,18 @@ def total_loop_duration_seconds(duration: Any) -> float:
 
 
 def supervise_loop(
-    run: Callable[[CommandRequest], CommandResult], request: CommandRequest, is_interrupted: Callable[[], bool]
+    run: Callable[[CommandRequest], CommandResult],
+    request: CommandRequest,
+    is_interrupted: Callable[[], bool],
+    reporter: LoopReporter | None = None,
 ) -> CommandResult:
     """Run a topology's reconciliation loop and return its result. If the loop fails, report that and restart it.
 
     The cause may be temporary, such as a missing file. A loop with an invalid option is not restarted.
+
+    :param reporter: receives the loop's progress and failures, for the probes of a pod.
     """
+    current_observer.set(reporter)
     end = time.monotonic() + total_loop_duration_seconds(request.params["duration"])
     retries, params = Backoff(), request.params
     earlier: CommandResult | None = None
@@ -57,6 +65,9 @@ def supervise_loop(
             return result
         timing = _parse_timing_or_none(request)
         due = max(time.monotonic(), began + retries.pause(False, timing.pause(None))) if timing else end
+        if reporter:
+            reporter.record_failure(result.problem)
+            reporter.record_pause(due - time.monotonic())
         if due >= end or not earlier or result.problem != earlier.problem:
             problem = request.mask_secrets(result.problem)
             report_failure(request.params["events_file"], request.params["topology"], problem, is_final=due >= end)
@@ -82,8 +93,17 @@ def report_failure(events_file: str, topology: str, problem: str, is_final: bool
     The caller must already have masked any secrets in the problem.
     """
     event, reason = ("ended", f"the loop failed: {problem}") if is_final else ("round_failed", f"{problem}; retrying")
+    _append_event(events_file, topology, event, reason)
+
+
+def report_warning(request: CommandRequest, text: str) -> None:
+    """Write a problem of the loops' monitor to a loop's events file."""
+    _append_event(request.params["events_file"], request.topology, "warning", request.mask_secrets(text))
+
+
+def _append_event(events_file: str, topology: str, event: str, reason: str) -> None:
     described = add_timestamp(build_event(event, None, reason))
-    with suppress(ClusterError):  # the message is in the result too
+    with suppress(ClusterError):  # the loop reports an unusable file itself
         EventsFile(topology, events_file, lambda shown: shown).append(described)
 
 

@@ -27,9 +27,11 @@ from ansible.utils.display import Display
 from ...module_utils._io.sharing import share_instances
 from ...module_utils._module import Command, CommandRequest, CommandResult, execute_command
 from ...module_utils._reconcile.signals import cancel_threads_on_signal
+from .._monitor.loop_reporter import LoopReporter
+from .._monitor.monitor import monitor_loops
 from .child_process import ChildProcess, Send
 from .interruption import forward_interrupts_to_runner
-from .loop_supervisor import report_failure, supervise_loop, total_loop_duration_seconds
+from .loop_supervisor import report_failure, report_warning, supervise_loop, total_loop_duration_seconds
 
 _MAX_THREADS = 100
 """The maximum number of concurrent single runs. Loops are not limited, because they must all run at once."""
@@ -80,24 +82,29 @@ def run_in_threads(
     command: Command, requests: Mapping[str, CommandRequest], send: Send, restart_loops: bool = False
 ) -> None:
     """Run the command for each request, and send each result as soon as it is ready."""
-    has_loops = any(map(_is_loop_request, requests.values()))
+    loops = {key: request for key, request in requests.items() if _is_loop_request(request)}
+    has_loops = bool(loops)
     open_files = _raise_open_files_limit()
     limit = len(requests) if has_loops else max(1, min(_MAX_THREADS, open_files // _OPEN_FILES_PER_RUN))
     with (
+        monitor_loops(loops, lambda text: report_warning(next(iter(loops.values())), text)) as reporters,
         share_instances(),
         _share_kubernetes_watches(has_loops and len(requests) > 1),
         cancel_threads_on_signal() as is_interrupted,
     ):
 
-        def run_request(request: CommandRequest) -> dict[str, Any]:
+        def run_request(request: CommandRequest, reporter: LoopReporter | None) -> dict[str, Any]:
             if is_interrupted():
                 return _failed_result(request, "interrupted before the run started")
-            if restart_loops and _is_loop_request(request):
-                return task_result(request, supervise_loop(partial(execute_command, command), request, is_interrupted))
+            if reporter or (restart_loops and _is_loop_request(request)):
+                run = partial(execute_command, command)
+                return task_result(request, supervise_loop(run, request, is_interrupted, reporter))
             return run_command(command, request)
 
         def run_worker(key: str, request: CommandRequest) -> None:
-            send(key, run_request(request))
+            send(key, run_request(request, reporters.get(key)))
+            if key in reporters:
+                reporters[key].record_end()
 
         threads, without_thread = _RunThreads(), []
         for key, request in requests.items():
@@ -110,10 +117,16 @@ def run_in_threads(
                     problem = f"a thread for the reconciliation loop could not start: {error}. {advice}"
                     report_failure(request.params["events_file"], request.topology, problem, is_final=True)
                     send(key, _failed_result(request, problem))
+                    if key in reporters:
+                        reporters[key].record_failure(problem)
+                        reporters[key].record_end()
                 else:
                     without_thread.append((key, request))
                     limit = limit if has_loops else max(1, len(threads.running))
-        threads.wait_until_at_most(0)
+        threads.wait_until_at_most(0, lambda: sum(reporter.is_stuck for reporter in reporters.values()))
+        for key, reporter in reporters.items():
+            if reporter.is_stuck:
+                send(key, _failed_result(requests[key], f"{reporter.hang}, and could not be cancelled"))
         for key, request in without_thread:
             run_worker(key, request)
 
@@ -168,8 +181,9 @@ class _RunThreads:
             if not thread.is_alive() or time.process_time() - used < _SLICE_SECONDS / 2:
                 return
 
-    def wait_until_at_most(self, count: int) -> None:
-        while len(self.running) > count:
+    def wait_until_at_most(self, count: int, count_stuck: Callable[[], int] = int) -> None:
+        """Wait until at most ``count`` threads run, apart from those that are stuck and will never end."""
+        while len(self.running) > count + count_stuck():
             # Only the main thread runs signal handlers, and a signal delivered to another thread does not wake it.
             self._join(self.running[0], _SLICE_SECONDS if count else _POLL_SECONDS)
 

@@ -50,7 +50,10 @@ _HELP = {
 
 
 def format_metrics(results: Sequence[TopologyResult]) -> str:
-    samples = [sample for result in latest_results_by_name(results) for sample in _topology_samples(result)]
+    return format_samples([sample for result in latest_results_by_name(results) for sample in topology_samples(result)])
+
+
+def format_samples(samples: Sequence[Sample]) -> str:
     return "".join(_format_metric_family(metric, [s for s in samples if s.metric == metric]) for metric in _HELP)
 
 
@@ -73,7 +76,7 @@ def _format_labels(sample: Sample) -> str:
     return ",".join(f'{key}="{_escape_label_value(value)}"' for key, value in sample.labels)
 
 
-def _topology_samples(result: TopologyResult) -> Iterator[Sample]:
+def topology_samples(result: TopologyResult) -> Iterator[Sample]:
     topology = ("topology", result.topology)
 
     def build_sample(metric: str, value: int, *labels: tuple[str, str]) -> Sample:

@@ -114,7 +114,7 @@ def test_loop_handles_discovery_changes_and_failures_without_reconnecting(
             output = running.ends()
             result = running.result
         assert is_whole(nodes)
-    assert "topology 'chat': interrupted" in result["msg"]
+    assert not result.get("failed"), result
     in_result = [(event["event"], event["node"]) for event in result["events"] if event["event"] not in STATUS_EVENTS]
     assert in_result == events.all
     assert (result["changed"], result["converged"], result["status"]) == (True, True, "complete"), json.dumps(result)
@@ -142,6 +142,21 @@ def test_loop_reports_when_a_frozen_member_stops_and_resumes_responding(
             os.kill(running.worker, signal.SIGTERM)
             assert " ended: interrupted; " in running.ends()
     assert {("lost", other.name), ("back", other.name)} <= set(events.all)
+
+
+@pytest.mark.long
+def test_loop_reads_a_changed_cookie_file_again(ansible: Ansible, tmp_path: Path) -> None:
+    file = tmp_path / "cookie"
+    file.write_text("a-cookie-that-no-node-has")
+    with beams(2) as nodes:
+        options = by_list(nodes, interval=0.5, duration=LONG)
+        with run(ansible, {**options, "driver_config": {"port": nodes[0].port, "cookie_file": str(file)}}) as running:
+            assert running.shows("cookie rejected"), running.output
+            file.write_text(COOKIE)
+            assert running.shows(" recovered: "), running.output
+            assert is_whole(nodes)
+            file.unlink()
+            assert running.shows("round_failed: driver_config.cookie_file: there is no file"), running.output
 
 
 def test_temporarily_missing_ca_file_does_not_end_the_loop(ansible: Ansible, tmp_path: Path, events: Events) -> None:
@@ -260,6 +275,6 @@ def test_interrupted_playbook_still_prints_its_summary_and_writes_the_status_pag
     for name in topologies:
         assert f"{name} " in output
         assert re.search(rf"{name} [\d:]+ ended: interrupted; whole, 3 of 3 nodes answer; ", output), output
-        assert f"  {name}: interrupted" in output
         assert f">{name}<" in page.read_text()
     assert "TOPOLOGY  VERDICT" in output
+    assert "ERROR" not in output

@@ -355,7 +355,7 @@ def test_interrupted_loops_return_their_results(ansible: Ansible, tmp_path: Path
         assert is_whole(nodes)
         assert not list((ansible.home / "local").glob("*"))
         for name in ("chat", "pay"):
-            assert f"  {name}: interrupted" in output
+            assert f"{name} " in output.partition("TOPOLOGY")[2]
 
 
 def recap(output: str) -> dict[str, tuple[int, int]]:

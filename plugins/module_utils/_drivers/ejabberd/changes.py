@@ -41,7 +41,7 @@ from ..common.beam.paths import explain_failed_link
 from ..common.polling import poll_until
 from .view import IS_LOADED, KNOWN_NODES, RUNNING_NODES, TABLES_WITH_RECORDS
 
-_JOIN_TIMEOUT = 120.0
+JOIN_TIMEOUT = 120.0
 """Seconds for a joining node to copy the whole database. An empty database takes about one second."""
 _LISTED_TIMEOUT = 10.0
 """Seconds to wait for a joining node and a member to list each other, after both have loaded their tables."""
@@ -114,14 +114,14 @@ class NodeJoiner:
             member
         )  # Joining a member that does not run returns ok and does nothing.
         answer = await self._members.call_member(
-            node.name, eval_call(_JOIN_UNDER_LOCK, {"Member": Atom(member.name)}), _JOIN_TIMEOUT
+            node.name, eval_call(_JOIN_UNDER_LOCK, {"Member": Atom(member.name)}), JOIN_TIMEOUT
         )
         problem = parse_join_error(answer)
         if problem and _is_connection_error(answer):
             return await explain_failed_link(self._members, node.name, member.name) or problem
         if problem:
             return problem
-        await poll_until(partial(self._do_both_nodes_respond, node, member), _JOIN_TIMEOUT)
+        await poll_until(partial(self._do_both_nodes_respond, node, member), JOIN_TIMEOUT)
         if await poll_until(partial(self._do_nodes_list_each_other, node, member), _LISTED_TIMEOUT):
             return None
         return (

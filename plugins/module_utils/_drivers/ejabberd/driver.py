@@ -18,12 +18,13 @@ from ..base import OutcomeCallback
 from ..common.beam.driver import BEAM_OPTIONS, BeamDriver, check_transport_fits_strategy, warn_of_overridden_ports
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
-from .changes import NodeJoiner, NodeRemover
+from .changes import JOIN_TIMEOUT, NodeJoiner, NodeRemover
 from .view import EjabberdQuery
 
 OPTIONS = DriverOptions(
     BEAM_OPTIONS,
     erlang_names=True,
+    step_timeout=2 * JOIN_TIMEOUT,
     policy=("accept_loss",),
     check_source=check_transport_fits_strategy,
     check_nodes=warn_of_overridden_ports,

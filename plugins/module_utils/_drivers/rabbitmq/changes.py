@@ -26,7 +26,7 @@ from .layout import NodesGroupedByCluster
 from .replies import KHEPRI, RUNNING, RabbitNodeStatus
 from .script_parts import build_script_call, seconds_to_milliseconds
 
-_CHANGE = 300.0
+CHANGE_TIMEOUT = 300.0
 """Seconds to wait for a script that changes the cluster. A node without data joins in 3 to 9 seconds."""
 _WAIT = seconds_to_milliseconds(120.0)
 """Milliseconds to wait for each remote call made by a script that changes the cluster."""
@@ -187,4 +187,4 @@ class MembershipChanger:
     async def _run_change_script(self, on: str, script: str, node: str, members: frozenset[str], **inputs: Any) -> Any:
         """Run a script on the broker ``on`` to change ``node``, while holding a lock on all ``members``."""
         call = build_script_call(script, "the change", node=Atom(node), members=members, **inputs)
-        return await self._members.call_member(on, call, _CHANGE)
+        return await self._members.call_member(on, call, CHANGE_TIMEOUT)

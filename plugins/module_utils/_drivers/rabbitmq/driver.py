@@ -26,7 +26,7 @@ from ..common.beam.opener import ConnectionOpener
 from ..common.beam.paths import find_broken_paths
 from ..common.member_lists import Member, MemberReport
 from ..table_driver import BaseTableDriver, ClusterReading, MembershipChange
-from .changes import MembershipChanger
+from .changes import CHANGE_TIMEOUT, MembershipChanger
 from .cluster_queries import ClusterQueries
 from .maintenance import drain_node, read_readiness, read_run_id, revive_node
 from .observe import ClusterObserver
@@ -40,6 +40,7 @@ OPTIONS = DriverOptions(
     erlang_names=True,
     policy=("accept_loss", "allow_new_cluster", "drain", "min_tolerance", "silent_is_dead"),
     keeps_table=True,
+    step_timeout=CHANGE_TIMEOUT,
     check_source=check_transport_fits_strategy,
     check_nodes=warn_of_overridden_ports,
 )

@@ -32,6 +32,7 @@ from .bus_links import read_bus_links
 from .changes import GOSSIP, ClusterChanger
 from .connection import ANSWER, CONNECTION, CommandRefusedError, NotConnectedError
 from .display import COLUMNS, METRICS, build_display
+from .key_transfer import MIGRATE_TIMEOUT
 from .layout import get_layout
 from .lost_configuration import describe_lost_configurations
 from .maintenance import build_maintenance_readiness
@@ -80,6 +81,7 @@ OPTIONS = DriverOptions(
     },
     policy=("accept_loss", "allow_new_cluster", "drain", "min_tolerance"),
     keeps_table=True,
+    step_timeout=2 * MIGRATE_TIMEOUT,
     check_nodes=check_nodes,
     operations=tuple(RedisOperation),
     columns=COLUMNS,

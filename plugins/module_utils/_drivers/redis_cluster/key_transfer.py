@@ -41,7 +41,7 @@ _KEY_IS_GONE = ("ASK", "MOVED", "TRYAGAIN")
 """The errors that, like nil, are the reply for a key that has just been deleted or has expired."""
 _BYTES_PER_SECOND = 20_000_000
 """The memory of one key that may move for each second of cluster-node-timeout. A sorted set moves 4 times faster."""
-_MIGRATE_TIMEOUT = 60.0
+MIGRATE_TIMEOUT = 60.0
 """Seconds for which MIGRATE of a large key waits for the receiver, as in redis-cli."""
 
 
@@ -233,7 +233,7 @@ class KeyTransfer:
         # The command blocks the sender, and should end before the other nodes flag the sender as failed.
         timeout = (server.node_timeout or DEFAULT_NODE_TIMEOUT) / 2
         if keys[0].size >= BYTES_PER_CALL:
-            timeout = max(timeout, _MIGRATE_TIMEOUT)
+            timeout = max(timeout, MIGRATE_TIMEOUT)
         arguments: Command = (
             "",
             database,
@@ -244,7 +244,7 @@ class KeyTransfer:
         )
         while True:
             command: Command = ("MIGRATE", self._ip, self._ports[0], *arguments, *(key.name for key in keys))
-            (reply,) = await self.sender.try_in_database(database, [command], _MIGRATE_TIMEOUT + timeout)
+            (reply,) = await self.sender.try_in_database(database, [command], MIGRATE_TIMEOUT + timeout)
             if isinstance(reply, CommandRefusedError) and reply.code == "IOERR" and len(self._ports) > 1:
                 del self._ports[0]
                 continue

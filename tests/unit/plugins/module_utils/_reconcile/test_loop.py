@@ -82,7 +82,7 @@ def loop_in_real_time(monkeypatch: pytest.MonkeyPatch):
     return run_loop
 
 
-LIFECYCLE_EVENTS = ("started", "alive", "ended")
+LIFECYCLE_EVENTS = ("started", "alive", "ended", "paused", "resumed")
 
 
 def kinds(events):
@@ -205,11 +205,34 @@ def test_interruption_during_discovery_keeps_the_previous_result(loop_in_real_ti
             over.wait(60)
 
     scenario = Scenario(SimulatedDriver(Cluster(names(1, 2, 3))), [discovered(1, 2, 3)], terminate_at_second_poll)
-    with pytest.raises(RoundError, match="interrupted") as caught:
-        loop_in_real_time(scenario, LoopTiming(duration=600, interval=0.1))
+    result = loop_in_real_time(scenario, LoopTiming(duration=600, interval=0.1))
     over.set()
-    result = caught.value.result
     assert (result["converged"], result["status"], len(result["desired"])) == (True, "complete", 3), result
+
+
+def test_loop_that_is_interrupted_while_its_rounds_fail_keeps_the_cause(loop_in_real_time) -> None:
+    def terminate_at_third_poll(number) -> None:
+        if number == 3:
+            os.kill(os.getpid(), signal.SIGTERM)
+
+    scenario = Scenario(SimulatedDriver(Cluster(names(1, 2))), [discovered(1, 2), FAILED], terminate_at_third_poll)
+    with pytest.raises(RoundError, match=r"interrupted after a failure: discovery failed.*SERVFAIL"):
+        loop_in_real_time(scenario, LoopTiming(duration=600, interval=0.1))
+
+
+def test_loop_reports_when_a_pause_begins_and_ends(loop, tmp_path) -> None:
+    def pause_from_second_to_fourth_poll(number) -> None:
+        if number in (2, 4):
+            topology = parse_topology({"topology": "chat", "strategy": "static", "config": {"nodes": []}})
+            pause = Pause(4e9, "upgrade") if number == 2 else None
+            TopologyState(topology, StateFiles(str(tmp_path / "state"))).pause.set_or_clear_pause(pause)
+
+    scenario = Scenario(SimulatedDriver(Cluster(names(1, 2))), [discovered(1, 2)], pause_from_second_to_fourth_poll)
+    loop(scenario, LoopTiming(duration=30, interval=5), tmp_path / "state")
+    assert texts(scenario.emitted, "paused", "resumed") == [
+        "paused : no changes are made until 2096-10-02 07:06 UTC (upgrade)",
+        "resumed : the pause is over",
+    ]
 
 
 def test_max_prune_applies_across_all_runs_of_a_loop_and_each_refusal_is_emitted_once(loop) -> None:
