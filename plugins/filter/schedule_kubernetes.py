@@ -17,6 +17,7 @@ from ..plugin_utils._schedule.kubernetes_objects import (
     content_checksum,
     cron_expression,
     default_memory,
+    grace_period,
     parse_topologies,
     required_rbac_rules,
     state_rbac_rules,
@@ -67,6 +68,7 @@ def schedule_kubernetes(
             "roles": required_rbac_rules(topologies, namespace, loop, watch)
             if roles is None
             else check_roles(strip_ansible_tags(roles)),
+            "grace": grace_period(topologies),
             "memory": default_memory(topologies, namespace),
             "state_roles": state_rbac_rules(topologies, namespace, not has_volume),
             "checksum": content_checksum(

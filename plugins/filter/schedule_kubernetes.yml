@@ -90,6 +90,7 @@ RETURN:
       - C(topologies) is the number of topologies in them.
       - C(roles) contains the rules of a Role for each namespace.
       - C(state_roles) contains the rules for the state objects, and C(memory) the default location of the state.
+      - C(grace) is the number of seconds that a run may need to stop.
       - C(cron) is the schedule of the CronJob, none with O(loop).
       - C(checksum) changes when a file or a secret changes.
     type: dict

@@ -32,22 +32,28 @@ _SIGNS_CERTIFICATES = x509.KeyUsage(
 class CertificateAuthority:
     """A certificate authority that issues test certificates. ``certificate`` is the path of its own PEM certificate."""
 
-    def __init__(self, directory: Path, name: str = "selfheal.cluster tests", *, key_identifiers: bool = True) -> None:
+    def __init__(
+        self,
+        directory: Path,
+        name: str = "selfheal.cluster tests",
+        *,
+        key_identifiers: bool = True,
+        key_usage: bool = True,
+    ) -> None:
         """Create the CA in ``directory``.
 
         :param key_identifiers: False omits them, in violation of RFC 5280, as the self-made CAs of many clusters do.
+        :param key_usage: False omits the extension, without which Python 3.13 rejects a CA.
         """
         self.directory = directory
         self._key_identifiers = key_identifiers
         self._key = ec.generate_private_key(ec.SECP256R1())
         self._name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
-        certificate = (
-            self._builder(self._name, self._key)
-            .add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
-            # Python 3.13 rejects a CA without this key usage.
-            .add_extension(_SIGNS_CERTIFICATES, critical=True)
-            .sign(self._key, hashes.SHA256())
-        )
+        builder = self._builder(self._name, self._key)
+        builder = builder.add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
+        if key_usage:
+            builder = builder.add_extension(_SIGNS_CERTIFICATES, critical=True)
+        certificate = builder.sign(self._key, hashes.SHA256())
         self.certificate = directory / "ca.crt"
         self.certificate.write_bytes(certificate.public_bytes(serialization.Encoding.PEM))
 

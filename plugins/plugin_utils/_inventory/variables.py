@@ -47,7 +47,8 @@ _AWX_OPTIONS = (
 )
 _KUBERNETES_OPTIONS = (
     *("ansible_cfg", "api_key", "ca_cert", "context", "failed_jobs", "host", "image", "kubeconfig", "namespace"),
-    *("output", "pod_spec", "resources", "roles", "sources_in_secret", "user", "validate_certs"),
+    *("events", "metrics_port", "output", "pod_spec", "resources", "roles", "sources_in_secret", "user"),
+    "validate_certs",
 )
 _SCHEDULE_OPTIONS = (
     *("ansible_playbook", "backend", "collections_path", "cron_log", "cron_mailto", "cron_user", "deadline", "hosts"),

@@ -7,15 +7,18 @@ from __future__ import annotations
 
 import hashlib
 import json
+import math
 import re
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from typing import Any
 
 import yaml
 
-from ...module_utils._config.argument_spec import TOPOLOGY_SPEC
+from ...module_utils._config.argument_spec import DEFAULT_DRIVER, TOPOLOGY_SPEC
 from ...module_utils._config.topology import AUTO, parse_watch_option
-from ...module_utils._config.values import split_list_items
+from ...module_utils._config.values import parse_duration, split_list_items
+from ...module_utils._drivers import registry as drivers
 from ...module_utils._kubernetes.resources import RESOURCES, is_dns_label
 from ...module_utils._model.errors import OptionError
 from ...module_utils._state.address import POD_CREDENTIALS, SCHEME, KubernetesAddress, object_name, parse_address
@@ -31,6 +34,8 @@ Roles = dict[str, list[dict[str, list[str]]]]
 _TEMPLATE = re.compile(r"\{\{|\{%")
 _MINUTE, _HOUR, _DAY = 60, 3600, 86400
 _PBKDF2_ITERATIONS = 100_000
+_EXIT_SECONDS = 30
+"""The time for a short step to be verified, for the state to be stored, and for Ansible to print its report."""
 
 
 def parse_topologies(files: Mapping[str, str]) -> dict[str, dict[str, Any]]:
@@ -139,6 +144,27 @@ def check_roles(roles: Any) -> Roles:
                 " verbs"
             )
     return {namespace: [dict(rule) for rule in rules] for namespace, rules in roles.items()}
+
+
+def grace_period(files: Mapping[str, dict[str, Any]]) -> int:
+    """Return the seconds that a run needs after SIGTERM to finish the step that it has begun."""
+    steps = (_longest_step(options) for topologies in files.values() for options in topologies.values())
+    return _EXIT_SECONDS + math.ceil(max(steps, default=0))
+
+
+def _longest_step(options: Mapping[str, Any]) -> float:
+    """Return the longest time of one step. A value that only the pod can evaluate counts as its default."""
+    name, config = options.get("driver") or DEFAULT_DRIVER, options.get("driver_config")
+    if name not in drivers.NAMES:
+        return max(_longest_step({**options, "driver": one}) for one in drivers.NAMES)
+    declared = drivers.get_declared_options(name)
+    seconds = {key: declared.options[key].default for key in ("timeout", "change_timeout") if key in declared.options}
+    for key in seconds:
+        with suppress(OptionError):
+            if isinstance(config, Mapping) and config.get(key):
+                seconds[key] = parse_duration(key, config[key])
+    # A step connects, makes its call and reads the result.
+    return float(3 * seconds["timeout"] + seconds.get("change_timeout", declared.step_timeout))
 
 
 def cron_expression(interval: float) -> str:

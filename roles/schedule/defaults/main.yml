@@ -25,6 +25,8 @@ schedule_kubernetes_user: 1000
 schedule_kubernetes_resources: {requests: {cpu: 100m, memory: 256Mi}, limits: {memory: 512Mi}}
 schedule_kubernetes_failed_jobs: 3
 schedule_kubernetes_pod_spec: {}
+schedule_kubernetes_events: auto
+schedule_kubernetes_metrics_port: 0
 schedule_kubernetes_ansible_cfg: "{{ __schedule_poll_config if schedule_loop | bool else '' }}"
 schedule_awx_host: "{{ lookup('ansible.builtin.env', 'CONTROLLER_HOST') }}"
 schedule_awx_token: "{{ lookup('ansible.builtin.env', 'CONTROLLER_OAUTH_TOKEN') }}"

@@ -53,7 +53,8 @@ argument_specs:
           - Whether a run fails if it cannot use its stored state for a reason that does not clear by itself, such as an
             expired token. The run first makes the changes that are still safe. An outage of the Kubernetes API is only a
             warning.
-          - A loop keeps running, and fails if the state is still unusable when its duration ends.
+          - A loop keeps running. In Kubernetes, its pod is not ready while the state is unusable, and an Event gives the
+            cause. With systemd, the loop fails if the state is still unusable when its duration ends.
           - This adds V(state_unusable) to the C(fail_on) of every topology.
         type: bool
         default: true
@@ -90,8 +91,8 @@ argument_specs:
         type: bool
         default: false
       schedule_loop_duration:
-        description: With O(schedule_loop), how long each process runs before it exits and is replaced. The backend
-          C(kubernetes) requires at least 10 minutes.
+        description: With O(schedule_loop), how long each process runs before it exits and is replaced. With the backend
+          C(kubernetes), the container keeps running.
         type: raw
         default: 3600
       schedule_watch:
@@ -195,9 +196,27 @@ argument_specs:
         type: int
         default: 3
       schedule_kubernetes_pod_spec:
-        description: Extra fields for the pod spec, such as C(imagePullSecrets), C(nodeSelector) and C(tolerations).
+        description:
+          - Extra fields for the pod spec, such as C(imagePullSecrets), C(nodeSelector) and C(tolerations).
+          - Containers, variables and volumes are merged by name, mounts by path and ports by number. The schedule's
+            container is called C(converge). Other lists are replaced, and V(null) removes a field.
         type: dict
         default: {}
+      schedule_kubernetes_events:
+        description:
+          - With O(schedule_loop), whether the loop publishes its changes and failures as Events of its pod. This needs
+            a Role with C(create) and C(patch) on C(events).
+          - V(auto) leaves Events out if you may not grant these permissions, and with O(schedule_kubernetes_output).
+            V(true) requires Events, and V(false) leaves them out.
+        type: str
+        default: auto
+      schedule_kubernetes_metrics_port:
+        description:
+          - With O(schedule_loop), the port on which the pod serves Prometheus metrics at C(/metrics), and its readiness
+            at C(/readyz), without authentication. It must be at least 1024.
+          - With V(0), the pod opens no port.
+        type: int
+        default: 0
       schedule_kubernetes_ansible_cfg:
         description:
           - The contents of an C(ansible.cfg) that replaces the project's and the image's configuration. If it is

@@ -11,6 +11,16 @@ __schedule_kubernetes_labels:
 # This ServiceAccount annotation lists the namespaces with Roles, so removal needs neither the inventories nor
 # cluster-wide permissions.
 __schedule_kubernetes_mark: selfheal.cluster/roles-in
+# This one shows that there may be a Role for Events.
+__schedule_kubernetes_events_mark: selfheal.cluster/events
+__schedule_kubernetes_events: "{{ 'auto' if schedule_kubernetes_events | string | lower == 'auto' else schedule_kubernetes_events | bool | string | lower }}"
+# The role cannot test the permissions of whoever applies the manifests.
+__schedule_kubernetes_wants_events: >-
+  {{ __schedule_loops and (__schedule_kubernetes_events == 'true' or (__schedule_kubernetes_events == 'auto' and schedule_kubernetes_output is not defined)) }}
+__schedule_kubernetes_scrape_annotations: >-
+  {{ {'prometheus.io/scrape': 'true', 'prometheus.io/port': schedule_kubernetes_metrics_port | int | string}
+     if schedule_kubernetes_metrics_port | int else {} }}
+__schedule_kubernetes_grace: "{{ schedule_kubernetes_pod_spec.terminationGracePeriodSeconds | default(__schedule_kubernetes_needs.grace, true) | int }}"
 __schedule_kubernetes_comment: "{{ __schedule_marker }} ({{ schedule_kubernetes_namespace }}/{{ schedule_name }})"
 __schedule_kubernetes_files: /run/selfheal
 # A relative path starts where ansible-playbook was started, as for the inventories.
@@ -31,4 +41,13 @@ __schedule_kubernetes_has_secret: "{{ schedule_secrets | length > 0 or __schedul
 __schedule_kubernetes_workload: "{{ 'Deployment' if schedule_loop | bool else 'CronJob' }}"
 __schedule_kubernetes_pod: >-
   {{ lookup('ansible.builtin.template', 'kubernetes/pod.yml.j2') | from_yaml
-     | combine(schedule_kubernetes_pod_spec, recursive=true, list_merge='append') }}
+     | selfheal.cluster.schedule_pod_spec(schedule_name, schedule_kubernetes_pod_spec) }}
+# The errors that OpenSSL reports only with X509_V_FLAG_X509_STRICT
+__schedule_kubernetes_strict_checks:
+  - CA cert does not include key usage extension
+  - Path length given without key usage keyCertSign
+  - (?:Path length|Key usage keyCertSign) invalid for non-CA cert
+  - Missing (?:Authority|Subject) Key Identifier
+  - (?:Authority|Subject) Key Identifier marked critical
+  - Basic Constraints of CA cert not marked critical
+  - Subject empty and Subject Alt Name extension not critical

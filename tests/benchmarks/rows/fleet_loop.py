@@ -1,13 +1,21 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Benchmarks one process that watches many topologies in Kubernetes: reaction time, memory and idle CPU."""
+"""Benchmarks one process that watches many topologies in Kubernetes: reaction time, memory and idle CPU.
+
+The process writes its health files and serves metrics, as in a pod. The readiness probe and a scrape run meanwhile.
+"""
 
 from __future__ import annotations
 
 import os
+import subprocess
+import threading
 import time
+import urllib.request
 from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -21,10 +29,14 @@ from tests.harness.ansible.command import Ansible
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole
 from tests.harness.erlang.simulated import address, simulated
 from tests.harness.kubernetes.double import KubeDouble, kube_api
+from tests.harness.loopback import free_port, loopback_addresses
+from tests.harness.paths import ROOT
 from tests.harness.waiting import wait_until
 
 _MEMBERS = 5
 _ONE_DAY = 86400
+_PROBE_SECONDS = 10
+"""The period of the readiness probe. Prometheus usually scrapes less often."""
 _LOOPS, _ANSIBLE = "the loop process", "the ansible-playbook process"
 
 
@@ -37,7 +49,15 @@ def findings(quick: bool) -> Iterator[Finding]:
         }
         file = {"plugin": "selfheal.cluster.nodes", "discover": False, "topologies": topologies}
         inventory = Commands(Path(directory)).write("fleet.cluster.yml", file)
-        with run_playbook(Ansible(Path(directory)), "selfheal.cluster.converge", "-i", str(inventory)) as running:
+        (host,) = loopback_addresses(1)
+        pod = {
+            "SELFHEAL_CLUSTER_HEALTH": f"{directory}/health",
+            "SELFHEAL_CLUSTER_METRICS": f"{host}:{free_port(host)}",
+        }
+        with (
+            run_playbook(Ansible(Path(directory), **pod), "selfheal.cluster.converge", "-i", str(inventory)) as running,
+            _probed_and_scraped(pod, count),
+        ):
             wait_until(lambda: api.watches > 0 and is_whole(nodes[:-1]), 120, "the first mesh")
             seconds = reactions(api, nodes, 1 if quick else 10)
             processes = {_LOOPS: running.worker, _ANSIBLE: running.process.pid}
@@ -45,8 +65,37 @@ def findings(quick: bool) -> Iterator[Finding]:
             memory = {name: [memory_of(pid) / 1024] for name, pid in processes.items()}
     joins = {"first link": seconds["join: first link"], "all links": seconds["join: all links"]}
     yield Finding("Watch a fleet: connect a new node", count, joins, at_most=0.05)
-    yield Finding("Watch a fleet: memory", count, memory, unit="MB", at_most=250)
+    yield Finding("Watch a fleet: memory", count, memory, unit="MB", at_most=110)
     yield Finding("Watch a fleet: idle CPU", count, shares, unit="‰", at_most=10)
+
+
+@contextmanager
+def _probed_and_scraped(environment: dict[str, str], count: int) -> Iterator[None]:
+    """Wait until the loop is ready, and then keep checking its readiness and its metrics."""
+    stopped = threading.Event()
+
+    def is_ready() -> bool:
+        probe = ["sh", str(ROOT / "roles/schedule/files/kubernetes/ready.sh")]
+        return not subprocess.run(probe, env={**os.environ, **environment}, capture_output=True, check=False).returncode
+
+    def check_until_stopped() -> None:
+        while True:
+            assert is_ready()
+            url = f"http://{environment['SELFHEAL_CLUSTER_METRICS']}/metrics"
+            with urllib.request.urlopen(url, timeout=30) as response:
+                assert response.read().count(b"selfheal_cluster_failed{") == count
+            if stopped.wait(_PROBE_SECONDS):
+                return
+
+    files = Path(environment["SELFHEAL_CLUSTER_HEALTH"], "loops")
+    wait_until(lambda: files.exists() and is_ready(), 120, "the loop to be ready")
+    with ThreadPoolExecutor(1) as threads:
+        checking = threads.submit(check_until_stopped)
+        try:
+            yield
+        finally:
+            stopped.set()
+        checking.result()
 
 
 def _topology(api: KubeDouble, number: int, nodes: Sequence[Beam], port: int) -> dict[str, Any]:

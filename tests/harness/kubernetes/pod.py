@@ -18,12 +18,16 @@ from __future__ import annotations
 import base64
 import json
 import os
+import re
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
+import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -59,14 +63,45 @@ _BASE_ENVIRONMENT = {
 class Container:
     """A running container. ``process`` is its main process, to which a kubelet would send signals."""
 
-    def __init__(self, process: subprocess.Popen[str], output: Path) -> None:
+    def __init__(
+        self,
+        process: subprocess.Popen[str],
+        output: Path,
+        main: Mapping[str, Any],
+        wrap: Callable[[list[str]], list[str]],
+    ) -> None:
         self.process = process
+        self._main = main
+        self._wrap = wrap
         self._output = output
         self._seen: set[int] = set()
 
     @property
     def output(self) -> str:
         return self._output.read_text()
+
+    def execute(self, *command: str) -> subprocess.CompletedProcess[str]:
+        """Run a command in the container, as ``kubectl exec`` does."""
+        enter = ["nsenter", "--target", str(self.process.pid), "--mount", "--root", *self._wrap(list(command))]
+        streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+        return subprocess.run(enter, **streams, text=True, check=False, timeout=120)
+
+    def probe(self, kind: str) -> str | None:
+        """Run the manifest's ``readiness`` or ``liveness`` probe. Return its output if it fails, or else None."""
+        started = Path(f"/proc/{self.process.pid}/root/tmp/selfheal-health/started")
+        self.until(started.exists, 60, "the container to start")  # instead of the probe's initial delay
+        done = self.execute(*(_expand(word, {}) for word in self._main[f"{kind}Probe"]["exec"]["command"]))
+        return done.stdout if done.returncode else None
+
+    def update_volume(self, volume: str, name: str, content: str) -> None:
+        """Change one file of a volume as a kubelet does: in a copy of the directory, which then replaces it."""
+        directory = self._output.parent / volume
+        old, new = (directory / "..data").resolve(), directory / f"..{time.time_ns()}"
+        subprocess.run(["cp", "--archive", old, new], check=True)
+        (new / name).write_text(content)
+        (directory / "..data_tmp").symlink_to(new.name)
+        (directory / "..data_tmp").rename(directory / "..data")
+        shutil.rmtree(old)
 
     def until(self, condition: Callable[[], bool], timeout: float, what: str) -> None:
         """Wait for a condition. Fail with the container's output if it exits first or the wait times out."""
@@ -111,11 +146,13 @@ def container(
     api: KubeDouble,
     namespace: str,
     directory: Path,
+    metadata: Mapping[str, str] | None = None,
 ) -> Iterator[Container]:
     """Start the pod's container, and kill it when the context ends.
 
     :param pod: the pod spec, which must have exactly one container.
     :param objects: the ConfigMaps and Secrets that it mounts, by kind and name.
+    :param metadata: the pod's name and UID, for variables that refer to them.
     """
     (main,) = pod["containers"]
     mounts = {mount["name"]: mount["mountPath"] for mount in main["volumeMounts"]}
@@ -141,9 +178,19 @@ def container(
         )
     script.append(_START)
     output = directory / "output"
+    host, port = api.url.removeprefix("https://").split(":")
+    environment = {**_BASE_ENVIRONMENT, "KUBERNETES_SERVICE_HOST": host, "KUBERNETES_SERVICE_PORT": port}
+    for variable in main["env"]:
+        if "valueFrom" in variable:
+            field = variable["valueFrom"]["fieldRef"]["fieldPath"].removeprefix("metadata.")
+            environment[variable["name"]] = metadata[field] if metadata else field
+        else:
+            environment[variable["name"]] = _expand(variable["value"], environment)
+    wrap = partial(_container_command, pod, main, environment)
+    command = wrap([_expand(word, environment) for word in main["command"]])
     with output.open("w") as file:
         process = subprocess.Popen(
-            ["unshare", "--mount", "sh", "-ec", "\n".join(script), "sh", *_container_command(pod, main, api)],
+            ["unshare", "--mount", "sh", "-ec", "\n".join(script), "sh", *command],
             env={},
             stdin=subprocess.DEVNULL,
             stdout=file,
@@ -151,7 +198,7 @@ def container(
             text=True,
             start_new_session=True,
         )
-    running = Container(process, output)
+    running = Container(process, output, main, wrap)
     try:
         yield running
     finally:
@@ -237,20 +284,24 @@ def _files(path: str, files: Mapping[str, tuple[bytes, int]], group: int, direct
     return f'mkdir -p "$root{path}"; mount --bind {shlex.quote(str(directory))} "$root{path}"'
 
 
-def _container_command(pod: Mapping[str, Any], main: Mapping[str, Any], api: KubeDouble) -> Sequence[str]:
+def _expand(text: str, variables: Mapping[str, str]) -> str:
+    """Replace ``$(NAME)`` by the variable's value and ``$$`` by ``$``, as a kubelet does."""
+    return re.sub(r"\$(?:\$|\(([^)]*)\))", lambda found: variables.get(found[1], found[0]) if found[1] else "$", text)
+
+
+def _container_command(
+    pod: Mapping[str, Any], main: Mapping[str, Any], environment: Mapping[str, str], command: Sequence[str]
+) -> list[str]:
     """Build the command line that applies the manifest's security context and environment."""
     context, own = pod["securityContext"], main["securityContext"]
     assert own["readOnlyRootFilesystem"] is True
     assert own["allowPrivilegeEscalation"] is False
     assert own["capabilities"] == {"drop": ["ALL"]}, json.dumps(own)
-    host, port = api.url.removeprefix("https://").split(":")
-    environment = {**_BASE_ENVIRONMENT, "KUBERNETES_SERVICE_HOST": host, "KUBERNETES_SERVICE_PORT": port}
-    environment.update({variable["name"]: variable["value"] for variable in main["env"]})
     return [
         *["setpriv", "--reuid", str(context["runAsUser"]), "--regid", str(context["runAsGroup"])],
         *["--groups", str(context["fsGroup"]), "--no-new-privs"],
         *["--bounding-set=-all", "--inh-caps=-all", "--ambient-caps=-all"],
         *["env", "-i", "-C", main["workingDir"]],
         *[f"{name}={value}" for name, value in environment.items()],
-        *main["command"],
+        *command,
     ]

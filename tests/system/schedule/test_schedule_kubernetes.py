@@ -134,6 +134,7 @@ def test_kubernetes_objects_of_a_schedule_are_created_updated_and_removed(
     schedule.topologies(chat_in(control, "other"))
     moved = [
         *deleted(SECRET_OBJECT, "CronJob ops selfheal", "RoleBinding prod ops:selfheal", "Role prod ops:selfheal"),
+        *applied("Role ops ops:selfheal:events", "RoleBinding ops ops:selfheal:events"),
         *applied("ServiceAccount ops selfheal", "Role other ops:selfheal", "RoleBinding other ops:selfheal"),
         *applied("Role ops ops:selfheal:state", "ConfigMap ops selfheal", "Deployment ops selfheal"),
     ]
@@ -229,7 +230,7 @@ MORE = {
 def test_manifests_match_the_kubernetes_schema_and_the_restricted_pod_security_standard(schedule: Schedule) -> None:
     cases: dict[str, dict[str, Any]] = {
         "job": {"fail_on_state": False},
-        "loop": {"loop": True, "watch": True, "interval": 7.5},
+        "loop": {"loop": True, "watch": True, "interval": 7.5, "kubernetes_metrics_port": 9464},
         "more": {"secrets": {}, "kubernetes_user": 0, "kubernetes_roles": {"prod": RULES}, "kubernetes_pod_spec": MORE},
     }
     each = {name: {**case, "kubernetes_output": f"{schedule.directory}-{name}"} for name, case in cases.items()}
@@ -343,7 +344,9 @@ WRONG: dict[str, dict[str, Any]] = {
     'schedule_kubernetes_namespace: "No_Name" is not a valid namespace name': {"kubernetes_namespace": "No_Name"},
     "schedule_kubernetes_image: is required": {"kubernetes_image": ""},
     "schedule_interval: 90 s: a CronJob": {"interval": 90},
-    "schedule_loop_duration: 599: Kubernetes delays": {"loop": True, "loop_duration": 599},
+    "schedule_kubernetes_events: often is not auto, true or false": {"kubernetes_events": "often"},
+    "schedule_kubernetes_metrics_port: 80 is not a port from 1024": {"loop": True, "kubernetes_metrics_port": 80},
+    "schedule_kubernetes_metrics_port: applies only to a loop": {"kubernetes_metrics_port": 9464},
     "schedule_kubernetes_roles: prod: is not a list of rules": {"kubernetes_roles": {"prod": []}},
     "app.cluster.yml: topology 'chat': config.namespace: is a template": {},
 }
@@ -381,6 +384,6 @@ def test_manifests_keep_numeric_looking_names_as_strings_and_convert_durations_t
     for manifest in manifests.values():
         kubernetes_validate.validate(manifest, NEWEST, strict=True)
     job = manifests["CronJob", "2024"]["spec"]
-    assert (job["schedule"], job["jobTemplate"]["spec"]["activeDeadlineSeconds"]) == ("*/5 * * * *", 3600)
+    assert (job["schedule"], job["jobTemplate"]["spec"]["activeDeadlineSeconds"]) == ("*/5 * * * *", 3600 + 55 + 60)
     # Kubernetes reads an unquoted 1e3 as a number, although PyYAML does not.
     assert not any(f": {name}\n" in file.read_text() for file in schedule.directory.iterdir())

@@ -135,6 +135,6 @@ def test_pod_sees_the_project_in_its_layout(ansible: Ansible, tmp_path: Path) ->
     pod = manifests["CronJob", NAMESPACE]["spec"]["jobTemplate"]["spec"]["template"]["spec"]
     pod["containers"][0]["command"] += ["-e", "topology_memory=false"]
     with kube_api() as api, container(pod, schedule.mounted(manifests), api, NAMESPACE, tmp_path / "pod") as running:
-        running.process.wait(300)
+        assert running.process.wait(300) == 2, running.output  # so the Job fails
     for name in ("chat", "web"):  # so the inventory, its Vault file and the program were read
         assert f"{name} no node answers" in " ".join(running.output.split()), running.output

@@ -17,6 +17,7 @@
       {{ lookup('ansible.builtin.template', 'kubernetes/identities.json.j2', template_vars={
            '__schedule_role_namespaces': [],
            '__schedule_state_namespaces': [],
+           '__schedule_with_events': false,
            '__schedule_kinds': ['Secret', 'CronJob', 'Deployment']})
          | from_json }}
     __schedule_kubernetes_existing: "{{ __schedule_kubernetes_found.results | map(attribute='resources') | flatten }}"
@@ -35,21 +36,43 @@
       {{ lookup('ansible.builtin.template', 'kubernetes/identities.json.j2', template_vars={
            '__schedule_role_namespaces': __schedule_kubernetes_role_namespaces,
            '__schedule_state_namespaces': __schedule_kubernetes_role_namespaces,
+           '__schedule_with_events': __schedule_kubernetes_events_mark in __schedule_kubernetes_account.metadata.annotations | default({}, true),
            '__schedule_kinds': ['Secret', 'CronJob', 'Deployment']})
          | from_json
          | difference(__schedule_kubernetes_objects) | rejectattr('kind', 'in', __schedule_kubernetes_foreign) | reverse }}
   block:
-    - name: Read the existing objects with the schedule's name
-      kubernetes.core.k8s_info:
-        api_version: "{{ item.apiVersion }}"
-        kind: "{{ item.kind }}"
-        name: "{{ schedule_name }}"
-        namespace: "{{ schedule_kubernetes_namespace }}"
-      no_log: "{{ item.kind == 'Secret' }}"
-      loop: "{{ __schedule_kubernetes_named }}"
-      loop_control:
-        label: "{{ item.kind }}"
-      register: __schedule_kubernetes_found
+    - name: Read the existing objects, or explain why that fails
+      block:
+        - name: Read the existing objects with the schedule's name
+          kubernetes.core.k8s_info:
+            api_version: "{{ item.apiVersion }}"
+            kind: "{{ item.kind }}"
+            name: "{{ schedule_name }}"
+            namespace: "{{ schedule_kubernetes_namespace }}"
+          no_log: "{{ item.kind == 'Secret' }}"
+          loop: "{{ __schedule_kubernetes_named }}"
+          loop_control:
+            label: "{{ item.kind }}"
+            break_when: __schedule_kubernetes_found is failed
+          register: __schedule_kubernetes_found
+      # With failed_when, Ansible would discard the message of the module's exception.
+      rescue:
+        - name: Explain the error
+          ansible.builtin.fail:
+            msg: >-
+              {{ __schedule_subject }}: nothing was changed, because
+              {% if __schedule_kubernetes_rejection -%}
+              the API server's certificate or its CA fails the strict RFC 5280 checks of Python 3.13
+              ({{ __schedule_kubernetes_rejection }}), which kubernetes.core cannot turn off. The schedule's own runs
+              accept this certificate. Set schedule_kubernetes_output to a directory and apply it with kubectl, or run
+              this playbook with Python 3.12 or with urllib3 older than 2.4.
+              {%- else -%}
+              the objects in namespace {{ schedule_kubernetes_namespace }} cannot be read. See the error above.
+              {%- endif %}
+          vars:
+            __schedule_kubernetes_rejection: >-
+              {{ __schedule_kubernetes_found.results[0].msg | default('')
+                 | regex_search(__schedule_kubernetes_strict_checks | join('|')) | default('', true) }}
 
     # A schedule called chat must not replace or remove the objects of an application called chat.
     - name: Check that no unrelated object has the schedule's name
@@ -88,6 +111,10 @@
       vars:
         __schedule_kubernetes_batch: "{{ __schedule_kubernetes_objects | selectattr('kind', 'eq', 'Secret') }}"
 
+    - name: Apply the Role for Events
+      ansible.builtin.include_tasks: kubernetes/events.yml
+      when: schedule_state == 'present' and __schedule_kubernetes_wants_events
+
     # One batch is much faster. With --diff, each object is applied separately so that its diff is shown.
     - name: Apply the other objects
       kubernetes.core.k8s:
@@ -101,7 +128,8 @@
         label: "{{ [__schedule_kubernetes_batch] | flatten | map(attribute='kind') | join(', ') }}"
         break_when: __schedule_kubernetes_applied is failed
       vars:
-        __schedule_kubernetes_others: "{{ __schedule_kubernetes_objects | rejectattr('kind', 'eq', 'Secret') }}"
+        __schedule_kubernetes_others: >-
+          {{ __schedule_kubernetes_objects | rejectattr('kind', 'eq', 'Secret') | rejectattr('metadata.name', 'search', ':.*:events$') }}
 
     - name: Try the project
       ansible.builtin.include_tasks: kubernetes/trial.yml

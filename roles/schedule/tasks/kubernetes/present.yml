@@ -16,18 +16,39 @@
       {{ __schedule_subject }}: schedule_kubernetes_image: is required. Set it to an image with this collection and the
       Python library kubernetes, such as registry.example.com/selfheal-ee:1.0.0
 
-- name: Check that schedule_loop_duration is at least 10 minutes
+- name: Check the value of schedule_kubernetes_events
   ansible.builtin.assert:
-    that: __schedule_loop_duration >= 600
+    that: schedule_kubernetes_events | string | lower in ['auto', 'true', 'false', 'yes', 'no', 'on', 'off', '1', '0']
+    quiet: true
+    fail_msg: "{{ __schedule_subject }}: schedule_kubernetes_events: {{ schedule_kubernetes_events }} is not auto, true or false"
+
+- name: Check the port for metrics
+  ansible.builtin.assert:
+    that: schedule_kubernetes_metrics_port | int == 0 or 1024 <= schedule_kubernetes_metrics_port | int <= 65535
     quiet: true
     fail_msg: >-
-      {{ __schedule_subject }}: schedule_loop_duration: {{ schedule_loop_duration }}: Kubernetes delays the restart of a
-      container that exits within 10 minutes by up to 5 minutes. Use 600 or more.
-  when: schedule_loop | bool
+      {{ __schedule_subject }}: schedule_kubernetes_metrics_port: {{ schedule_kubernetes_metrics_port }} is not a port from
+      1024 to 65535. The container is not root, so it cannot use a lower port.
+
+- name: Check that metrics and Events are combined with schedule_loop
+  ansible.builtin.assert:
+    that: __schedule_loops or (schedule_kubernetes_metrics_port | int == 0 and __schedule_kubernetes_events != 'true')
+    quiet: true
+    fail_msg: >-
+      {{ __schedule_subject }}: schedule_kubernetes_{{ 'metrics_port' if schedule_kubernetes_metrics_port | int else 'events' }}:
+      applies only to a loop. Set schedule_loop as well.
 
 - name: Compute the objects that the inventories need
   ansible.builtin.set_fact:
     __schedule_kubernetes_needs: "{{ __schedule_kubernetes_computed | dict2items | rejectattr('key', 'eq', 'secret_sources') | items2dict }}"
+    __schedule_kubernetes_has_events: "{{ __schedule_kubernetes_wants_events }}"
+
+- name: Check that schedule_kubernetes_pod_spec can be merged
+  ansible.builtin.assert:
+    that: __schedule_kubernetes_pod.containers | default([]) | length > 0
+    quiet: true
+    fail_msg: "{{ __schedule_subject }}: schedule_kubernetes_pod_spec.containers: cannot be null"
+  when: schedule_kubernetes_pod_spec | length > 0
 
 - name: Apply or render the objects
   ansible.builtin.include_tasks: "kubernetes/{{ 'render' if schedule_kubernetes_output is defined else 'api' }}.yml"
@@ -36,6 +57,7 @@
       {{ lookup('ansible.builtin.template', 'kubernetes/identities.json.j2', template_vars={
            '__schedule_role_namespaces': __schedule_kubernetes_needs.roles | list,
            '__schedule_state_namespaces': __schedule_kubernetes_needs.state_roles | list,
+           '__schedule_with_events': __schedule_kubernetes_wants_events,
            '__schedule_kinds': [__schedule_kubernetes_workload]
              + (['Secret'] if __schedule_kubernetes_has_secret and schedule_kubernetes_output is not defined else [])})
          | from_json }}

@@ -1,0 +1,27 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The filter that merges the user's fields into a schedule's pod spec."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ansible.errors import AnsibleFilterError
+
+from ..plugin_utils._inventory.source_options import PluginError
+from ..plugin_utils._schedule.pod_spec import merge_pod_spec
+
+
+def schedule_pod_spec(own: dict[str, Any], name: str, fields: Any) -> dict[str, Any]:
+    """Return the role's pod spec with the user's fields. See schedule_pod_spec.yml."""
+    try:
+        return merge_pod_spec(own, fields)
+    except PluginError as error:
+        problem = str(error)
+    raise AnsibleFilterError(f"schedule {str(name)!r}: {problem}")
+
+
+class FilterModule:
+    def filters(self) -> dict[str, Any]:
+        return {"schedule_pod_spec": schedule_pod_spec}

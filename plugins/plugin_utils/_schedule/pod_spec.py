@@ -1,0 +1,73 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Merges the user's fields into a schedule's pod spec, as a strategic merge patch of Kubernetes does.
+
+https://kubernetes.io/docs/tasks/manage-kubernetes-objects/update-api-object-kubectl-patch/
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from .._inventory.source_options import PluginError
+
+_OPTION = "schedule_kubernetes_pod_spec"
+_MERGE_KEYS = {
+    "containers": "name",
+    "env": "name",
+    "ports": "containerPort",
+    "volumeMounts": "mountPath",
+    "volumes": "name",
+}
+"""The key that identifies the items of each list that the role fills. Any other list is replaced."""
+_ALTERNATIVES = ({"exec", "grpc", "httpGet", "tcpSocket"}, {"value", "valueFrom"})
+"""Kubernetes accepts only one key of each set, so the user's key replaces the role's."""
+
+
+def merge_pod_spec(own: Mapping[str, Any], given: Any) -> dict[str, Any]:
+    """Return the role's pod spec with the user's fields. A field whose value is None is removed.
+
+    :raises PluginError: the fields cannot be merged, or a container has no image.
+    """
+    if not isinstance(given, Mapping):
+        raise PluginError(f"{_OPTION}: is not a dictionary")
+    merged = _merge_fields(own, given, _OPTION)
+    for container in merged.get("containers", ()):
+        if not container.get("image"):
+            raise PluginError(
+                f"{_OPTION}.containers: {container['name']!r} has no image. To change the schedule's own container, "
+                f"use the name {own['containers'][0]['name']!r}"
+            )
+    return merged
+
+
+def _merge_fields(own: Mapping[str, Any], given: Mapping[str, Any], path: str) -> dict[str, Any]:
+    replaced = {key for keys in _ALTERNATIVES if any(given.get(one) is not None for one in keys) for key in keys}
+    merged = {key: value for key, value in own.items() if key in given or key not in replaced}
+    for key, value in given.items():
+        if value is None:
+            merged.pop(key, None)
+        elif key in _MERGE_KEYS and isinstance(own.get(key), list):
+            merged[key] = _merge_items(key, own[key], value, f"{path}.{key}")
+        elif isinstance(value, Mapping) and isinstance(own.get(key), Mapping):
+            merged[key] = _merge_fields(own[key], value, f"{path}.{key}")
+        else:
+            merged[key] = value
+    return merged
+
+
+def _merge_items(field: str, own: list[dict[str, Any]], given: Any, path: str) -> list[dict[str, Any]]:
+    key = _MERGE_KEYS[field]
+    if not isinstance(given, list) or not all(
+        isinstance(item, Mapping) and isinstance(item.get(key), (str, int)) for item in given
+    ):
+        raise PluginError(f"{path}: must be a list of dictionaries that each have the key {key!r}")
+    items = {item[key]: item for item in own}
+    for item in given:
+        earlier = items.get(item[key], {})
+        if field == "volumes" and earlier.keys() != item.keys():  # a volume has only one source
+            earlier = {}
+        items[item[key]] = _merge_fields(earlier, item, f"{path}[{item[key]}]")
+    return list(items.values())

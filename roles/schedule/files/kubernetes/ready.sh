@@ -1,0 +1,20 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh
+# The readiness probe of a loop. Its output appears in the pod's Events. health_files.py describes the files.
+cd "$SELFHEAL_CLUSTER_HEALTH" 2>/dev/null || exit 0
+# An older release of the collection writes no files, and counts as ready after a minute.
+if [ ! -d loops ]; then
+  read -r now _ </proc/uptime
+  read -r began 2>/dev/null <started || exit 0
+  [ $((${now%.*} - began)) -lt 60 ] || exit 0
+  echo "Ansible is starting"
+  exit 1
+fi
+if cat loops/*.failed loops/*.starting 2>/dev/null | head -n 5 | grep ''; then exit 1; fi
+now=$(date +%s)
+for file in loops/*.alive; do
+  read -r expiry 2>/dev/null <"$file" || { echo "No loop is running"; exit 1; }
+  [ "$now" -le "$expiry" ] || { echo "The process of a loop does not respond"; exit 1; }
+done

@@ -1,0 +1,163 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A loop that cannot do its job shows that to ``kubectl``. The API server is real, and the kubelet is simulated."""
+
+from __future__ import annotations
+
+import os
+import socket
+import subprocess
+import urllib.request
+from contextlib import ExitStack
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from tests.harness.ansible.command import Ansible
+from tests.harness.erlang.beam import BASENAME, COOKIE, beams, is_whole
+from tests.harness.kubernetes.pod import container
+from tests.harness.loopback import free_port, loopback_addresses
+from tests.harness.schedule.kubernetes import NAME, Schedule, connection
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the simulated kubelet needs root")
+
+WRONG_COOKIE = "a-cookie-that-no-node-has"
+VERBS = ["get", "list", "watch", "create", "update", "patch", "delete"]
+INSTALLER_WITHOUT_EVENTS = [
+    {"apiGroups": [""], "resources": ["configmaps", "secrets", "serviceaccounts", "pods"], "verbs": VERBS},
+    {"apiGroups": ["apps", "batch"], "resources": ["deployments", "cronjobs"], "verbs": VERBS},
+    {"apiGroups": ["rbac.authorization.k8s.io"], "resources": ["roles", "rolebindings"], "verbs": VERBS},
+]
+
+
+def rbac(api, plural):
+    return f"/apis/rbac.authorization.k8s.io/v1/namespaces/{api.namespace}/{plural}"
+
+
+def bind(api, role, account):
+    subject = {"kind": "ServiceAccount", "name": account, "namespace": api.namespace}
+    binding = {"metadata": {"name": role}, "roleRef": {"kind": "Role", "name": role}, "subjects": [subject]}
+    api.request("POST", rbac(api, "rolebindings"), binding)
+
+
+def installer_without_events(api):
+    api.write("POST", "serviceaccounts", None, body={"metadata": {"name": "installer"}})
+    api.request("POST", rbac(api, "roles"), {"metadata": {"name": "installer"}, "rules": INSTALLER_WITHOUT_EVENTS})
+    bind(api, "installer", "installer")
+    return {f"kubernetes_{key}": value for key, value in api.as_account(api.namespace, "installer").items()}
+
+
+def deployed_pod(api):
+    return api.request("GET", f"/apis/apps/v1/namespaces/{api.namespace}/deployments/{NAME}")["spec"]["template"]
+
+
+def role_names(api):
+    return {one["metadata"]["name"] for one in api.request("GET", rbac(api, "roles"))["items"]}
+
+
+def test_loop_shows_each_failure_in_its_readiness_and_its_events(api, tmp_path_factory):
+    ansible, (host,) = Ansible(tmp_path_factory.mktemp("home")), loopback_addresses(1)
+    port, home = free_port(host), api.namespace
+    on_loopback = {"name": "SELFHEAL_CLUSTER_METRICS", "value": f"{host}:{port}"}
+    schedule = Schedule(
+        ansible,
+        loop=True,
+        interval=1,
+        secrets={"COOKIE": COOKIE},
+        kubernetes_namespace=home,
+        kubernetes_metrics_port=port,
+        kubernetes_pod_spec={"containers": [{"name": "converge", "imagePullPolicy": "Never", "env": [on_loopback]}]},
+    )
+    with ExitStack() as stack:
+        nodes = stack.enter_context(beams(3))
+        for number, node in enumerate(nodes[:2]):
+            api.add_pod(f"chat-{number}", node.address, labels={"app": "chat"})
+        # A template is evaluated only when Ansible starts.
+        cookie = "{{ lookup('ansible.builtin.file', lookup('ansible.builtin.env', 'COOKIE_FILE')) }}"
+        chat = {
+            "strategy": "kubernetes",
+            "config": {"lookup": "pods", "selector": "app=chat", "node_basename": BASENAME},
+            "driver_config": {"port": nodes[0].port, "cookie": cookie},
+        }
+        other = {"strategy": "static", "config": {"nodes": []}, "driver_config": {"cookie": cookie}}
+        schedule.topologies({"chat": chat, "other": {**other, "memory": False}})
+
+        assert "the loop will publish no Events" in schedule.run(**installer_without_events(api)).ok().text
+        assert role_names(api) == {"installer", f"{home}:{NAME}", f"{home}:{NAME}:state"}
+        assert "EVENTS" not in str(deployed_pod(api))
+        assert "no Events" not in schedule.run(**connection(api)).ok().text
+
+        template = deployed_pod(api)
+        assert template["metadata"]["annotations"]["prometheus.io/port"] == str(port)
+        pod = api.write("POST", "pods", None, body={"metadata": {"name": "loop"}, "spec": template["spec"]})
+        account = api.as_account(home, NAME)
+        access = SimpleNamespace(url=account["host"], token=account["api_key"], ca_cert=Path(account["ca_cert"]))
+        mounted = {(kind, NAME): api.write("GET", f"{kind.lower()}s", None, NAME) for kind in ("ConfigMap", "Secret")}
+        directory = tmp_path_factory.mktemp("pod")
+        loop = stack.enter_context(container(template["spec"], mounted, access, home, directory, pod["metadata"]))
+
+        def events():  # this is the query of kubectl describe
+            selector = f"involvedObject.name=loop,involvedObject.uid={pod['metadata']['uid']}"
+            found = api.request("GET", f"/api/v1/namespaces/{home}/events?fieldSelector={selector}")["items"]
+            return [f"{one['type']} {one['reason']} x{one.get('count')} {one['message']}" for one in found]
+
+        def await_event(start, text):
+            loop.until(lambda: any(one.startswith(start) and text in one for one in events()), 90, f"{start}: {text}")
+
+        def await_failure(text):
+            loop.until(lambda: text in (loop.probe("readiness") or ""), 90, f"the readiness probe to show {text!r}")
+            assert loop.probe("readiness").startswith("chat: ")
+            assert loop.probe("liveness") is None
+
+        def await_recovery():
+            loop.until(lambda: loop.probe("readiness") is None, 90, "the pod to be ready")
+
+        def metrics():
+            with urllib.request.urlopen(f"http://{host}:{port}/metrics", timeout=30) as response:
+                return response.read().decode()
+
+        await_recovery()
+        assert is_whole(nodes[:2])
+        await_event("Normal Joined", f"chat: joined {BASENAME}@")
+        for _client in range(40):  # more than the server keeps
+            stack.enter_context(socket.create_connection((host, port))).sendall(b"GET /met")
+        assert 'selfheal_cluster_verdict{topology="chat",verdict="whole"} 1' in metrics()
+        assert 'selfheal_cluster_failed{topology="other"} 0' in metrics()
+        subprocess.run(["promtool", "check", "metrics"], input=metrics(), text=True, check=True)
+
+        # A secret
+        loop.update_volume("secrets", "COOKIE", WRONG_COOKIE)
+        await_failure("cookie rejected")
+        await_event("Warning RoundFailed", "cookie rejected")
+        assert 'selfheal_cluster_failed{topology="chat"} 1' in metrics()
+        loop.update_volume("secrets", "COOKIE", COOKIE)
+        await_recovery()
+
+        # A permission for the state, and one for the source
+        for number, (role, cause) in enumerate([(":state", "(state_unusable)"), ("", "discovery failed")], start=1):
+            api.request("DELETE", f"{rbac(api, 'rolebindings')}/{home}:{NAME}{role}")
+            await_failure(cause)
+            await_event("Warning RoundFailed", cause)
+            assert "403" in loop.probe("readiness")
+            bind(api, f"{home}:{NAME}{role}", NAME)
+            await_recovery()
+            await_event(f"Normal Recovered x{number}", "chat: works again")
+
+        # A pause is no failure.
+        inventory = "/run/selfheal/inventories/app.cluster.yml"
+        paused = loop.execute(
+            "ansible-playbook", "-i", inventory, "-l", "chat", "selfheal.cluster.pause", "-e", "for=1h"
+        )
+        assert paused.returncode == 0, paused.stdout
+        await_event("Normal Paused", "no changes are made until")
+        assert loop.probe("readiness") is None
+        assert [one for one in events() if COOKIE in one or WRONG_COOKIE in one] == []
+
+        # The token, without which there can be no Event
+        api.write("DELETE", "serviceaccounts", None, NAME)
+        await_failure("401")
+        loop.until(lambda: "Events are not published" in loop.output, 90, "the log to mention the Events")
+        assert " paused: no changes are made until" in loop.output
+        assert account["api_key"] not in loop.stop(60)

@@ -1,0 +1,197 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tests for the health files, the Events and the metrics server of a loop in a pod."""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import os
+import subprocess
+import threading
+import urllib.error
+import urllib.request
+from pathlib import Path
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.request_guard import check_request_allowed
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import ApiError
+from ansible_collections.selfheal.cluster.plugins.module_utils._module import execute_command
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
+from ansible_collections.selfheal.cluster.plugins.modules.membership import COMMAND
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import build_validated_request
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.loop_supervisor import supervise_loop
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._monitor import loop_reporter, pod_events
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._monitor.health_files import HealthFiles
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._monitor.loop_reporter import LoopReporter
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._monitor.metrics_server import MetricsServer
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._monitor.pod_events import PodEvents
+
+SCRIPTS = Path(__file__).parents[4] / "roles" / "schedule" / "files" / "kubernetes"
+COOKIE = "a-secret-cookie"
+
+
+class Clock:
+    now = 0.0
+    time_ns = itertools.count().__next__
+
+    def monotonic(self) -> float:
+        return self.now
+
+
+@pytest.fixture
+def clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
+    virtual = Clock()
+    for module in (loop_reporter, pod_events):
+        monkeypatch.setattr(module, "time", virtual)
+    return virtual
+
+
+@pytest.fixture
+def files(tmp_path: Path) -> HealthFiles:
+    return HealthFiles(str(tmp_path))
+
+
+def probe(name: str, directory: Path) -> str | None:
+    """Return the output of a probe if it fails."""
+    environment = {"PATH": os.environ["PATH"], "SELFHEAL_CLUSTER_HEALTH": str(directory)}
+    done = subprocess.run(["sh", SCRIPTS / f"{name}.sh"], env=environment, capture_output=True, text=True, check=False)
+    assert not done.stderr
+    return done.stdout.strip() if done.returncode else None
+
+
+def loop_request(**options):
+    given = {"topology": "chat", "strategy": "static", "config": {"nodes": []}, "memory": "false", "duration": 600}
+    given |= {"interval": 0.1, "driver_config": {"cookie": COOKIE}, **options}
+    return build_validated_request(given, COMMAND.spec, check_mode=False)
+
+
+def test_image_that_writes_no_health_files_becomes_ready_and_is_never_killed(tmp_path: Path) -> None:
+    uptime = int(float(Path("/proc/uptime").read_text().split()[0]))
+    for age, readiness in ((0, "Ansible is starting"), (60, None)):
+        (tmp_path / "started").write_text(f"{uptime - age}\n")
+        assert (probe("ready", tmp_path), probe("alive", tmp_path)) == (readiness, None)
+
+
+def test_probes_follow_the_health_files(files: HealthFiles, tmp_path: Path) -> None:
+    def check(readiness: str | None, liveness: str | None = None) -> None:
+        assert (probe("ready", tmp_path), probe("alive", tmp_path)) == (readiness, liveness)
+        assert files.is_ready() == (readiness is None)
+
+    files.mark_alive("1", 600)
+    files.mark_starting("chat")
+    check("chat: the first round has not finished")
+    files.mark_outcome("chat", "no\ncookie")
+    files.mark_outcome("web", None)
+    check("chat: no cookie")
+    files.mark_outcome("chat", None)
+    check(None)
+    files.mark_alive("2", -5)
+    check("The process of a loop does not respond")
+    files.mark_ended("1")
+    check("The process of a loop does not respond", "The loop does not respond")
+    files.mark_ended("2")
+    check("No loop is running")
+
+
+def test_round_that_sends_requests_may_take_hours_and_a_hung_one_is_restarted(files, clock, monkeypatch) -> None:
+    request, failures, converge = loop_request(), [], Reconciler.converge
+    reporter = LoopReporter(request, files, None, False)
+
+    async def drain_and_hang(self, *arguments) -> None:
+        if failures:
+            await converge(self, *arguments)
+            asyncio.get_running_loop().call_later(0.01, asyncio.current_task().cancel)
+            return
+        for _request in range(100):
+            clock.now += 300
+            reporter.cancel_if_hung()
+            check_request_allowed()
+        failures.append(list(files.read_failures().values()))
+        clock.now += 3000
+        reporter.cancel_if_hung()
+        failures.append(list(files.read_failures().values()))
+        await asyncio.Event().wait()
+
+    monkeypatch.setattr(Reconciler, "converge", drain_and_hang)
+    results = []
+    # In the main thread, the loop would install signal handlers.
+    thread = threading.Thread(
+        target=lambda: results.append(
+            supervise_loop(lambda one: execute_command(COMMAND, one), request, bool, reporter)
+        )
+    )
+    thread.start()
+    thread.join(60)
+    during_drain, (during_hang,) = failures
+    assert during_drain == []
+    assert during_hang.startswith("chat: the loop hangs: it made no progress for ")
+    assert (results[0].problem, files.read_failures(), reporter.is_stuck) == (None, {}, False)
+
+
+def test_secrets_reach_neither_health_files_nor_events(files: HealthFiles, tmp_path: Path) -> None:
+    sent = []
+    events = PodEvents("ops/pod/uid", print, lambda *request: sent.append(request))
+    reporter = LoopReporter(loop_request(), files, events, True)
+    result = execute_command(COMMAND, loop_request(duration=0)).returned.values
+    reporter.record_round({**result, "ok_to_stop": {COOKIE: {"ok": True}}}, f"refused {COOKIE}")
+    reporter.record_event({"event": "lost", "node": "a", "reason": f"refused {COOKIE}", "operation": None})
+    events.publish()
+    written = "".join(file.read_text() for file in (tmp_path / "loops").iterdir()) + str(sent)
+    assert COOKIE not in written
+    assert written.count("********") == 3
+
+
+def test_events_are_limited_merged_and_counted(clock: Clock) -> None:
+    sent = []
+    events = PodEvents("ops/pod/uid", print, lambda method, _name, body: sent.append((method, body)))
+    for number in range(100):
+        events.add("big", "Joined", f"n{number}", False)
+        events.add(f"t{number}", "RoundFailed", "no cookie", True)
+    events.publish()
+    assert len(sent) == 25
+    assert sent[0][1]["message"] == "n95; n96; n97; n98; n99; and 95 more in the log"
+    events.add("t0", "RoundFailed", "no cookie", True)
+    for _second in range(770):
+        clock.now += 1.001
+        events.publish()
+    assert [method for method, _body in sent] == ["POST"] * 101 + ["PATCH"]
+    assert sent[-1][1]["count"] == 2
+
+
+def test_refused_event_is_logged_once_and_sent_later(clock: Clock) -> None:
+    logged, answers, sent = [], [403, 403, 201, 404, 201], []
+
+    def send(method, _name, _body) -> None:
+        sent.append(method)
+        if (status := answers.pop(0)) != 201:
+            raise ApiError(f"answered {status}", status)
+
+    events = PodEvents("ops/pod/uid", logged.append, send)
+    events.add("chat", "Lost", "a", True)
+    for _attempt in range(4):
+        events.publish()
+    events.add("chat", "Lost", "a", True)  # the first Event has expired meanwhile
+    events.publish()
+    assert (sent, len(logged)) == (["POST", "POST", "POST", "PATCH", "POST"], 1)
+
+
+def test_server_serves_only_metrics_and_readiness(files: HealthFiles) -> None:
+    def get(path: str, data: bytes | None = None) -> tuple[int, str]:
+        try:
+            with urllib.request.urlopen(f"http://127.0.0.1:{server.server_address[1]}{path}", data, 30) as response:
+                return response.status, response.read().decode()
+        except urllib.error.HTTPError as error:
+            with error:
+                return error.code, ""
+
+    with MetricsServer("127.0.0.1:0", files) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        files.mark_alive("1", 600)
+        assert get("/readyz") == (200, "ready\n")
+        files.mark_loop_failed("chat", "no cookie")
+        assert 'selfheal_cluster_failed{topology="chat"} 1\n' in get("/metrics")[1]
+        assert [get(path)[0] for path in ("/readyz", "/", "/loops/1.alive")] == [503, 404, 404]
+        assert get("/metrics", b"")[0] == 501
+        server.shutdown()

@@ -1,0 +1,87 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tests for merging the user's fields into a schedule's pod spec, and for its grace period."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.kubernetes_objects import grace_period
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.pod_spec import merge_pod_spec
+
+MAIN = {
+    "name": "converge",
+    "image": "ours",
+    "command": ["sh", "-c"],
+    "env": [{"name": "HOME", "value": "/home"}, {"name": "A", "value": "1"}],
+    "readinessProbe": {"exec": {"command": ["true"]}, "periodSeconds": 10},
+    "livenessProbe": {"exec": {"command": ["true"]}},
+    "volumeMounts": [{"name": "tmp", "mountPath": "/home"}],
+}
+POD = {"containers": [MAIN], "volumes": [{"name": "tmp", "emptyDir": {"sizeLimit": "1Mi"}}]}
+
+
+def test_containers_and_their_lists_are_merged_by_key() -> None:
+    mount, sidecar = {"name": "tmp", "mountPath": "/other"}, {"name": "proxy", "image": "theirs"}
+    variables = [{"name": "A", "valueFrom": {"fieldRef": {}}}, {"name": "B", "value": "2"}]
+    given = {
+        "name": "converge",
+        "imagePullPolicy": "Always",
+        "command": ["own"],
+        "env": variables,
+        "readinessProbe": {"httpGet": {"port": 9464}},
+        "livenessProbe": None,
+        "volumeMounts": [mount],
+    }
+    assert merge_pod_spec(POD, {"containers": [sidecar, given]})["containers"] == [
+        {
+            "name": "converge",
+            "image": "ours",
+            "imagePullPolicy": "Always",
+            "command": ["own"],
+            "env": [MAIN["env"][0], *variables],
+            "readinessProbe": {"httpGet": {"port": 9464}, "periodSeconds": 10},
+            "volumeMounts": [*MAIN["volumeMounts"], mount],
+        },
+        sidecar,
+    ]
+
+
+@pytest.mark.parametrize(
+    ("source", "merged"),
+    [
+        ({"emptyDir": {"medium": "Memory"}}, {"emptyDir": {"medium": "Memory", "sizeLimit": "1Mi"}}),
+        ({"ephemeral": {}}, {"ephemeral": {}}),
+    ],
+)
+def test_volume_keeps_one_source(source, merged) -> None:
+    assert merge_pod_spec(POD, {"volumes": [{"name": "tmp", **source}]})["volumes"] == [{"name": "tmp", **merged}]
+
+
+@pytest.mark.parametrize(
+    ("containers", "problem"),
+    [
+        ([{"name": "selfheal", "imagePullPolicy": "Always"}], "'selfheal' has no image.*use the name 'converge'"),
+        ([{"imagePullPolicy": "Always"}], "containers: must be a list of dictionaries that each have the key 'name'"),
+        ([{"name": "converge", "env": {"A": "1"}}], r"containers\[converge\].env: must be a list"),
+    ],
+)
+def test_fields_that_cannot_be_merged_are_refused(containers, problem) -> None:
+    with pytest.raises(PluginError, match=problem):
+        merge_pod_spec(POD, {"containers": containers})
+
+
+@pytest.mark.parametrize(
+    ("options", "seconds"),
+    [
+        ({}, 55),
+        ({"driver_config": {"timeout": "1m"}}, 220),
+        ({"driver_config": {"timeout": "{{ slow }}"}}, 55),
+        ({"driver": "external", "driver_config": {"change_timeout": 600}}, 660),
+        ({"driver": "rabbitmq"}, 345),
+        ({"driver": "{{ any }}"}, 345),
+    ],
+)
+def test_grace_period_covers_the_longest_step(options, seconds) -> None:
+    assert grace_period({"app.cluster.yml": {"quick": {}, "other": options}}) == seconds
