@@ -27,21 +27,14 @@ from .._model.endpoints import try_parse_endpoint
 from .._model.errors import ClusterError, UnreachableError
 from .._model.findings import Code, Finding
 from .._model.member_table import DEAD, SILENT, MemberTable
-from .._model.nodes import TERMINATING, Node
+from .._model.nodes import TERMINATING, Node, node_host
 from .._model.observation import Observation, Unreachable
 from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from .._model.plan import PRUNE, Action, Stage
 from .._rules.tables.voting import VotingRules
 from .base import Driver, OutcomeCallback
 from .common.atomic import perform_action_and_report_outcome
-from .common.member_lists import (
-    ClusterSnapshot,
-    Member,
-    PortsAndHostsForMatching,
-    R,
-    choose_trusted_report,
-    node_host,
-)
+from .common.member_lists import ClusterSnapshot, Member, PortsAndHostsForMatching, R, choose_trusted_report
 from .common.peer_links import PeerLinks, PeerLinkTester
 from .common.polling import observe_until_settled, poll_until
 

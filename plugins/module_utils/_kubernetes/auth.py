@@ -28,6 +28,7 @@ from typing import Any, Mapping, Optional
 from .._model.errors import OptionError
 from .kubeconfig import LoadedConfig, client_configuration, load_kubeconfig
 from .kubeconfig_files import KubeconfigSource, parse_kubeconfig_paths, select_context
+from .names import USER_AGENT
 from .token_configuration import TokenConfiguration, load_service_account
 from .transport import (
     STRATEGY_OPTIONS,
@@ -39,7 +40,6 @@ from .transport import (
     require_urllib3,
 )
 
-USER_AGENT = "ansible-selfheal.cluster"
 SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
 DEFAULT_KUBECONFIG = "~/.kube/config"
 _VARIABLES_BY_OPTION = {

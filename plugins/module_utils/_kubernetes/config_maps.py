@@ -17,15 +17,14 @@ from typing import Any, Callable, Dict, Mapping, Optional
 from urllib.parse import urlencode
 
 from .._io.http import HttpChannel
-from .auth import USER_AGENT, ApiConnection
+from .auth import ApiConnection
 from .credential_plugin import evict_tokens
 from .diagnostics import http_error_advice, status_message
 from .list_requests import ApiError, ApiResponse, retry_delay, translate_request_errors
+from .names import FIELD_MANAGER
 
 ConfigMap = Dict[str, Any]
 
-FIELD_MANAGER = USER_AGENT
-"""The name under which the API server records the fields that this client has written."""
 TIMEOUT = 10.0
 """Seconds for one request, with its retries. A server that has timed out gets no requests for as long again."""
 _MAX_CONNECTIONS = 8

@@ -14,7 +14,7 @@ from .._model.errors import DiscoveryError
 from .._model.host_templates import FIELDS, ip_from_dashed, parse_host_form
 from .auth import ApiConnection
 from .list_requests import ListRequest, list_all_pages
-from .resources import LABEL
+from .names import LABEL
 
 _POD_NAME = re.compile(rf"{LABEL}(?:\.{LABEL})*")
 _FIELD_PATTERNS = {**dict.fromkeys(FIELDS, LABEL), "ip": "[0-9A-Fa-f.:]{2,45}", "dashed_ip": "[0-9A-Fa-f-]{2,45}"}

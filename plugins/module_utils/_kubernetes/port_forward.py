@@ -29,9 +29,10 @@ from .._io.net import Address, DeadlinePassed, open_tcp_socket, resolve_host, sp
 from .._io.text import truncate_to_one_line
 from .._io.threads import to_thread
 from .._model.errors import ClusterError, MissingLibraryError, PortForwardError
-from .auth import USER_AGENT, ApiConnection, build_api_connection
+from .auth import ApiConnection, build_api_connection
 from .credential_plugin import evict_tokens
 from .diagnostics import http_error_advice, is_pod_not_found, status_message, tls_advice
+from .names import USER_AGENT
 from .pods import Pod
 
 if TYPE_CHECKING:

@@ -34,16 +34,6 @@ RESOURCES = {
 }
 
 
-LABEL = r"[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?"
-"""The pattern of an RFC 1123 host name label, as the API server validates it."""
-_LABEL = re.compile(LABEL)
-
-
-def is_dns_label(name: Any) -> bool:
-    """Return True if ``name`` is a valid name for a namespace or a Service."""
-    return isinstance(name, str) and _LABEL.fullmatch(name) is not None
-
-
 def parse_list_page(payload: Any, resource: Resource) -> tuple[list[Any], str]:
     """Return the items of one page of a list, and its continue token (empty on the last page).
 

@@ -153,3 +153,8 @@ def _deduplicate_nodes_by_name(nodes: Sequence[Node]) -> tuple[Node, ...]:
     for node in nodes:
         by_name.setdefault(node.name, node)
     return tuple(by_name.values())
+
+
+def node_host(node: Node) -> str:
+    """Return the node's address, or the part of its name after the last ``@``."""
+    return node.address or node.name.rpartition("@")[2]

@@ -10,7 +10,7 @@ import re
 from typing import NamedTuple, Optional
 from urllib.parse import unquote
 
-from .._kubernetes.resources import is_dns_label
+from .._kubernetes.names import is_dns_label
 from .._model.errors import OptionError
 
 SCHEME = "kubernetes://"

@@ -14,7 +14,7 @@ import stat
 import struct
 from typing import Any, Mapping, Optional
 
-from .._kubernetes.config_maps import FIELD_MANAGER
+from .._kubernetes.names import FIELD_MANAGER
 from .clock import ClockReading
 from .schema import State
 

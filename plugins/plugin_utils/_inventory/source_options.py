@@ -20,7 +20,6 @@ from ...module_utils._config.argument_errors import describe_argument_errors
 from ...module_utils._config.argument_spec import DISCOVERY_SPEC, TOPOLOGY_SPEC
 from ...module_utils._config.topology import parse_source
 from ...module_utils._io.secrets import mask
-from ...module_utils._kubernetes.auth import api_server_key
 from ...module_utils._model.errors import ClusterError, OptionError
 from ...module_utils._model.findings import Finding
 from ...module_utils._model.nodes import COMPLETE, FAILED, Discovery
@@ -189,6 +188,8 @@ def _api_server_cache_key(config: Mapping[str, Any]) -> Any:
 
     An invalid kubeconfig is not reported here, because the discovery reports it.
     """
+    from ...module_utils._kubernetes.auth import api_server_key  # most runs need no Kubernetes client
+
     try:
         return api_server_key(defaultdict(lambda: None, config))
     except (ClusterError, TypeError, ValueError):

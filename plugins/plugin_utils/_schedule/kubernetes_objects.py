@@ -19,7 +19,8 @@ from ...module_utils._config.argument_spec import DEFAULT_DRIVER, TOPOLOGY_SPEC
 from ...module_utils._config.topology import AUTO, parse_watch_option
 from ...module_utils._config.values import parse_duration, split_list_items
 from ...module_utils._drivers import registry as drivers
-from ...module_utils._kubernetes.resources import RESOURCES, is_dns_label
+from ...module_utils._kubernetes.names import is_dns_label
+from ...module_utils._kubernetes.resources import RESOURCES
 from ...module_utils._model.errors import OptionError
 from ...module_utils._state.address import POD_CREDENTIALS, SCHEME, KubernetesAddress, object_name, parse_address
 from ...module_utils._strategies import registry as strategies

@@ -20,7 +20,7 @@ from typing import Any, TypeVar
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.node_transports import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forwarded_transport import (
     PortForwardTransport,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import Pod

@@ -18,7 +18,7 @@ from ..._model.endpoints import try_parse_endpoint
 from ..._model.findings import Code, Finding
 from ..._model.machines import group_by_machine, identify_members
 from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberDetails, MemberEntry, MemberTable
-from ..._model.nodes import Node
+from ..._model.nodes import Node, node_host
 from ..._model.observation import Observation
 
 
@@ -415,11 +415,6 @@ def describe_responding_voters(entries: Sequence[MemberEntry]) -> str:
     """Describe how many voters respond, for a message about a missing quorum."""
     voters = [entry for entry in entries if entry.voter]
     return f"{sum(entry.state == RUNS for entry in voters)} of {len(voters)} voters respond, and a majority is needed"
-
-
-def node_host(node: Node) -> str:
-    """Return the node's address, or the part of its name after the last ``@``."""
-    return node.address or node.name.rpartition("@")[2]
 
 
 def hosts_in_urls(urls: Iterable[str]) -> tuple[str, ...]:

@@ -39,10 +39,9 @@ from ..common.beam.forms import (
 from ..common.beam.members import BeamMembers, watch_removal
 from ..common.beam.paths import explain_failed_link
 from ..common.polling import poll_until
+from .options import JOIN_TIMEOUT
 from .view import IS_LOADED, KNOWN_NODES, RUNNING_NODES, TABLES_WITH_RECORDS
 
-JOIN_TIMEOUT = 120.0
-"""Seconds for a joining node to copy the whole database. An empty database takes about one second."""
 _LISTED_TIMEOUT = 10.0
 """Seconds to wait for a joining node and a member to list each other, after both have loaded their tables."""
 _STILL_LISTED = "a member still lists it"

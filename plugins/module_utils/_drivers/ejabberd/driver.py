@@ -11,24 +11,15 @@ from __future__ import annotations
 from typing import Sequence
 
 from ..._model.nodes import Node
-from ..._model.options import DriverOptions, Topology
+from ..._model.options import Topology
 from ..._model.plan import PRUNE, Stage
 from ..._rules.links.joins_alone import SingleNodeJoinRules
 from ..base import OutcomeCallback
-from ..common.beam.driver import BEAM_OPTIONS, BeamDriver, check_transport_fits_strategy, warn_of_overridden_ports
+from ..common.beam.driver import BeamDriver
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
-from .changes import JOIN_TIMEOUT, NodeJoiner, NodeRemover
+from .changes import NodeJoiner, NodeRemover
 from .view import EjabberdQuery
-
-OPTIONS = DriverOptions(
-    BEAM_OPTIONS,
-    erlang_names=True,
-    step_timeout=2 * JOIN_TIMEOUT,
-    policy=("accept_loss",),
-    check_source=check_transport_fits_strategy,
-    check_nodes=warn_of_overridden_ports,
-)
 
 
 class EjabberdDriver(BeamDriver):

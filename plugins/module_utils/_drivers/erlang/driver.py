@@ -12,34 +12,18 @@ from __future__ import annotations
 from typing import Sequence
 
 from ..._model.nodes import Node
-from ..._model.options import CALLS, FENCE, DriverOptions, Option, Topology
+from ..._model.options import CALLS, Topology
 from ..._model.plan import PRUNE, Stage
 from ..._rules.base import Rules
 from ..._rules.links.exclusive import LeaveAndRejoinMeshRules
 from ..._rules.links.pairwise import ConnectEveryPairRules
 from ..._rules.links.transitive import AutoConnectMeshRules
 from ..base import OutcomeCallback
-from ..common.beam.driver import BEAM_OPTIONS, BeamDriver, check_transport_fits_strategy, warn_of_overridden_ports
+from ..common.beam.driver import BeamDriver
 from .connector import ErlangConnector
 from .members import ErlangMembers
 from .mfa import parse_mfa
 from .pruner import ErlangPruner
-
-OPTIONS = DriverOptions(
-    {**BEAM_OPTIONS, "mesh_only": Option("bool", False), "preset": Option(choices=("ejabberd",))},
-    erlang_names=True,
-    supported=(*CALLS, FENCE),
-    conflicts={"preset": (*CALLS, FENCE, "mesh_only"), "disconnect": (FENCE,)},
-    other_driver="preset",
-    # libcluster 3.5's own values, so that a configuration can be carried over as it is.
-    builtin_calls={
-        "connect": ["net_kernel", "connect_node", []],
-        "disconnect": ["erlang", "disconnect_node", []],
-        "list_nodes": ["erlang", "nodes", ["connected"]],
-    },
-    check_source=check_transport_fits_strategy,
-    check_nodes=warn_of_overridden_ports,
-)
 
 
 class ErlangDriver(BeamDriver):

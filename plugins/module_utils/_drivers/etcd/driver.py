@@ -7,26 +7,23 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import re
 from dataclasses import replace
 from typing import AbstractSet, Callable, Mapping, Optional, Sequence, Union
 
 from ..._io.net import resolve_hosts
-from ..._model.display import Column, format_bytes
-from ..._model.errors import OptionError, UnreachableError
+from ..._model.errors import UnreachableError
 from ..._model.findings import Code, Finding
 from ..._model.member_table import DEAD, UNSTARTED, MemberEntry, MemberTable
-from ..._model.nodes import Node
+from ..._model.nodes import Node, node_host
 from ..._model.observation import Observation, Unreachable
-from ..._model.options import DriverOptions, Option, Topology, duration_option, port_option, positive_int_option
+from ..._model.options import Topology
 from ..._model.outcomes import Failed, Outcome, Pending, Unknown
 from ..._model.plan import Stage
 from ..._model.readiness import ReplicationState, ServerProcess, StopRisk
 from ..._model.reasons import Operation, Reason
 from ..base import ConnectionPhase, OutcomeCallback
-from ..common.member_lists import Member, PortsAndHostsForMatching, node_host
+from ..common.member_lists import Member, PortsAndHostsForMatching
 from ..common.peer_links import PeerLinks
-from ..common.tls_config import TLS
 from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver
 from .backup import BackupOptions, save_snapshot
 from .changes import add_learner, classify_error, promote_learner, remove_member, transfer_leadership, update_peer_urls
@@ -44,54 +41,17 @@ from .layout import GrpcAndHttpPorts, MemberUrlGuesser
 from .links import assume_links, read_member_links
 from .maintenance import build_maintenance_readiness, choose_next_leader, hand_over_leadership
 from .members import EtcdMembers, MemberEndpoint
+from .operations import EtcdOperation
 from .peer_ports import PeerPorts
-from .ports import check_nodes, check_peer_addresses
 from .replies import MemberStatus, Snapshot
 from .risks import SettingsRisks
-from .rules import EtcdOperation, EtcdRules, new_peer_urls
+from .rules import EtcdRules, new_peer_urls
 from .table_builder import annotate_table
 
-_MEMBER_ID = re.compile(r"[0-9A-Fa-f]{1,16}")
 _CATCH_UP_SECONDS = 30.0
 """Seconds for which a run waits for a learner to catch up. A learner with little data takes 0.2 s."""
 _SNAPSHOT_MAX_AGE = 600.0
 """Seconds after which a snapshot is too old, so that a long-running loop saves a new one before the next change."""
-
-
-def _check_member_ids(option: str, value: Sequence[str]) -> None:
-    """Check that the option ``lost`` contains only member ids.
-
-    Names are rejected, because a new, healthy member may have the same name as the lost member that it replaced.
-    """
-    for one in value:
-        if not _MEMBER_ID.fullmatch(one.strip()):
-            raise OptionError(option, f"{one!r} is not a member id: use the first column of etcdctl member list")
-
-
-OPTIONS = DriverOptions(
-    {
-        "backup": Option("path"),
-        "backup_keep": positive_int_option(3),
-        "backup_timeout": duration_option(600.0),
-        "client_port": port_option(),
-        "lost": Option("list", elements="str", may_be_empty=True, check=_check_member_ids),
-        "password": Option(no_log=True),
-        "peer_addresses": Option("dict", check=check_peer_addresses),
-        "peer_port": port_option(),
-        "timeout": duration_option(5.0),
-        "tls": TLS,
-        "update_peer_urls": Option("bool", default=False),
-        "username": Option(),
-    },
-    policy=("accept_loss", "allow_new_cluster", "drain", "min_tolerance"),
-    keeps_table=True,
-    check_nodes=check_nodes,
-    operations=tuple(EtcdOperation),
-    columns=(
-        Column("DB size", lambda member: format_bytes(member["db_size"])),
-        Column("Term", lambda member: member["raft_term"], is_optional=True),
-    ),
-)
 
 
 class EtcdDriver(TableDriver[MemberStatus]):

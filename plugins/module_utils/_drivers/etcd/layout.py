@@ -10,13 +10,12 @@ from typing import AbstractSet, Any, Callable, Iterable, Mapping, NamedTuple, Op
 
 from ..._model.addresses import canonical_ip, normalize_host
 from ..._model.endpoints import HTTP, HTTPS, Endpoint, parse_port, try_parse_endpoint
-from ..._model.nodes import MEMBER_NAME, Node
+from ..._model.nodes import MEMBER_NAME, Node, node_host
 from ..common.member_lists import (
     Member,
     PortsAndHostsForMatching,
     hosts_and_ports_in_urls,
     hosts_in_urls,
-    node_host,
     ports_in_urls,
 )
 from .ports import CLIENT_PORT, PEER_PORT, node_peer_addresses

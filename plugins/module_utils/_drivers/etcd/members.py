@@ -15,9 +15,9 @@ from ..._model.addresses import canonical_ip, usable_addresses
 from ..._model.endpoints import HTTPS
 from ..._model.errors import UnreachableError
 from ..._model.findings import Code
-from ..._model.nodes import Node
+from ..._model.nodes import Node, node_host
 from ..._model.options import Topology
-from ..common.member_lists import Member, hosts_in_urls, node_host, ports_in_urls
+from ..common.member_lists import Member, hosts_in_urls, ports_in_urls
 from ..common.tls_config import load_tls
 from .connection import ClosedWithoutReplyError, NoReplyError, PortRefusedError
 from .gateway import UNAVAILABLE, AccessSettings, EtcdRefusedError, Gateway, LoginRefusedError

@@ -15,9 +15,8 @@ from ..._model.addresses import canonical_ip, normalize_host, usable_addresses
 from ..._model.endpoints import HTTP, Endpoint, parse_endpoint
 from ..._model.errors import OptionError
 from ..._model.names import why_host_is_invalid
-from ..._model.nodes import Node
+from ..._model.nodes import Node, node_host
 from ..._model.options import overridden_port_warnings
-from ..common.member_lists import node_host
 
 CLIENT_PORT, PEER_PORT = 2379, 2380
 _PEER_FORMS = "write a peer address as 10.0.1.4, [fd00::4]:2380 or https://kv4.example.net:2380, or as a list of these"

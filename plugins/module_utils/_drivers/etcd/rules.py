@@ -13,10 +13,7 @@ from ..._model.plan import CONNECT, Action
 from ..._model.reasons import BaseOperation, Reason
 from ..._rules.base import ReasonToRefuse, refuse_connect
 from ..._rules.tables.voting import VotingRules, choose_request_target
-
-
-class EtcdOperation(BaseOperation):
-    UPDATE_PEER_URL = "update_peer_url", "update the peer URL of", "updated the peer URL of"
+from .operations import EtcdOperation
 
 
 def new_peer_urls(table: Optional[MemberTable], name: str) -> tuple[str, ...]:

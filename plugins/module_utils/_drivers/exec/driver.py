@@ -9,7 +9,7 @@ from typing import Callable, Sequence
 
 from ..._model.nodes import Node
 from ..._model.observation import Observation
-from ..._model.options import CALLS, DriverOptions, Option, Topology, duration_option, positive_int_option
+from ..._model.options import Topology
 from ..._model.plan import PRUNE, Stage
 from ..._rules.links.pairwise import ConnectEveryPairRules
 from ..._rules.links.transitive import AutoConnectMeshRules
@@ -18,20 +18,6 @@ from ..common.polling import observe_until_settled
 from .changes import ExecConnector, ExecPruner
 from .commands import OBSERVER_AND_NODE, parse_template
 from .members import COMMAND, OUTPUT, POLL_INTERVAL, ExecClusterClient
-
-OPTIONS = DriverOptions(
-    {
-        "down_path": Option(),
-        "format": Option(default="lines", choices=("lines", "json")),
-        "parallel": positive_int_option(16),
-        "path": Option(),
-        "reversible": Option("bool", False),
-        "timeout": duration_option(10.0),
-        "transitive": Option("bool", False),
-        "unsettled_path": Option(),
-    },
-    supported=CALLS,
-)
 
 
 class ExecDriver(Driver):

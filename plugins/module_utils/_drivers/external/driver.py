@@ -10,28 +10,25 @@ from collections import Counter
 from dataclasses import replace
 from typing import AbstractSet, Any, Callable, Hashable, Optional, Sequence, Union
 
-from ..._io.programs import ARGV
-from ..._model.display import Column
-from ..._model.errors import ClusterError, OptionError, PermanentError, UnreachableError
+from ..._model.errors import ClusterError, PermanentError, UnreachableError
 from ..._model.findings import Code
 from ..._model.member_table import RUNS, UNSTARTED, MemberEntry, MemberTable
-from ..._model.nodes import Node
+from ..._model.nodes import Node, node_host
 from ..._model.observation import Observation
-from ..._model.options import DriverOptions, Option, Topology, duration_option, port_option, positive_int_option
+from ..._model.options import Topology
 from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from ..._model.plan import PRUNE
 from ..._model.readiness import ReplicationState, ServerProcess
 from ..._model.reasons import Reason
 from ..._rules.tables.voting import choose_request_target
 from ..base import ConnectionPhase
-from ..common.member_lists import PortsAndHostsForMatching, node_host
+from ..common.member_lists import PortsAndHostsForMatching
 from ..common.polling import poll_until
 from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver
 from .inference import match_members_without_address
 from .program import PROGRAM_PHASE, Program, ProgramError
 from .protocol import ADD, DONE, FAILED, HAND_OVER, PROMOTE, READ, REMOVE, RETRY, SETTLE, UNKNOWN, Json
 from .rules import ExternalRules
-from .shipped import LIBRARIES
 from .table_builder import (
     Report,
     Snapshot,
@@ -55,44 +52,6 @@ _CATCH_UP_TIMEOUT = 30.0
 """Seconds for which a run waits for a new member to catch up."""
 _MAX_HAND_OVER_CRASHES = 3
 """After so many crashes, timeouts or bad replies in a row, a hand-over is not tried again."""
-
-
-def _check_secrets(option: str, secrets: Json) -> None:
-    for name, value in secrets.items():
-        if not isinstance(value, str):
-            raise OptionError(f"{option}.{name}", "is not a string: quote it")
-
-
-def _check_one_program(config: Json) -> None:
-    if config["argv"] and config["program"]:
-        raise OptionError("driver_config.argv", "cannot be combined with driver_config.program. Remove one of them")
-    if not config["argv"] and not config["program"]:
-        shipped = ", ".join(LIBRARIES)
-        raise OptionError("driver_config.argv", f"is required by 'external', unless program is set ({shipped})")
-
-
-OPTIONS = DriverOptions(
-    {
-        "argv": replace(ARGV, required=False),
-        "change_timeout": duration_option(60.0),
-        "directory": Option("path"),
-        "lost": Option("list", elements="str", may_be_empty=True),
-        "max_lag": duration_option(3.0),
-        "options": Option("dict"),
-        "parallel": positive_int_option(16),
-        "port": port_option(),
-        "program": Option(choices=tuple(LIBRARIES)),
-        "secrets": Option("dict", no_log=True, check=_check_secrets),
-        "timeout": duration_option(10.0),
-    },
-    policy=("accept_loss", "allow_new_cluster", "drain", "min_tolerance"),
-    keeps_table=True,
-    check_combination=_check_one_program,
-    columns=(
-        Column("Votes", lambda member: member["weight"]),
-        Column("Caught up", lambda member: {True: "yes", False: "no", None: None}[member["caught_up"]]),
-    ),
-)
 
 
 class _NotDoneError(ClusterError):

@@ -16,8 +16,7 @@ from ..._io.programs import find_program, sanitize_program_message
 from ..._io.secrets import mask
 from ..._model.errors import OptionError, UnreachableError
 from ..._model.findings import Code
-from ..._model.nodes import Node
-from ..common.member_lists import node_host
+from ..._model.nodes import Node, node_host
 from .protocol import READ, VERSION, BadReplyError, Json, check_reply
 from .shipped import build_command
 

@@ -23,11 +23,10 @@ from .change_results import Problem, data_loss_failure, is_already_forgotten, pa
 from .cluster_queries import ClusterQueries
 from .generated_scripts import ADD_REPLICAS, CLEAR_PENDING_REPLICAS, FORGET, FORGET_EMPTIED, JOIN, REMOVE_REPLICAS
 from .layout import NodesGroupedByCluster
+from .options import CHANGE_TIMEOUT
 from .replies import KHEPRI, RUNNING, RabbitNodeStatus
 from .script_parts import build_script_call, seconds_to_milliseconds
 
-CHANGE_TIMEOUT = 300.0
-"""Seconds to wait for a script that changes the cluster. A node without data joins in 3 to 9 seconds."""
 _WAIT = seconds_to_milliseconds(120.0)
 """Milliseconds to wait for each remote call made by a script that changes the cluster."""
 _REPLICAS = 10.0

@@ -16,17 +16,16 @@ from ..._erldist.errors import BadRpc
 from ..._model.harm import BrokenPath
 from ..._model.nodes import Node
 from ..._model.observation import Observation, Unreachable
-from ..._model.options import DriverOptions, Option, Topology
+from ..._model.options import Topology
 from ..._model.outcomes import Failed, Outcome, Unknown
 from ..._model.readiness import ReplicationState, ServerProcess
 from ..base import NOT_QUERIED, max_undesired_members_to_query
-from ..common.beam.driver import BEAM_OPTIONS, check_transport_fits_strategy, warn_of_overridden_ports
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
 from ..common.beam.paths import find_broken_paths
 from ..common.member_lists import Member, MemberReport
 from ..table_driver import BaseTableDriver, ClusterReading, MembershipChange
-from .changes import CHANGE_TIMEOUT, MembershipChanger
+from .changes import MembershipChanger
 from .cluster_queries import ClusterQueries
 from .maintenance import drain_node, read_readiness, read_run_id, revive_node
 from .observe import ClusterObserver
@@ -34,16 +33,6 @@ from .replies import RUNNING, RabbitNodeStatus
 from .rules import RabbitRules
 from .script_parts import describe_script_failure
 from .view import RabbitStatusQuery
-
-OPTIONS = DriverOptions(
-    {**BEAM_OPTIONS, "grow": Option("bool", default=False)},
-    erlang_names=True,
-    policy=("accept_loss", "allow_new_cluster", "drain", "min_tolerance", "silent_is_dead"),
-    keeps_table=True,
-    step_timeout=CHANGE_TIMEOUT,
-    check_source=check_transport_fits_strategy,
-    check_nodes=warn_of_overridden_ports,
-)
 
 
 @dataclass(frozen=True)

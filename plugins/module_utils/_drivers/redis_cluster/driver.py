@@ -10,13 +10,12 @@ import time
 from dataclasses import replace
 from typing import AbstractSet, Callable, Mapping, Optional, Sequence, Union
 
-from ..._model.errors import OptionError
 from ..._model.findings import Code, Finding, findings_with_code
 from ..._model.harm import DataLoss
 from ..._model.member_table import DEAD, MemberTable
 from ..._model.nodes import Node
 from ..._model.observation import Observation, Unreachable
-from ..._model.options import DriverOptions, Option, Topology, duration_option, port_option
+from ..._model.options import Topology
 from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from ..._model.plan import PRUNE, Action, Stage
 from ..._model.readiness import ReplicationState, ServerProcess
@@ -26,68 +25,31 @@ from ..base import ConnectionPhase, OutcomeCallback
 from ..common.member_lists import ClusterSnapshot, Member, PortsAndHostsForMatching
 from ..common.peer_links import PeerLinks
 from ..common.polling import poll_until
-from ..common.tls_config import TLS
 from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver
 from .bus_links import read_bus_links
 from .changes import GOSSIP, ClusterChanger
 from .connection import ANSWER, CONNECTION, CommandRefusedError, NotConnectedError
-from .display import COLUMNS, METRICS, build_display
-from .key_transfer import MIGRATE_TIMEOUT
 from .layout import get_layout
 from .lost_configuration import describe_lost_configurations
 from .maintenance import build_maintenance_readiness
 from .misdirected import find_misdirection, why_reconnect_would_lose_keys
 from .move_checks import describe_unknown_capacity, find_likely_receivers
 from .newcomers import is_half_joined
-from .nodes import NodeEndpoint, RedisNodes, check_nodes, node_client_port
-from .repairs import RedisOperation
+from .nodes import NodeEndpoint, RedisNodes
+from .operations import RedisOperation
+from .options import node_client_port
 from .replication import LinkReader
 from .replies import NodeReport
-from .rules import FEWEST_PRIMARIES, ShardedRules
+from .rules import ShardedRules
 from .slot_mover import SlotMover
 from .table_builder import TableBuilder, merge_member_lists
 from .wrong_ports import WrongPorts
 
-_MOST_REPLICAS = 100
 _POLL = 0.1
 _SYNC = 20.0
 """Seconds to wait for new replicas to copy their data. A primary starts to send the data after 5 s."""
 _NEED_AN_OPERATOR = (Reason.DATA, Reason.MIN_NODES, Reason.MIN_TOLERANCE, Reason.OTHER_VERSION)
 _CLEAR_BY_GOSSIP = (Reason.UNSTEADY, Reason.PARTITIONED, Reason.NO_ANSWER)
-
-
-def _check_replica_count(option: str, value: int) -> None:
-    if not 0 <= value <= _MOST_REPLICAS:
-        raise OptionError(option, f"{value!r} is not between 0 and {_MOST_REPLICAS}")
-
-
-def _check_primary_count(option: str, value: int) -> None:
-    if value < 1:
-        raise OptionError(option, f"{value!r} is less than 1")
-
-
-OPTIONS = DriverOptions(
-    {
-        "accept_eviction": Option("bool", default=False),
-        "create": Option("bool", default=False),
-        "min_primaries": Option("int", default=FEWEST_PRIMARIES, check=_check_primary_count),
-        "password": Option(no_log=True),
-        "port": port_option(),
-        "rebalance": Option("bool", default=False),
-        "replicas": Option("int", check=_check_replica_count),
-        "timeout": duration_option(5.0),
-        "tls": TLS,
-        "username": Option(),
-    },
-    policy=("accept_loss", "allow_new_cluster", "drain", "min_tolerance"),
-    keeps_table=True,
-    step_timeout=2 * MIGRATE_TIMEOUT,
-    check_nodes=check_nodes,
-    operations=tuple(RedisOperation),
-    columns=COLUMNS,
-    metrics=METRICS,
-    display=build_display,
-)
 
 
 class RedisClusterDriver(TableDriver[NodeReport]):

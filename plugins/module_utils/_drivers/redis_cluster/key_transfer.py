@@ -20,6 +20,7 @@ from .connection import (
     NodeConnection,
     raise_first_refusal,
 )
+from .options import MIGRATE_TIMEOUT
 from .replies import (
     ClusterNodesLine,
     count_keys_by_database,
@@ -41,8 +42,6 @@ _KEY_IS_GONE = ("ASK", "MOVED", "TRYAGAIN")
 """The errors that, like nil, are the reply for a key that has just been deleted or has expired."""
 _BYTES_PER_SECOND = 20_000_000
 """The memory of one key that may move for each second of cluster-node-timeout. A sorted set moves 4 times faster."""
-MIGRATE_TIMEOUT = 60.0
-"""Seconds for which MIGRATE of a large key waits for the receiver, as in redis-cli."""
 
 
 class MigrationEndpoint(NamedTuple):

@@ -10,14 +10,13 @@ import random
 import re
 import secrets
 from dataclasses import replace
-from typing import Any, Iterable, Mapping, NamedTuple, Optional, Sequence
+from typing import Any, Iterable, Mapping, NamedTuple, Optional
 
-from ..._model.addresses import canonical_ip, normalize_host
+from ..._model.addresses import canonical_ip
 from ..._model.endpoints import try_parse_endpoint
-from ..._model.errors import OptionError, UnreachableError
+from ..._model.errors import UnreachableError
 from ..._model.findings import Code
-from ..._model.nodes import Node
-from ..common.member_lists import node_host
+from ..._model.nodes import Node, node_host
 from ..common.tls_config import load_tls
 from .connection import (
     CommandRefusedError,
@@ -27,6 +26,7 @@ from .connection import (
     raise_first_refusal,
 )
 from .misdirected import ADDRESS_SETTINGS
+from .options import node_client_port
 from .replies import (
     NodeReport,
     build_node_report,
@@ -39,7 +39,6 @@ from .replies import (
 )
 from .server import DEFAULT_NODE_TIMEOUT, SETTINGS, Server
 
-DEFAULT_PORT = 6379
 _LOCK_PREFIX = "selfheal-cluster-"
 _LOCK_HOLDER = re.compile(rf" addr=(\S+) .* name=({_LOCK_PREFIX}[0-9a-f]+) ")
 _LOCK_WAIT = 2.0
@@ -66,38 +65,6 @@ class NodeEndpoint(NamedTuple):
     host: str
     port: int
     names: tuple[str, ...] = ()
-
-
-def node_client_port(node: Node, config: Mapping[str, Any]) -> int:
-    """Return a node's client port: the port from discovery, or else ``driver_config.port``, or else 6379.
-
-    A discovered port that is marked as only a guess (``port_is_hint``) is ignored.
-    """
-    return int(node.known_port or config["port"] or DEFAULT_PORT)
-
-
-def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
-    """Check the nodes of a static list against ``driver_config``, and return warnings.
-
-    :raises OptionError: a node is given as a URL or with peer settings, or two entries have the same host and port.
-    """
-    seen: dict[tuple[str, int], Node] = {}
-    for index, node in enumerate(nodes):
-        option = f"config.nodes[{index}]"
-        if node.scheme:
-            raise OptionError(
-                option, "the node is given as an HTTP URL: write host:port, and set driver_config.tls for TLS"
-            )
-        if node.peer_port or node.peer_address:
-            raise OptionError(
-                option, "remove peer_port and peer_address: the driver reads the cluster bus address from Redis"
-            )
-        first = seen.setdefault((normalize_host(node_host(node)), node_client_port(node, config)), node)
-        if first is not node:
-            raise OptionError(option, f"{node.name!r} has the address and port of {first.name!r}: list each node once")
-    if config["port"] and nodes and all(node.known_port not in (None, config["port"]) for node in nodes):
-        return [f"driver_config.port ({config['port']}) has no effect, because every node has a port of its own"]
-    return []
 
 
 class RedisNodes:

@@ -9,21 +9,12 @@ from typing import Optional, Sequence
 
 from ..._model.member_table import RUNS, SILENT, MemberEntry, MemberTable
 from ..._model.plan import CONNECT, Action
-from ..._model.reasons import BaseOperation, Reason
+from ..._model.reasons import Reason
 from ..._rules.base import ReasonToRefuse
 from .layout import get_layout
 from .misdirected import find_cut_off_members, find_misdirected_replicas
+from .operations import RedisOperation
 from .shards import describe_slots
-
-
-class RedisOperation(BaseOperation):
-    MEET = "meet", "meet", "met"
-    ADD_SLOTS = "add_slots", "assign slots via", "assigned slots via"
-    REPLICATE = "replicate", "attach replica", "attached replica"
-    MIGRATE_SLOTS = "migrate_slots", "migrate slots to", "migrated slots to"
-    FINISH_MIGRATION = "finish_migration", "finish the migration from", "finished the migration from"
-    FAILOVER = "failover", "fail over to", "failed over to"
-    DRAIN = "drain", "drain and forget", "drained and forgot"
 
 
 def plan_repairs(table: MemberTable) -> list[Action]:

@@ -28,6 +28,7 @@ from .layout import Layout, eligible_slot_receivers, empty_primaries, get_layout
 from .misdirected import find_misdirected_replicas, find_misdirection, may_have_only_copy
 from .move_checks import why_slots_may_not_move
 from .newcomers import describe_half_join
+from .operations import RedisOperation
 from .placement import (
     all_draining_moves,
     all_rebalancing_moves,
@@ -37,7 +38,6 @@ from .placement import (
     plan_successions,
 )
 from .repairs import (
-    RedisOperation,
     choose_member_to_call,
     connect_action,
     plan_repairs,
@@ -47,10 +47,8 @@ from .repairs import (
     why_only_repairs_are_allowed,
 )
 from .server import describe_missing_users, why_data_cannot_be_loaded
-from .shards import ShardMember, describe_slots
+from .shards import FEWEST_PRIMARIES, ShardMember, describe_slots
 
-FEWEST_PRIMARIES = 3
-"""With fewer primaries, the others have no majority to elect a replica when one fails."""
 _NO_LIST = ReasonToRefuse(Reason.NO_QUORUM, "no member returned a member list")
 
 

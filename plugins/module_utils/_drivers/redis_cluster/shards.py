@@ -10,6 +10,8 @@ from __future__ import annotations
 
 from typing import Iterable, NamedTuple, Optional
 
+FEWEST_PRIMARIES = 3
+"""With fewer primaries, the others have no majority to elect a replica when one fails."""
 SLOT_COUNT = 16384
 ALL_SLOTS = (1 << SLOT_COUNT) - 1
 _MAX_RANGES = 4

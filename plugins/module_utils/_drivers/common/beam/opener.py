@@ -30,7 +30,8 @@ from ...._model.options import Topology
 from ...base import ConnectionPhase
 from ..tls_config import load_tls
 from .cookie import load_cookie
-from .node_transports import PORT_FORWARD, PortForwardTransport, Transport
+from .node_transports import Transport
+from .options import PORT_FORWARD
 
 _QUOTE_COOKIE_HINT = (
     "the node rejected driver_config.cookie, which looks like a number or a boolean: quote it, since "
@@ -80,8 +81,11 @@ class ConnectionOpener:
         self._source = topology.source
         self._cookies = secret_variants(load_cookie(self._config))
         self._tls = load_tls(self._config)
-        forwards = self._config["transport"] == PORT_FORWARD
-        self.transport = PortForwardTransport(topology.source) if forwards else Transport()
+        self.transport = Transport()
+        if self._config["transport"] == PORT_FORWARD:
+            from .forwarded_transport import PortForwardTransport  # most runs need no Kubernetes client
+
+            self.transport = PortForwardTransport(topology.source)
 
     async def look_up_ports(self, nodes: Sequence[Node]) -> None:
         """Look up the nodes' ports before connecting, with one query for each epmd that several nodes share."""

@@ -10,11 +10,11 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.member_lists import Member
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.driver import OPTIONS
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.layout import (
     GuessedPeerUrls,
     MemberUrlGuesser,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.options import OPTIONS
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 
 

@@ -15,12 +15,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.m
     Member,
     choose_trusted_report,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.driver import OPTIONS
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.foreign_nodes import (
     advise_on_isolated_member,
     describe_foreign_node,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.layout import MemberUrlGuesser
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.options import OPTIONS
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.replies import (
     MemberStatus,
     Snapshot,

@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.repairs import RedisOperation
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.operations import RedisOperation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import (
     BrokenPath,

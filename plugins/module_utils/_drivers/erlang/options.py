@@ -1,0 +1,25 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The options and capabilities of the driver ``erlang``."""
+
+from __future__ import annotations
+
+from ..._model.options import CALLS, FENCE, DriverOptions, Option
+from ..common.beam.options import BEAM_OPTIONS, check_transport_fits_strategy, warn_of_overridden_ports
+
+OPTIONS = DriverOptions(
+    {**BEAM_OPTIONS, "mesh_only": Option("bool", False), "preset": Option(choices=("ejabberd",))},
+    erlang_names=True,
+    supported=(*CALLS, FENCE),
+    conflicts={"preset": (*CALLS, FENCE, "mesh_only"), "disconnect": (FENCE,)},
+    other_driver="preset",
+    # libcluster 3.5's own values, so that a configuration can be carried over as it is.
+    builtin_calls={
+        "connect": ["net_kernel", "connect_node", []],
+        "disconnect": ["erlang", "disconnect_node", []],
+        "list_nodes": ["erlang", "nodes", ["connected"]],
+    },
+    check_source=check_transport_fits_strategy,
+    check_nodes=warn_of_overridden_ports,
+)
