@@ -50,9 +50,7 @@ def missing_links(views: Mapping[str, View], among: Collection[str]) -> dict[str
     answering = frozenset(among) & frozenset(views)
     missing: dict[str, set[str]] = {}
     for name in answering:
-        view = views[name]
-        established = view.connected_peers if view.synced is None else view.connected_peers & view.synced
-        for peer in answering - established - {name}:
+        for peer in answering - views[name].established_peers - {name}:
             missing.setdefault(name, set()).add(peer)
             missing.setdefault(peer, set()).add(name)
     return missing

@@ -48,6 +48,12 @@ class View:
     def connected_peers(self) -> frozenset[str]:
         return self.peers - self.down if self.down else self.peers
 
+    @property
+    def established_peers(self) -> frozenset[str]:
+        """The connected peers with which the observer has finished synchronising."""
+        connected = self.connected_peers
+        return connected if self.synced is None or self.synced is connected else connected & self.synced
+
 
 @dataclass(frozen=True)
 class Unreachable(Finding):
@@ -119,6 +125,19 @@ class Observation:
         """All nodes that responded, and all peers that they list."""
         return frozenset(self.peer_lists).union(*self.peer_lists.values())
 
+    def lists_all_others(self, name: str) -> bool:
+        """Return True if a node that responded lists exactly the other members."""
+        peers = self.peer_lists[name]
+        return len(peers) == len(self.members) - 1 and name not in peers
+
+    @cached_property
+    def is_full_mesh(self) -> bool:
+        """Whether each node that responded has a working link to every other member."""
+        return all(
+            self.lists_all_others(name) and len(view.established_peers) == len(view.peers)
+            for name, view in self.views.items()
+        )
+
     @cached_property
     def down(self) -> frozenset[str]:
         """The nodes that a member reports as unreachable, or the members of a table that are dead or still joining."""
@@ -131,7 +150,7 @@ class Observation:
     def responding_or_linked_nodes(self) -> frozenset[str]:
         """All nodes that responded or are linked to such a node, and the members of a table that are not down."""
         running = self.member_table.running_member_names if self.member_table else ()
-        linked = (view.connected_peers for view in self.views.values())
+        linked = (view.connected_peers & self.down for view in self.views.values())
         return (self.members - self.down).union(self.peer_lists, running, *linked)
 
     @cached_property
@@ -139,8 +158,8 @@ class Observation:
         """The nodes with a link that is still synchronising, each mapped to the first member that reports this."""
         reported_by: dict[str, str] = {}
         for name, view in sorted(self.views.items()):
-            if view.synced is not None:
-                for node in view.connected_peers - view.synced:
+            if view.established_peers is not view.connected_peers:
+                for node in view.connected_peers - view.established_peers:
                     reported_by.setdefault(node, name)
         return reported_by
 

@@ -111,10 +111,9 @@ def undesired_members(discovery: Discovery, observation: Observation) -> frozens
     """
     if not discovery.nodes:
         return observation.members
-    lists = observation.peer_lists.items()
-    listed = frozenset().union(*(peers for name, peers in lists if name in discovery.names))
-    linked = (name for name, peers in lists if not peers.isdisjoint(discovery.names))
-    return listed.union(linked) - discovery.names
+    lists, others = observation.peer_lists.items(), observation.members - discovery.names
+    listed = frozenset().union(*(peers & others for name, peers in lists if name in discovery.names))
+    return listed.union(name for name, peers in lists if name in others and not peers.isdisjoint(discovery.names))
 
 
 def prune_candidates(discovery: Discovery, observation: Observation, policy: Policy) -> list[str]:

@@ -95,8 +95,9 @@ def _summary_lines(
     groups: Sequence[Sequence[str]], unseen: Sequence[str], desired: frozenset[str], observation: Observation
 ) -> Iterator[str]:
     for number, group in enumerate(groups, start=1):
+        views, everyone = observation.views, frozenset(group)
         complete = [
-            n for n in group if n in observation.views and observation.views[n].connected_peers >= set(group) - {n}
+            n for n in group if n in views and (observation.is_full_mesh or everyone - views[n].connected_peers <= {n})
         ]
         yield f"  island {number}: {len(group)} members, {len(complete)} of them list all the others ({group[0]}, …)"
     for name in [*(name for group in groups for name in group), *unseen]:

@@ -458,11 +458,13 @@ class RunRecord:
 
     def _peer_lists_by_member(self) -> dict[str, list[str]]:
         views = self.observation.peer_lists
-        chosen = sorted(views)
-        if len(views) > MAX_FULL_VIEWS and not self._full:
-            all_members = self.observation.members
-            chosen = [name for name in chosen if views[name] != all_members - {name}]
-        return {name: sorted(views[name]) for name in chosen}
+        members, lists = sorted(self.observation.members), {}
+        for place, name in enumerate(members):
+            if name in views and not self.observation.lists_all_others(name):
+                lists[name] = sorted(views[name])
+            elif name in views and (self._full or len(views) <= MAX_FULL_VIEWS):
+                lists[name] = members[:place] + members[place + 1 :]
+        return lists
 
     def _draw_diagram(self, observation: Observation, predicted: Optional[Plan] = None) -> list[str]:
         desired = self.discovery.names if self.discovery else frozenset()

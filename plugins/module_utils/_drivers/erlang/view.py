@@ -164,7 +164,7 @@ def peer_list_from_reported_connections(
     return View(
         observer,
         state.visible | hidden if hidden else state.visible,
-        state.synced | hidden if state.exclusive else None,
+        (state.synced | hidden if hidden else state.synced) if state.exclusive else None,
         stopping=state.stopping,
         hidden=state.is_hidden,
         rejoined=state.rejoined,

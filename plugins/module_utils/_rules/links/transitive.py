@@ -24,7 +24,7 @@ class AutoConnectMeshRules(Rules):
         answering = sorted(wanted & frozenset(views))
         hidden = frozenset(name for name in views if views[name].hidden)
         mesh = [name for name in answering if name not in hidden]
-        mesh_islands = self._sorted_connected_groups(mesh, views, staying - hidden)
+        mesh_islands = self._sorted_connected_groups(mesh, observation, staying - hidden)
         hub = mesh_islands[0].sound[0] if mesh_islands else None
         yield from self._refuse_connects_while_syncing(wanted, observation)
         yield from self._connect_within_and_across_groups(mesh_islands, hub, views)
@@ -35,15 +35,19 @@ class AutoConnectMeshRules(Rules):
             yield from self._plan_connects_to_unreachable_node(node, hub, answering, observation)
 
     def _sorted_connected_groups(
-        self, mesh: Sequence[str], views: Mapping[str, View], staying: frozenset[str]
+        self, mesh: Sequence[str], observation: Observation, staying: frozenset[str]
     ) -> list[ConnectedNodeGroup]:
         """Group the responding desired nodes into islands (connected groups), largest first.
 
         Nodes that must leave and rejoin do not count towards an island's size.
         """
-        wanted = frozenset(mesh)
+        wanted, views = frozenset(mesh), observation.views
         parts = (tuple(name for name in part if name in wanted) for part in find_connected_groups(views, staying))
-        mesh_islands = [self._build_connected_group(part, views) for part in parts if part]
+        mesh_islands = [
+            ConnectedNodeGroup(part, part) if observation.is_full_mesh else self._build_connected_group(part, views)
+            for part in parts
+            if part
+        ]
         return sorted(mesh_islands, key=lambda island: (-len(island.sound), island.sound))
 
     def _build_connected_group(self, part: tuple[str, ...], views: Mapping[str, View]) -> ConnectedNodeGroup:
