@@ -449,9 +449,17 @@ def without_disk(
     if used_khepri:
         wait_until(node.has_applied_all_metadata, 60, "Khepri to have nothing left to send")
     node.kill()
-    emptied = Rabbit(node.address, node.home, int(node.port or 0), definitions, COOKIE if is_reachable else "booting")
-    stack.callback(emptied.kill)
-    emptied.wait_ready()
+    for restarts_left in reversed(range(3 if is_reachable else 1)):
+        cookie = COOKIE if is_reachable else "booting"
+        emptied = Rabbit(node.address, node.home, int(node.port or 0), definitions, cookie)
+        stack.callback(emptied.kill)
+        try:
+            emptied.wait_ready()
+            break
+        except RuntimeError:  # RabbitMQ 4.2 sometimes fails to boot if the members reach it
+            emptied.kill()
+            if not restarts_left:
+                raise
     if used_khepri and not is_reachable and emptied.keeps_mnesia():  # before 4.2, a new node starts with Mnesia
         assert emptied.eval("rabbit_feature_flags:enable(khepri_db)", 60) == "ok"
     emptied.eval(f"erlang:set_cookie(node(), '{COOKIE}')")

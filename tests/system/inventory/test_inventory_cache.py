@@ -83,7 +83,7 @@ def test_changed_config_bypasses_the_cache(ansible: Ansible, tmp_path: Path) -> 
     assert ansible.inventory(write(tmp_path, {"chat": static("b@h")}))["cluster_chat"]["hosts"] == ["chat.b@h"]
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_changed_kubeconfig_bypasses_the_cache(ansible: Ansible, tmp_path: Path) -> None:
     """This happens after ``kubectl config use-context``, for example."""
     cache, kubeconfig = _with_cache(ansible, tmp_path), tmp_path / "kubeconfig"

@@ -53,7 +53,7 @@ def test_unconnected_nodes_are_joined_and_a_second_run_changes_nothing(ansible: 
         assert again["views"] == {name: [other for other in names if other != name] for name in names}
 
 
-@pytest.mark.extended
+@pytest.mark.long
 @pytest.mark.parametrize("keywords", [{}, AS_MODULE], ids=["in process", "as a module"])
 def test_verdict_listed_in_fail_on_fails_the_task_but_still_returns_the_result(
     ansible: Ansible, keywords: dict[str, Any]

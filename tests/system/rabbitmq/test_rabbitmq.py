@@ -359,7 +359,7 @@ def test_node_that_found_a_stream_directory_at_its_first_boot_is_joined(rabbits:
         assert newcomer.eval("rabbit_feature_flags:is_enabled(quorum_queue)") == "true"
 
 
-@pytest.mark.extended  # RabbitMQ 4.2.5 itself sometimes fails to boot in this test
+@pytest.mark.long
 def test_wiped_member_that_the_cluster_reaches_during_its_boot_gets_all_messages(
     rabbits: Rabbits, tmp_path: Path
 ) -> None:

@@ -350,7 +350,7 @@ class TestClusterWithQueues:
         with client(staying[0].address) as shop:
             shop.publish("log", b"2")
 
-    @pytest.mark.extended
+    @pytest.mark.long
     def test_no_stream_replica_is_added_while_the_stream_coordinator_has_no_leader(
         self, nodes: list[Rabbit], tmp_path: Path
     ) -> None:

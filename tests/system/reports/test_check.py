@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 import yaml
 
+from tests.harness.ansible import inventories
 from tests.harness.ansible.command import Ansible
 from tests.harness.erlang.beam import COOKIE, Beam, beams, join
 from tests.harness.paths import ROOT
@@ -25,7 +26,7 @@ UNREACHABLE_SOURCE = {
 }
 NAMES = ("chat", "gone", "pay", "web")
 
-pytestmark = pytest.mark.extended
+pytestmark = pytest.mark.long
 
 
 def _topology(nodes: list[Beam]) -> dict[str, Any]:
@@ -152,3 +153,15 @@ def test_nagios_plugin_converts_the_check_exit_code_to_a_nagios_status(
     run = ansible.run(str(plugin), inventory, "--limit", limit)
     assert (run.code, run.stdout.split(":")[0]) == (code, word), run.output
     assert len(run.output.splitlines()) == 1
+
+
+def test_fail_on_option_changes_the_exit_code_but_not_the_verdict(ansible, tmp_path, topologies):
+    split = topologies["web"]
+    file = str(inventories.write(tmp_path, {"chat": {**split, "fail_on": ["split"]}, "pay": split}))
+    status = ansible.playbook("selfheal.cluster.status", "-i", file)
+    check = ansible.playbook(CHECK, "-i", file)
+    assert (status.code, check.code) == (2, 2), status.output + check.output
+    lines = status.stdout.splitlines()
+    table = next(number for number, line in enumerate(lines) if line.startswith("TOPOLOGY"))
+    assert [line.split()[1] for line in lines[table + 1 : table + 3]] == ["split", "split"]
+    assert "  chat: fail_on: the verdict is split" in lines

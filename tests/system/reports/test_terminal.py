@@ -237,18 +237,6 @@ def test_ad_hoc_module_call_reads_its_options_from_the_topology_variables(ansibl
         )
 
 
-def test_fail_on_option_changes_the_exit_code_but_not_the_verdict(ansible: Ansible, tmp_path: Path) -> None:
-    with beams(2) as nodes:
-        file = _inventory(tmp_path, {"chat": {**_topology(nodes), "fail_on": ["split"]}, "pay": _topology(nodes)})
-        status = ansible.playbook(STATUS, "-i", file)
-        check = ansible.playbook("selfheal.cluster.check", "-i", file)
-    assert (status.code, check.code) == (2, 2), status.output + check.output
-    lines = status.stdout.splitlines()
-    table = next(number for number, line in enumerate(lines) if line.startswith("TOPOLOGY"))
-    assert [line.split()[1] for line in lines[table + 1 : table + 3]] == ["split", "split"]
-    assert "  chat: fail_on: the verdict is split" in lines
-
-
 def test_summary_table_is_printed_in_one_piece_and_logged_without_colours(ansible: Ansible, tmp_path: Path) -> None:
     log = tmp_path / "log"
     settings = {"ANSIBLE_CALLBACKS_ENABLED": "interjecting", "ANSIBLE_LOG_PATH": str(log)}

@@ -177,7 +177,7 @@ def test_two_concurrent_rolling_restarts_stop_only_one_member_at_a_time(etcd: Et
     assert "in maintenance" in one.output + other.output
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_invalid_rolling_option_gives_one_error_and_restarts_no_member(etcd: Etcd) -> None:
     (etcd.ansible.home / "roles" / "etcd").mkdir(parents=True)
     for variable, expected in {

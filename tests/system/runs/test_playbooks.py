@@ -101,7 +101,7 @@ def test_each_topology_runs_its_own_task_files(ansible: Ansible, tmp_path: Path,
     assert {line["host"] for line in run.results if line["action"].startswith(MEMBERSHIP)} == {"chat"}, run.output
 
 
-@pytest.mark.extended
+@pytest.mark.long
 @pytest.mark.parametrize("playbook", [CONVERGE, STATUS])
 @pytest.mark.parametrize("limit", [(), ("--limit", "chat")])
 def test_inventory_without_topologies_is_an_error(
@@ -116,7 +116,7 @@ def test_inventory_without_topologies_is_an_error(
             assert ("missing.cluster.yml does not exist" in run.text) == bool(sources)
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_missing_inventory_file_is_an_error_even_if_another_exists(ansible: Ansible, tmp_path: Path) -> None:
     file = _inventory(tmp_path, {"chat": {"strategy": "static", "config": {"nodes": []}}})
     run = ansible.playbook(STATUS, "-i", str(file), "-i", str(tmp_path / "missing.cluster.yml"))
@@ -124,7 +124,7 @@ def test_missing_inventory_file_is_an_error_even_if_another_exists(ansible: Ansi
     assert "missing.cluster.yml" in run.text
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_limit_option_that_matches_no_topology_is_an_error(ansible: Ansible, tmp_path: Path) -> None:
     file = _inventory(tmp_path, {"chat": {"strategy": "static", "config": {"nodes": ["a@127.0.0.1"]}}})
     run = ansible.playbook(CONVERGE, "-i", str(file), "--limit", "cluster_chat")

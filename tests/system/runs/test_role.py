@@ -60,7 +60,7 @@ def test_role_validates_its_arguments(ansible: Ansible) -> None:
     assert "topology_config" in run.text
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_misspelt_variable_fails_the_role_but_not_a_direct_module_call(ansible: Ansible) -> None:
     config = {"nodes": ["app@127.0.0.1"]}
     variables = {"topology_strategy": "static", "topology_config": config, "topology_polcy": {"prune": False}}

@@ -60,7 +60,7 @@ def result(run: Run, topology: str = "web") -> dict[str, Any]:
     return dict([fact["converge_result"] for fact in facts if fact.get("converge_result")][-1])
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_documented_task_files_heal_the_cluster_and_a_second_run_changes_nothing(
     ansible: Ansible, tmp_path: Path
 ) -> None:

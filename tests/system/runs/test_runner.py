@@ -104,7 +104,7 @@ def test_failure_of_one_topology_does_not_affect_the_others(ansible: Ansible, tm
         assert COOKIE not in run.output + page
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_runner_resolves_variables_as_an_ordinary_task_would(ansible: Ansible, tmp_path: Path) -> None:
     """This covers templates with ``hostvars``, dates and omitted options, whatever the first host or strategy is."""
     # ansible-core 2.22 redacts each value of an encrypted file in all output, so the port is not a short number.
@@ -364,7 +364,7 @@ def recap(output: str) -> dict[str, tuple[int, int]]:
     return {host: (int(changed), int(failed)) for host, changed, failed in found}
 
 
-@pytest.mark.extended
+@pytest.mark.long
 @pytest.mark.parametrize("options", [(), ("-v",), ("-e", "converge_together=false")], ids=["plain", "-v", "tasks"])
 def test_each_topology_has_its_own_result_and_recap_line(ansible: Ansible, tmp_path: Path, options) -> None:
     with beams(1) as healthy, beams(2, basename="web") as split:
@@ -387,7 +387,7 @@ def test_each_topology_has_its_own_result_and_recap_line(ansible: Ansible, tmp_p
     assert by_runner == (set() if "-e" in options else {"broken", "healthy", "split"})
 
 
-@pytest.mark.extended
+@pytest.mark.long
 @pytest.mark.parametrize("options", [(), ("-e", "converge_together=false")], ids=["runner", "tasks"])
 def test_custom_stats_are_set_even_if_every_topology_fails(ansible: Ansible, tmp_path: Path, options) -> None:
     silent = {"strategy": "static", "config": {"nodes": ["app@127.0.0.1"]}}
@@ -399,7 +399,7 @@ def test_custom_stats_are_set_even_if_every_topology_fails(ansible: Ansible, tmp
     assert {name: one["verdict"] for name, one in stats.items()} == {"chat": "no_node_answers", "web": "run_failed"}
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_topology_whose_ansible_host_is_unreachable_is_reported_as_failed(ansible: Ansible, tmp_path: Path) -> None:
     file = inventory(tmp_path, chat={"strategy": "static", "config": {"nodes": []}})
     ssh = tmp_path / "ssh"

@@ -75,7 +75,7 @@ def test_run_with_unusable_state_heals_the_mesh_and_fails(schedule: Scheduler) -
         assert "the stored state cannot be used" in output
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_cron_runs_do_not_overlap_and_are_stopped_at_the_deadline(schedule: Scheduler) -> None:
     with faulty_nameserver(silence) as server:
         config = {**server.config, "query": "app.example.test", "node_basename": "app", "timeout": 600}
