@@ -9,6 +9,7 @@ import threading
 import time
 from collections.abc import Callable
 from contextlib import suppress
+from typing import TYPE_CHECKING
 
 from ...module_utils._config.topology import parse_fail_on
 from ...module_utils._model.errors import add_topology_prefix
@@ -22,7 +23,9 @@ from ...module_utils._results.operations import event_display_name
 from .._report.metrics import topology_samples
 from .._report.topology_result import parse_result
 from .health_files import HealthFiles, hang_seconds
-from .pod_events import PodEvents
+
+if TYPE_CHECKING:
+    from .pod_events import PodEvents
 
 _NORMAL = ("joined", "added", "left", "back", "prune_refused", "paused", "resumed", "watch")
 _WARNINGS = ("connect_failed", "came_back", "lost", "held")

@@ -10,11 +10,14 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
+from typing import TYPE_CHECKING
 
 from ...module_utils._module import CommandRequest
 from .health_files import HealthFiles, hang_seconds
 from .loop_reporter import LoopReporter
-from .pod_events import PodEvents
+
+if TYPE_CHECKING:
+    from .pod_events import PodEvents
 
 METRICS_VARIABLE = "SELFHEAL_CLUSTER_METRICS"
 """The address on which to serve metrics. Without it, nothing listens."""
@@ -48,11 +51,17 @@ def monitor_loops(
         monitor.stop()
 
 
+def _open_pod_events(pod: str, log: Callable[[str], None]) -> PodEvents:
+    from .pod_events import PodEvents  # most runs need no Kubernetes client
+
+    return PodEvents(pod, log)
+
+
 class _Monitor:
     def __init__(self, files: HealthFiles, requests: Mapping[str, CommandRequest], log: Callable[[str], None]) -> None:
         pod = os.environ.get(POD_VARIABLE)
         self._files = files
-        self._events = PodEvents(pod, log) if pod else None
+        self._events = _open_pod_events(pod, log) if pod else None
         self._address_to_serve = os.environ.get(METRICS_VARIABLE, "")
         self.reporters = {
             key: LoopReporter(request, files, self._events, bool(self._address_to_serve))
