@@ -6,11 +6,15 @@
 from __future__ import annotations
 
 import json
+from functools import partial
 
 import pytest
 
 from tests.harness.awx.api import Awx, now
+from tests.harness.certificates import CertificateAuthority
+from tests.harness.kubernetes.double import kube_api
 from tests.harness.schedule.awx import Scheduler
+from tests.harness.schedule.kubernetes import connection
 
 
 @pytest.mark.long
@@ -60,3 +64,20 @@ def test_role_keeps_a_schedule_off_and_its_notifications_current(schedule: Sched
     controller.queue("selfheal rolling")
     schedule.fails(f"AWX job {controller.one('jobs')['id']} has not ended", interval=180)
     assert controller.one("schedules")["rrule"].endswith("=1")
+
+
+@pytest.mark.extended
+def test_unusable_options_for_the_state_change_nothing(schedule: Scheduler, controller: Awx) -> None:
+    schedule.fails(
+        "schedule_awx_state_namespace: Ops: is not the name of a Kubernetes namespace",
+        "cannot be combined with schedule_memory_path",
+        "schedule_awx_state_host: must start with https://",
+        "the approvers have nothing to approve",
+        awx_state_namespace="Ops",
+        memory_path="/state",
+        awx_state_host="kubernetes",
+        awx_approvers=["alice"],
+    )
+    with kube_api(authority=partial(CertificateAuthority, key_identifiers=False)) as api:
+        schedule.fails("strict RFC 5280 checks", awx_state_namespace="ops", **connection(api))
+    assert controller.made == []

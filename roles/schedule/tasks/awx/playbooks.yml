@@ -76,4 +76,4 @@
           {{ __schedule_subject }}: {{ 'would write' if ansible_check_mode else 'wrote' }}
           {{ __schedule_awx_written.results | map(attribute='item.path') | join(', ') }} in {{ __schedule_awx_checkout }}.
           AWX reads playbooks from the repository, so nothing was changed in AWX yet. Commit and push them, then run the role again.
-      when: __schedule_awx_written is changed
+      when: __schedule_awx_written.results | length > 0
