@@ -57,22 +57,24 @@
           register: __schedule_kubernetes_found
       # With failed_when, Ansible would discard the message of the module's exception.
       rescue:
-        - name: Explain the error
+        - name: Explain a rejected certificate
           ansible.builtin.fail:
             msg: >-
-              {{ __schedule_subject }}: nothing was changed, because
-              {% if __schedule_kubernetes_rejection -%}
-              the API server's certificate or its CA fails the strict RFC 5280 checks of Python 3.13
-              ({{ __schedule_kubernetes_rejection }}), which kubernetes.core cannot turn off. The schedule's own runs
-              accept this certificate. Set schedule_kubernetes_output to a directory and apply it with kubectl, or run
-              this playbook with Python 3.12 or with urllib3 older than 2.4.
-              {%- else -%}
-              the objects in namespace {{ schedule_kubernetes_namespace }} cannot be read. See the error above.
-              {%- endif %}
+              {{ __schedule_subject }}: nothing was changed, because the API server's certificate or its CA fails the
+              strict RFC 5280 checks of Python 3.13 ({{ __schedule_kubernetes_rejection }}), which kubernetes.core cannot
+              turn off. The schedule's own runs accept this certificate. Set schedule_kubernetes_output to a directory and
+              apply it with kubectl, or run this playbook with Python 3.12 or with urllib3 older than 2.4.
+          when: __schedule_kubernetes_rejection | length > 0
           vars:
             __schedule_kubernetes_rejection: >-
               {{ __schedule_kubernetes_found.results[0].msg | default('')
                  | regex_search(__schedule_kubernetes_strict_checks | join('|')) | default('', true) }}
+
+        - name: Report any other error
+          ansible.builtin.fail:
+            msg: >-
+              {{ __schedule_subject }}: nothing was changed, because the objects in namespace
+              {{ schedule_kubernetes_namespace }} cannot be read. See the error above.
 
     # A schedule called chat must not replace or remove the objects of an application called chat.
     - name: Check that no unrelated object has the schedule's name
