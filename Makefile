@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-all long khepri redis mongodb ansible kubernetes extended faults soak systemd guides releases bench fuzz molecule integration gates \
+.PHONY: help demo test test-all long khepri redis mongodb patroni galera ansible kubernetes extended faults soak systemd guides releases bench fuzz molecule integration gates \
 	build docs tables lint unit system setup constraints clean
 
 # Tests in one file share their servers. They mostly wait, so three workers run per core.
@@ -37,6 +37,8 @@ test-all: ## Run what .ci/run omits (as root): the oldest ansible-core, other se
 	run CORES=$(OLDEST) $(MAKE) molecule; \
 	run $(MAKE) extended; \
 	run $(MAKE) soak; \
+	run $(MAKE) patroni; \
+	run $(MAKE) galera; \
 	run MARKS= $(MAKE) kubernetes; \
 	run $(MAKE) integration; \
 	run $(MAKE) gates; \
@@ -60,9 +62,19 @@ redis: ## Test the redis_cluster driver with Redis 8 and Valkey 9 (from conda-fo
 	@for server in redis-server=8 valkey-server=9; do CORES=$${CORES:-newest} scripts/with-conda $$server scripts/test \
 		--numprocesses $$((3 * $$(nproc))) tests/faults/test_redis_cluster.py tests/system/redis_cluster || exit; done
 
-mongodb: ## Test the driver external and its example program with MongoDB 8.0 (from conda-forge)
+mongodb: ## Test the driver external and its program mongodb with MongoDB 8.0 (from conda-forge)
 	@scripts/setup test
 	@CORES=$${CORES:-newest} scripts/with-conda mongodb=8.0 scripts/test --numprocesses $$(nproc) tests/mongodb
+
+patroni: ## Test the program patroni with real Patroni clusters
+	@scripts/setup test
+	@CORES=$${CORES:-newest} scripts/test --numprocesses $$(nproc) tests/patroni
+
+galera: ## Test the program galera with real clusters of MariaDB and garbd, which it installs (as root)
+	@scripts/setup test
+	@[ -x /usr/sbin/mariadbd ] && command -v garbd >/dev/null && command -v rsync >/dev/null || \
+		scripts/install-packages mariadb-server galera-4 galera-arbitrator-4 rsync
+	@CORES=$${CORES:-newest} scripts/test --numprocesses $$(nproc) tests/galera
 
 ansible: ## Run the main system tests that use Ansible, with each ansible-core
 	@scripts/setup test

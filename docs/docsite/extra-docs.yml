@@ -32,6 +32,8 @@ sections:
       - rabbitmq
       - redis_cluster
       - mongodb
+      - patroni
+      - galera
       - etcd
       - ejabberd
       - exec

@@ -210,7 +210,8 @@ options:
       program:
         description:
           - For V(external). A program that the collection ships, instead of O(driver_config.argv). It runs with the
-            Python that runs the module. V(mongodb) needs the library C(pymongo).
+            Python that runs the module. The programs are V(galera), which needs the library C(PyMySQL), V(mongodb),
+            which needs C(pymongo), and V(patroni).
         type: str
       rebalance:
         description:

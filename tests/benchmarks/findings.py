@@ -38,6 +38,7 @@ ROWS = (
     "external",
     "rabbitmq",
     "rolling",
+    "patroni",
     "redis_cluster",
 )
 

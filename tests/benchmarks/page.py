@@ -57,6 +57,7 @@ _BASELINES = {
     "Read MongoDB through the driver external": "the programs alone, side by side",
     "Restart etcd: longest gap between writes": "serial: 1 and wait_for",
     "Restart etcd: time in the gate for one member": None,
+    "Restart Patroni: longest gap between writes": "patronictl switchover",
     "Read the nodes of a Redis Cluster": "as many bare commands, side by side",
     "Drain 5,461 slots of Redis": "redis-cli --cluster rebalance",
     "Drain 5,461 slots of Redis: a client's p99 latency": "redis-cli --cluster rebalance",

@@ -31,12 +31,12 @@ _LIGHT = ("--wiredTigerCacheSizeGB=0.25", "--nounixsocket", "--setParameter=diag
 class Mongod:
     """One server. ``node`` is its entry in a static source."""
 
-    def __init__(self, name: str, address: str, home: Path, key_file: Path | None) -> None:
+    def __init__(self, name: str, address: str, home: Path, key_file: Path | None, options: Sequence[str]) -> None:
         self.name, self.address, self.host = name, address, f"{address}:27017"
         self.node = {"name": name, "address": address}
         self.directory = home / name
         self.directory.mkdir()
-        self._arguments = [f"--keyFile={key_file}"] if key_file else []
+        self._arguments = [*options, *([f"--keyFile={key_file}"] if key_file else [])]
         self.login = {"username": "__system", "password": KEY, "authSource": "local"} if key_file else {}
         self.process: subprocess.Popen[bytes] | None = None
 
@@ -87,14 +87,15 @@ class Mongod:
 
 
 @contextmanager
-def mongods(home: Path, count: int, with_key: bool = False) -> Iterator[list[Mongod]]:
+def mongods(home: Path, count: int, with_key: bool = False, options: Sequence[str] = ()) -> Iterator[list[Mongod]]:
     """Yield running servers that are in no replica set."""
     key_file = home / "key" if with_key else None
     if key_file:
         key_file.write_text(f"{KEY}\n")
         key_file.chmod(0o600)
     with ExitStack() as stack:
-        servers = [Mongod(f"db{n}", address, home, key_file) for n, address in enumerate(loopback_addresses(count), 1)]
+        addresses = enumerate(loopback_addresses(count), 1)
+        servers = [Mongod(f"db{n}", address, home, key_file, options) for n, address in addresses]
         for server in servers:
             stack.callback(server.kill)
             server.start()

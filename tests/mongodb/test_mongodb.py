@@ -17,6 +17,7 @@ from functools import partial
 from pymongo import WriteConcern
 from pymongo.errors import AutoReconnect
 
+from tests.harness import etcd_runs
 from tests.harness.ansible.command import Ansible, result_of
 from tests.harness.docs.code_blocks import files, guide
 from tests.harness.etcd_runs import refusals, warnings
@@ -24,6 +25,7 @@ from tests.harness.mongodb import (
     KEY,
     PROGRAM,
     QUICK,
+    driver,
     heal,
     initiate,
     majority_writes,
@@ -111,6 +113,16 @@ def test_nothing_changes_or_stops_unless_a_majority_can_take_writes(tmp_path):
             result = heal([a, b], timeout=15)
         assert (result["verdict"], refusals(result)) == ("no_quorum", {c.host: "no_quorum"})
         assert len(a.votes()) == 3
+
+
+def test_shard_is_whole_and_takes_its_write_concern_from_an_option(tmp_path):
+    with mongods(tmp_path, 3, options=["--shardsvr", "--port=27017"]) as servers:
+        initiate(servers)
+        result = heal(servers)
+        assert result["verdict"] == "whole", warnings(result)
+        stops = etcd_runs.may_stop(servers, **driver())
+        assert [(one["ok"], "options.write_concern" in str(one)) for one in stops.values()] == [(True, True)] * 3
+        assert may_stop(servers, options={"write_concern": 3}) == []
 
 
 def test_nodes_with_other_data_are_refused_and_a_server_is_not_added_twice(tmp_path):

@@ -30,7 +30,7 @@ _USER = "tests"
 
 class Postgres:
     def __init__(self, directory: Path) -> None:
-        self._programs = _programs()
+        self._programs = find_programs()
         self._prefix = _unprivileged_prefix(directory)
         self._data = directory / "data"
         self._process: subprocess.Popen[bytes] | None = None
@@ -83,7 +83,7 @@ class Postgres:
         assert done.returncode == 0, done.stderr
 
 
-def _programs() -> Path:
+def find_programs() -> Path:
     """Find the newest PostgreSQL server's directory. Debian installs versions side by side, outside PATH."""
     versions = sorted(Path("/usr/lib/postgresql").glob("*/bin/postgres"), key=lambda path: int(path.parts[-3]))
     if not versions:

@@ -17,9 +17,9 @@ from typing import TYPE_CHECKING, Optional
 from ..._model.errors import MissingLibraryError
 
 if TYPE_CHECKING:
-    from .programs import mongodb  # noqa: F401  # pylint: disable=unused-import
+    from .programs import galera, mongodb, patroni  # noqa: F401  # pylint: disable=unused-import
 
-LIBRARIES: dict[str, Optional[str]] = {"mongodb": "pymongo"}
+LIBRARIES: dict[str, Optional[str]] = {"galera": "pymysql", "mongodb": "pymongo", "patroni": None}
 """The library that each program needs."""
 
 # On a remote host, the directory is inside a zip file, from which Python can import a program but not run it by path.

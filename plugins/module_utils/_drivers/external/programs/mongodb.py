@@ -18,9 +18,10 @@ except ImportError:
         raise
 
 Json = Dict[str, Any]
-OPTIONS, SECRETS = {"assume_empty", "client", "members"}, {"key", "password", "tlsCertificateKeyFilePassword"}
+OPTIONS = {"assume_empty", "client", "members", "write_concern"}
+SECRETS = {"key", "password", "tlsCertificateKeyFilePassword"}
 LEARNER_TAG = "selfheal_learner"  # distinguishes a joining member from one that never votes
-UNAUTHORIZED, REMOVED, NOT_INITIALIZED = 13, 93, 94
+UNAUTHORIZED, REMOVED, NOT_INITIALIZED, NOT_ON_A_SHARD = 13, 93, 94, 51301
 BUSY = (109, 308)  # another reconfig is running, or is not committed yet
 NOTHING_DONE = (2, 9, 13, 14, 74, 93, 103, 40415)  # any other error, such as a timeout, can follow a stored change
 
@@ -57,7 +58,7 @@ def read(request: Json) -> Json:
     client, hello = connect(request)
     try:
         server = client.admin.command("serverStatus", metrics=0, wiredTiger=0)
-        return read_member(client, server, request["timeout"])
+        return read_member(client, server, request)
     except OperationFailure as error:
         if error.code == REMOVED:
             config = client.admin.command("replSetGetConfig")["config"]
@@ -72,12 +73,12 @@ def read(request: Json) -> Json:
         raise
 
 
-def read_member(client: MongoClient[Json], server: Json, timeout: float) -> Json:
+def read_member(client: MongoClient[Json], server: Json, request: Json) -> Json:
     status = client.admin.command("replSetGetStatus")
     own = next(one for one in status["members"] if one.get("self"))
     position, confirmed, problems = own.get("optime", {}).get("ts"), False, []
     if own["stateStr"] == "PRIMARY":  # only a write proves a quorum: a primary keeps its role for seconds without one
-        noted = write_note(client, "majority", 0.4 * timeout)
+        noted = write_note(client, "majority", 0.4 * request["timeout"])
         confirmed = "writeConcernError" not in noted
         if not confirmed:
             problems.append("it is primary, but majority writes stall. Start the missing secondary, or rs.remove() it")
@@ -91,7 +92,9 @@ def read_member(client: MongoClient[Json], server: Json, timeout: float) -> Json
     applies_writes = applies_writes and not client.admin.command("currentOp", active=False).get("fsyncLock")
     members = {one["_id"]: describe_member(one) for one in config["members"]}
     if confirmed:
-        default = client.admin.command("getDefaultRWConcern").get("defaultWriteConcern", {}).get("w")
+        default = request["options"].get("write_concern") or read_default_write_concern(client)
+        for member in members.values() if default is None else ():
+            member["warning"] = "a shard cannot report the cluster's default write concern. Set options.write_concern"
         healthy = {one["_id"] for one in status["members"] if one["stateStr"] in ("PRIMARY", "SECONDARY")}
         unmet = unmet_write_concerns(config, default, healthy)
         problems += [f"too few members are left for the write concern w: {one}" for one in sorted(unmet)]
@@ -121,6 +124,16 @@ def read_member(client: MongoClient[Json], server: Json, timeout: float) -> Json
         "version": server["version"],
         "run_id": str(server["repl"]["topologyVersion"]["processId"]),
     }
+
+
+def read_default_write_concern(client: MongoClient[Json]) -> Any:
+    """Return the default of ``w``, or None on a shard, because only the config servers store it."""
+    try:
+        return client.admin.command("getDefaultRWConcern").get("defaultWriteConcern", {}).get("w", 1)
+    except OperationFailure as error:
+        if error.code != NOT_ON_A_SHARD:
+            raise
+        return None
 
 
 def write_note(client: MongoClient[Json], members: int | str, seconds: float) -> Json:
@@ -238,9 +251,12 @@ def main() -> None:
     request = json.load(sys.stdin)
     for option, known in (("options", OPTIONS), ("secrets", SECRETS)):
         if unknown := request[option].keys() - known:
-            sys.exit(f"{option}.{min(unknown)} is unknown. Use {', '.join(sorted(known))}")
+            raise SystemExit(f"{option}.{min(unknown)} is unknown. Use {', '.join(sorted(known))}")
     if not isinstance(request["options"].get("assume_empty", []), list):
-        sys.exit("options.assume_empty must be a list of node names")
+        raise SystemExit("options.assume_empty must be a list of node names")
+    concern = request["options"].get("write_concern", "majority")
+    if concern != "majority" and not (isinstance(concern, int) and concern > 0):
+        raise SystemExit("options.write_concern must be majority, or a number of members without quotes")
     try:
         reply = read(request) if request["operation"] == "read" else change(request)
     except (PyMongoError, OSError) as error:

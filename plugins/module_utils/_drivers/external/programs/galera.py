@@ -1,0 +1,117 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A program for the driver ``external`` that reads a Galera cluster of MariaDB servers. It needs PyMySQL."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import ssl
+import sys
+from contextlib import suppress
+from typing import Any, Dict
+from urllib.parse import quote
+
+try:
+    import pymysql
+except ImportError:
+    if __name__ == "__main__":  # ansible-test imports this file without any library
+        raise
+
+Json = Dict[str, Any]
+TLS_OPTIONS = ("tls", "ca_cert", "client_cert", "client_key")
+KNOWN = {"options": {"username", "check_hostname", *TLS_OPTIONS}, "secrets": {"password"}}
+STATUS = "SHOW GLOBAL STATUS LIKE 'wsrep%'"
+VIEW = "SELECT node_uuid, node_name, node_incoming_address FROM mysql.wsrep_cluster_members ORDER BY node_name"
+
+
+def query(request: Json) -> tuple[Json, list[Any], bool]:
+    """Return the node's wsrep status and variables, its last primary view, and whether a quorum confirms it."""
+    node, options, context = request["node"], request["options"], None
+    if any(map(options.get, TLS_OPTIONS)):
+        context = ssl.create_default_context(cafile=options.get("ca_cert"))
+        context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # many self-made CAs lack the extensions that this requires
+        context.check_hostname = options.get("check_hostname") is not False
+        if options.get("client_cert"):
+            context.load_cert_chain(options["client_cert"], options.get("client_key"))
+    login = {"user": options.get("username", "selfheal"), "password": request["secrets"].get("password", "").encode()}
+    limits = dict.fromkeys(("connect_timeout", "read_timeout"), 0.4 * request["timeout"])
+    address = {"host": node["host"], "port": node["port"] or 3306}
+    connection = pymysql.connect(autocommit=True, ssl=context, **address, **login, **limits)
+    if context and not connection.server_capabilities & pymysql.constants.CLIENT.SSL:  # type: ignore[attr-defined]
+        raise ConnectionError("the server does not offer TLS")  # older releases of PyMySQL go on without it
+    with connection, connection.cursor() as cursor:
+
+        def rows(statement: str) -> list[Any]:
+            cursor.execute(statement)
+            return list(cursor.fetchall())
+
+        rows("SET SESSION wsrep_sync_wait = 0, wsrep_dirty_reads = ON")
+        wsrep = dict(rows("SHOW GLOBAL VARIABLES WHERE Variable_name RLIKE '^(wsrep_|version$)'") + rows(STATUS))
+        view = rows(VIEW) if wsrep["wsrep_on"] == "ON" else []
+        if wsrep.get("wsrep_ready") == "ON":
+            with suppress(pymysql.OperationalError):  # a timeout, or no quorum
+                rows("SET SESSION wsrep_sync_wait = 1, wsrep_dirty_reads = OFF")
+                current = rows(VIEW)  # outside a transaction, this needs a quorum and waits for earlier writes
+                return {**wsrep, **dict(rows(STATUS))}, current, True
+        return wsrep, view, False
+
+
+def describe(wsrep: Json, view: list[Any], confirmed: bool) -> Json:
+    if wsrep["wsrep_on"] != "ON" or "wsrep_desync_count" not in wsrep:
+        return {"error": "Galera is not enabled on this server (wsrep_on, wsrep_provider)"}
+    own = quote(wsrep["wsrep_node_name"][:31])  # the view has no more of a name
+    state, names, members = wsrep["wsrep_local_state_comment"], [one[1] for one in view], []
+    for uuid, name, address in view:
+        if names.count(name) > 1 and address:
+            return {"error": f"several nodes are named {name}. Give each its own wsrep_node_name (31 characters)"}
+        key = quote(name) if names.count(name) == 1 else uuid
+        member: Json = {"id": key, "name": key, "voter": True, "holds_data": bool(address)}  # garbd has no address
+        if address not in ("", "AUTO"):
+            member["address"] = re.sub(":0$", "", address)
+        if key == own:
+            member["weight"] = int(re.findall(r"pc\.weight = (\d+)", wsrep["wsrep_provider_options"])[0])
+        members.append(member)
+    reply = {
+        "cluster": wsrep["wsrep_cluster_state_uuid"],
+        "id": own,
+        "members": members,
+        "confirmed": confirmed,
+        "leader": None,
+        "position": int(wsrep["wsrep_last_committed"]),
+        "unreachable": [],  # Galera drops an unreachable node from the view
+        "min_copies": 1,
+        "members_leave": True,
+        "total_weight": int(wsrep["wsrep_cluster_weight"]) if confirmed else None,
+        "system": "Galera",
+        "version": wsrep["version"].partition("-")[0],
+        "run_id": wsrep["wsrep_gcomm_uuid"],
+    }
+    if wsrep["wsrep_cluster_status"] != "Primary":
+        reply["problems"] = ["it is outside the primary component, so it refuses queries"]
+    elif "Joining" in state or int(wsrep["wsrep_desync_count"]) > (wsrep["wsrep_desync"] == "ON"):
+        reply["blocked"] = f"{own} is {state}, as in a state transfer or a backup. Wait until it is Synced"
+    elif state != "Synced":
+        reply["problems"] = [f"it is {state}, so it may fall behind (wsrep_desync is {wsrep['wsrep_desync']})"]
+    return reply
+
+
+def main() -> None:
+    request = json.load(sys.stdin)
+    for option, known in KNOWN.items():
+        if unknown := request[option].keys() - known:
+            raise SystemExit(f"{option}.{min(unknown)} is unknown. Use {', '.join(sorted(known))}")
+    for path in filter(None, map(request["options"].get, TLS_OPTIONS[1:])):
+        if not os.path.isfile(path):
+            raise SystemExit(f"the file {os.path.abspath(path)} does not exist")
+    try:
+        reply = describe(*query(request))
+    except (pymysql.MySQLError, OSError) as error:
+        reply = {"error": str(error.args[-1]), "refused": isinstance(error.__context__, ConnectionRefusedError)}
+    json.dump({"protocol": 1, **reply}, sys.stdout)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,121 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The program ``galera`` on real clusters of MariaDB. Run with ``make galera``."""
+
+from __future__ import annotations
+
+from functools import partial
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
+
+from tests.harness.certificates import CertificateAuthority
+from tests.harness.etcd_runs import warnings
+from tests.harness.galera import PASSWORD, Node, galera_cluster, held_transfers, wait_until_synced, writes
+from tests.harness.rolling import column
+from tests.harness.shipped_programs import Shipped
+from tests.harness.waiting import wait_until
+
+gate = partial(Shipped, "galera", secrets={"password": PASSWORD})
+CLEAN_STOPS = {"accept_loss": ["majority"]}
+
+
+def roll(home, nodes, policy=None, **config):
+    def restart(node):
+        assert all(one.status("local_state_comment") == "Synced" for one in nodes)
+        Node.restart(node)
+
+    with writes(nodes):
+        run, order = gate(nodes, policy, **config).roll(home, restart)
+        run.ok()
+    assert sorted(order) == [one.name for one in nodes]
+    assert [column(run.output, "RESTARTED")[name] for name in order] == ["yes"] * len(nodes)
+
+
+def test_three_nodes_restart_with_tls_and_a_client_certificate(tmp_path):
+    authority = CertificateAuthority(tmp_path)
+    options = {"ca_cert": "ca.crt", "client_cert": authority.issue("controller").name}
+    with galera_cluster(tmp_path, 3, tls=authority) as nodes:
+        for wrong, fact in (
+            ({"options": {"tls": True}}, "certificate verify failed"),
+            ({"options": {"ca_cert": "ca.crt"}}, "Access denied"),
+            ({"options": {"ca_cert": "absent.crt"}}, "absent.crt"),
+            ({"options": options, "secrets": {"password": "another"}}, "Access denied"),
+        ):
+            with pytest.raises(RoundError, match=fact):
+                gate(nodes, directory=str(tmp_path), **wrong).stops()
+        roll(tmp_path, nodes, options=options)
+
+
+def test_two_nodes_restart_if_a_clean_stop_is_promised(tmp_path):
+    with galera_cluster(tmp_path, 2) as nodes:
+        assert gate(nodes).may_stop("two") == []
+        with pytest.raises(RoundError, match="SSL is required|does not offer TLS"):
+            gate(nodes, options={"tls": True}).stops()
+        roll(tmp_path, nodes, CLEAN_STOPS)
+
+        nodes[1].kill()
+        wait_until(lambda: nodes[0].status("cluster_status") != "Primary", 60, "the loss of the quorum")
+        assert "db1" not in gate(nodes, CLEAN_STOPS).may_stop("not_primary")
+        assert gate(nodes).check()["verdict"] == "no_quorum"
+
+
+def test_two_nodes_restart_while_garbd_runs(tmp_path):
+    with galera_cluster(tmp_path, 2, spare=1) as (*nodes, arbitrator):
+        arbitrator.start_garbd()
+        wait_until_synced(nodes, 3)
+        assert gate(nodes).may_stop("garbd") == ["db1", "db2", "garb"]
+        result = gate(nodes).check()
+        assert result["verdict"] == "whole", warnings(result)
+        roll(tmp_path, nodes)
+
+        with writes(nodes[:1]):
+            nodes[1].kill()
+            wait_until_synced(nodes[:1], 2)
+            assert gate(nodes, CLEAN_STOPS).may_stop("garbd_and_one") == ["db2"]
+
+
+def test_heavy_node_stays_and_a_stopped_node_is_missed(tmp_path):
+    with galera_cluster(tmp_path, 3) as nodes, writes(nodes[:1]):
+        assert gate(nodes).may_stop("three") == ["db1", "db2", "db3"]
+        nodes[0].set_weight(3)
+        wait_until(lambda: all(one.status("cluster_weight") == "5" for one in nodes), 60, "the new weight")
+        assert gate(nodes).may_stop("weights") == ["db2", "db3"]
+        assert gate(nodes).check()["table"]["tolerance"] == 0
+        assert gate(nodes, CLEAN_STOPS).may_stop() == ["db1", "db2", "db3"]
+
+        nodes[0].set_weight(1)
+        nodes[2].process.stop()
+        wait_until_synced(nodes[:2])
+        assert gate(nodes).may_stop("stopped") == ["db3"]
+        assert gate(nodes, CLEAN_STOPS).may_stop() == ["db3"]
+        assert gate(nodes).check()["verdict"] == "not_whole"
+
+        nodes[2].start("--wsrep-node-name=ip-10-0-6-3.eu-central-1.compute.internal")  # longer than Galera's limit
+        wait_until_synced(nodes)
+        assert gate(nodes).may_stop("long_name") == ["db1", "db2", "db3"]
+
+
+def test_nothing_stops_during_a_state_transfer_or_a_backup(tmp_path):
+    with galera_cluster(tmp_path, 2, spare=1) as nodes, writes(nodes[:1]):
+        other, donor, joiner = nodes
+        with held_transfers(tmp_path):
+            joiner.start("--wsrep-sst-donor=db2")
+            wait_until(lambda: donor.status("local_state_comment") == "Donor/Desynced", 60, "the transfer")
+            assert gate(nodes, CLEAN_STOPS).may_stop("transfer") == []
+        wait_until_synced(nodes)
+
+        with donor.connect() as backup:
+            backup.query("FLUSH TABLES WITH READ LOCK")
+            assert gate(nodes).may_stop("backup") == []
+        wait_until_synced(nodes)
+
+        donor.sql("SET GLOBAL wsrep_desync = ON")
+        assert gate(nodes).may_stop("desynced") == ["db1", "db2", "db3"]
+        with donor.connect() as reader:
+            reader.query("SET SESSION wsrep_on = OFF")
+            reader.query("LOCK TABLES shop.numbers WRITE")
+            other.sql("INSERT INTO shop.numbers VALUES (-1)")
+            assert gate(nodes).may_stop("lagging") == ["db2"]
+        donor.sql("SET GLOBAL wsrep_desync = OFF")

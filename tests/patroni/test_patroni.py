@@ -1,0 +1,160 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The program ``patroni`` on real clusters. Run with ``make patroni``."""
+
+from __future__ import annotations
+
+from functools import partial
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
+
+from tests.harness.certificates import CertificateAuthority
+from tests.harness.etcd_runs import warnings
+from tests.harness.patroni import PASSWORD, QUICK, USERNAME, Patroni, patroni_cluster, wait_until_healthy, writes
+from tests.harness.rolling import column
+from tests.harness.shipped_programs import Shipped
+from tests.harness.waiting import wait_until
+
+gate = partial(Shipped, "patroni")
+
+
+def restart_replica(member):
+    assert not member.leads()
+    member.restart()
+
+
+def roll(home, members, **config):
+    """Restart all members under writes, and return the order."""
+    with writes(members):
+        run, order = gate(members, **config).roll(home, restart_replica)
+        run.ok()
+    assert list(column(run.output, "RESTARTED").values()) == ["yes"] * len(members)
+    return order
+
+
+def wait_for_roles(member, *roles):
+    wait_until(lambda: sorted(member.listed("role").values()) == sorted(roles), 60, f"the roles {roles}")
+
+
+def test_three_members_restart_and_the_highest_priority_takes_over(tmp_path):
+    with patroni_cluster(tmp_path, 3) as members:
+        assert gate(members).may_stop("three") == ["db1", "db2", "db3"]
+        result = gate(members).check()
+        assert (result["verdict"], result["table"]["quorum"]) == ("whole", None), warnings(result)
+        members[2].tag(failover_priority=5)
+        assert roll(tmp_path, members) == ["db2", "db3", "db1"]
+        assert members[2].leads()
+
+
+def test_two_members_restart_with_tls_and_a_login(tmp_path):
+    authority = CertificateAuthority(tmp_path)
+    options = {"username": USERNAME, "ca_cert": "ca.crt", "client_cert": authority.issue("controller").name}
+    with patroni_cluster(tmp_path, 2, tls=authority) as members:
+        for wrong, fact in (
+            ({"tls": True}, "certificate verify failed"),
+            ({"ca_cert": "ca.crt"}, "certificate required|EOF|reset|Broken pipe"),
+            ({"ca_cert": "absent.crt"}, "absent.crt"),
+            ({}, "TLS"),
+        ):
+            with pytest.raises(RoundError, match=fact):
+                gate(members, directory=str(tmp_path), options=wrong).stops()
+
+        wrong_login = gate(members, options=options, secrets={"password": "not the password"})
+        run, order = wrong_login.roll(tmp_path, restart_replica, "-e", "rolling_wait_timeout=20")
+        assert (bool(run.code), order, members[0].leads()) == (True, ["db2"], True)
+        assert "secrets.password" in run.output
+        assert roll(tmp_path, members, options=options, secrets={"password": PASSWORD}) == ["db2", "db1"]
+
+
+def test_primary_stays_unless_a_replica_can_replace_it(tmp_path):
+    with patroni_cluster(tmp_path, 2) as members, writes(members):
+        primary, replica = members
+        assert gate(members).may_stop("two") == ["db1", "db2"]
+        for process in ("startup", "walreceiver"):
+            with replica.process.frozen(process):
+                primary.sql("CREATE TABLE t AS SELECT generate_series(1, 100000); DROP TABLE t")
+                assert gate(members).may_stop("lagging") == ["db2"]
+                assert gate(members, {"accept_loss": ["majority"]}).may_stop() == ["db2"]
+        for name, tags in (("nofailover", {"nofailover": True}), ("priority_0", {"failover_priority": 0})):
+            replica.tag(**tags)
+            assert gate(members).may_stop(name) == ["db2"]
+        replica.tag()
+        wait_until(lambda: gate(members).may_stop() == ["db1", "db2"], 60, "the replica to catch up")
+
+        replica.process.stop()
+        assert gate(members).may_stop("stopped") == ["db2"]
+        wait_until(lambda: "db2" not in primary.listed("state"), 60, "the member's key to expire")
+        assert gate(members).may_stop("expired") == ["db2"]
+        assert gate(members).check()["verdict"] == "not_whole"
+
+
+def test_nothing_stops_while_patroni_is_paused_or_has_lost_its_dcs(tmp_path):
+    with patroni_cluster(tmp_path, 2, {**QUICK, "failsafe_mode": True, "retry_timeout": 3}) as members, writes(members):
+        members[0].configure(pause=True)
+        assert gate(members).may_stop("paused") == []
+        assert "patronictl resume" in str(gate(members).stops())
+        members[0].configure(pause=None)
+        wait_until(lambda: gate(members).may_stop() == ["db1", "db2"], 60, "the members to resume")
+
+        members[0].etcd.kill()
+        wait_until(lambda: members[0].status().get("failsafe_mode_is_active"), 60, "the failsafe mode")
+        assert gate(members).may_stop("failsafe") == []
+
+
+@pytest.mark.parametrize("mode", [True, "quorum"])
+def test_strict_synchronous_cluster_restarts_and_keeps_its_last_standby(tmp_path, mode):
+    with patroni_cluster(tmp_path, 3, {**QUICK, "synchronous_mode": mode, "synchronous_mode_strict": True}) as members:
+        roles = ("quorum_standby",) * 2 if mode == "quorum" else ("sync_standby", "replica")
+        wait_for_roles(members[0], "leader", *roles)
+        assert gate(members).may_stop(f"strict_{roles[0]}") == ["db1", "db2", "db3"]
+        assert roll(tmp_path, members)[-1] == "db1"
+        primary, standby, other = wait_until_healthy(members)
+        with writes(members):
+            other.tag(nosync=True)
+            wait_for_roles(primary, "leader", roles[0], "replica")
+            assert gate(members).may_stop() == [other.name]
+            other.process.stop()
+            assert not {primary.name, standby.name}.intersection(gate(members).may_stop())
+
+
+def test_two_synchronous_members_restart_unless_commits_need_both(tmp_path):
+    with patroni_cluster(tmp_path, 2, {**QUICK, "synchronous_mode": True}) as members:
+        primary, standby = members
+        wait_for_roles(primary, "leader", "sync_standby")
+        primary.configure(synchronous_mode_strict=True)
+        assert gate(members).may_stop("strict_two") == []
+        primary.configure(synchronous_mode_strict=None)
+        standby.tag(nosync=True)
+        wait_for_roles(primary, "leader", "replica")
+        assert gate(members).may_stop("nosync") == ["db2"]
+        standby.tag()
+        assert roll(tmp_path, members) == ["db2", "db1"]
+
+        primary, standby = wait_until_healthy(members)
+        primary.configure(synchronous_mode=None)
+        wait_until(lambda: primary.sql("SHOW synchronous_standby_names") == [("",)], 60, "asynchronous replication")
+        primary.call("/config", "PATCH", {"postgresql": {"parameters": {"synchronous_standby_names": "*"}}})
+        wait_until(lambda: primary.sql("SELECT sync_state FROM pg_stat_replication") == [("sync",)], 60, "the setting")
+        assert gate(members).may_stop("own_standby_names") == []
+
+
+def test_cascading_replica_counts_and_its_upstream_has_a_warning(tmp_path):
+    with patroni_cluster(tmp_path, 3) as members, writes(members):
+        primary, upstream, follower = members
+        upstream.tag(nofailover=True)
+        follower.tag(replicatefrom="db2")
+        wait_until(lambda: upstream.status().get("replication") and follower.streams(), 60, "the cascade")
+        assert gate(members).may_stop("cascade") == ["db1", "db2", "db3"]
+        assert "replication to db3 pauses" in str(gate(members).stops()["db2"])
+
+
+def test_standby_cluster_restarts_with_its_leader_last(tmp_path):
+    (tmp_path / "source").mkdir()
+    with patroni_cluster(tmp_path / "source", 1) as source, writes(source):
+        settings = {**QUICK, "standby_cluster": {"host": source[0].address, "port": 5432}}
+        with patroni_cluster(tmp_path, 2, settings) as members:
+            assert gate(members).may_stop("standby_cluster") == ["db1", "db2"]
+            run, order = gate(members).roll(tmp_path, Patroni.restart)
+            assert (run.ok().code, order, members[1].leads()) == (0, ["db2", "db1"], True)

@@ -1,0 +1,159 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The programs ``patroni`` and ``galera`` and the gate, on replies of real servers.
+
+``TEST_RECORD=1 make patroni galera`` records the replies again.
+"""
+
+from __future__ import annotations
+
+import io
+import json
+from pathlib import Path
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.program import Program
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.programs import galera, patroni
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.protocol import check_reply
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect_cluster
+
+RECORDINGS = Path(__file__).with_name("recorded")
+PROGRAMS = {"galera": galera, "patroni": patroni}
+MAY_STOP = {
+    "galera-backup": "",
+    "galera-desynced": "db1 db2 db3",
+    "galera-garbd": "db1 db2 garb",
+    "galera-long_name": "db1 db2 db3",
+    "galera-not_primary": "db2",
+    "galera-stopped": "db3",
+    "galera-three": "db1 db2 db3",
+    "galera-transfer": "",
+    "galera-two": "",
+    "galera-weights": "db2 db3",
+    "patroni-cascade": "db1 db2 db3",
+    "patroni-expired": "db2",
+    "patroni-failsafe": "",
+    "patroni-lagging": "db2",
+    "patroni-nofailover": "db2",
+    "patroni-nosync": "db2",
+    "patroni-own_standby_names": "",
+    "patroni-paused": "",
+    "patroni-priority_0": "db2",
+    "patroni-standby_cluster": "db1 db2",
+    "patroni-stopped": "db2",
+    "patroni-strict_quorum_standby": "db1 db2 db3",
+    "patroni-strict_sync_standby": "db1 db2 db3",
+    "patroni-strict_two": "",
+    "patroni-three": "db1 db2 db3",
+    "patroni-two": "db1 db2",
+}
+
+
+def load(situation):
+    return [json.loads(line) for line in (RECORDINGS / f"{situation}.jsonl").read_text().splitlines()]
+
+
+@pytest.fixture
+def inspect(monkeypatch):
+    """Return a function that runs ``membership_info`` on a recording."""
+
+    def run(situation, servers=None, **policy):
+        servers = servers or load(situation)
+        program = PROGRAMS[situation.partition("-")[0]]
+
+        async def call(_program, operation, node):
+            (reads,) = (one["reads"] for one in servers if one["address"] == node.address)
+            replies = reads.pop(0) if reads[1:] else reads[0]
+            reply = program.describe(*replies) if replies else {"error": "Connection refused", "refused": True}
+            return check_reply(operation, {"protocol": 1, **reply})
+
+        monkeypatch.setattr(Program, "call", call)
+        nodes = [{"name": one["name"], "address": one["address"]} for one in servers]
+        driver = {"driver": "external", "driver_config": {"argv": ["true"], "max_lag": 0.01}, "policy": policy}
+        return inspect_cluster(parse_topology({"strategy": "static", "config": {"nodes": nodes}, **driver})).values
+
+    return run
+
+
+def may_stop(result):
+    return " ".join(name for name, one in result["ok_to_stop"].items() if one["ok"])
+
+
+@pytest.mark.parametrize("situation", MAY_STOP)
+def test_only_these_members_may_stop(inspect, situation):
+    result = inspect(situation)
+    assert may_stop(result) == MAY_STOP[situation], result["ok_to_stop"]
+
+
+@pytest.mark.parametrize("situation", MAY_STOP)
+def test_accepting_the_loss_of_the_majority_frees_only_healthy_galera_nodes(inspect, situation):
+    freed = {"galera-two": "db1 db2", "galera-weights": "db1 db2 db3"}
+    assert may_stop(inspect(situation, accept_loss=["majority"])) == {**MAY_STOP, **freed}[situation]
+
+
+@pytest.mark.parametrize(
+    ("situation", "leader", "quorum", "tolerance"),
+    [
+        ("patroni-two", "db1", None, 1),
+        ("patroni-strict_sync_standby", "db1", None, 1),
+        ("patroni-strict_two", "db1", None, 0),
+        ("patroni-nofailover", "db1", None, 0),
+        ("galera-three", None, 2, 1),
+        ("galera-garbd", None, 2, 1),
+        ("galera-weights", None, 3, 0),
+    ],
+)
+def test_table_shows_only_what_the_system_has(inspect, situation, leader, quorum, tolerance):
+    table = inspect(situation)["table"]
+    assert (table["leader"], table["quorum"], table["tolerance"]) == (leader, quorum, tolerance)
+
+
+def test_galera_joiner_stays_after_its_donor_has_finished(inspect):
+    other, donor, joiner = load("galera-transfer")
+    donor["reads"] = [[{**wsrep, "wsrep_node_name": "db2"}, *rest] for wsrep, *rest in other["reads"]]
+    assert "db3" not in may_stop(inspect("galera-transfer", [other, donor, joiner]))
+
+
+def test_galera_nodes_with_one_name_are_reported():
+    wsrep, view, confirmed = load("galera-two")[0]["reads"][0]
+    assert (
+        "wsrep_node_name"
+        in galera.describe(wsrep, [(uuid, "db1", address) for uuid, _name, address in view], confirmed)["error"]
+    )
+
+
+@pytest.mark.parametrize(
+    ("responses", "named", "outcome"),
+    [
+        ([(200, 'Successfully switched over to "db 3"')], ["db 3"], "done"),
+        ([(412, "candidate name does not match with sync_standby"), (200, "")], ["db 3", "db2"], "done"),
+        ([(503, "Switchover failed")] * 2, ["db 3", "db2"], "failed"),
+        ([(503, "Switchover status unknown")], ["db 3"], "unknown"),
+        ([(401, "not authenticated")], ["db 3"], "failed"),
+    ],
+)
+def test_patroni_tries_the_candidates_by_priority(monkeypatch, responses, named, outcome):
+    members, sent = [{"name": "db2"}, {"name": "db 3", "tags": {"failover_priority": 2}}], []
+
+    def call(_request, path, body=None):
+        if path == "/cluster":
+            return 200, json.dumps({"members": members})
+        sent.append(body["candidate"])
+        return responses[len(sent) - 1]
+
+    monkeypatch.setattr(patroni, "call", call)
+    reply = patroni.hand_over({"node": {"id": "db1"}, "candidates": ["db2", "db%203"]})
+    assert (sent, reply["outcome"]) == (named, outcome)
+
+
+@pytest.mark.parametrize("program", PROGRAMS.values(), ids=PROGRAMS)
+@pytest.mark.parametrize(
+    ("options", "fact"),
+    [({"password": "x"}, "options.password is unknown"), ({"ca_cert": "absent.crt"}, "/absent.crt does not exist")],
+)
+def test_bad_option_is_named(monkeypatch, program, options, fact):
+    monkeypatch.setattr("sys.stdin", io.StringIO(json.dumps({"options": options, "secrets": {}})))
+    with pytest.raises(SystemExit, match=fact):
+        program.main()
