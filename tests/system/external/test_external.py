@@ -21,9 +21,15 @@ from tests.harness.docs.code_blocks import guide
 from tests.harness.etcd import etcds, hex_ids
 from tests.harness.etcd_runs import heal, operations, refusals, warnings
 from tests.harness.paths import ROOT
+from tests.harness.rolling import column
 from tests.harness.waiting import wait_until
 
 SECRET = 'pä"ss\\word'
+REPLAY = """
+import json, sys
+request = json.load(sys.stdin)
+print(json.dumps({**request["options"], "id": request["node"]["name"]}))
+"""
 
 
 def topology(*argv, **config):
@@ -119,7 +125,45 @@ def test_check_finds_the_program_beside_the_cluster_file_and_names_the_missing_f
 
 def test_documented_messages_follow_the_protocol():
     schema = json.loads((ROOT / "docs" / "external-protocol.schema.json").read_text())
-    request, reply = (json.loads(block.text) for block in guide("extending") if block.language == "json")
-    for message in (request, reply):
+    for message in documented_messages():
         jsonschema.validate(message, schema)
-    assert check_reply("read", reply) == reply
+        if "operation" not in message:
+            assert check_reply("hand_over" if "outcome" in message else "read", message)
+
+
+def documented_messages():
+    return [json.loads(block.text) for block in guide("extending") if block.language == "json"]
+
+
+def test_documented_program_is_the_shipped_one():
+    (shown,) = (block.text for block in guide("extending") if block.language == "python")
+    shipped = ROOT / "plugins" / "module_utils" / "_drivers" / "external" / "programs" / "galera.py"
+    assert shown == shipped.read_text().split("\n", 3)[3], "copy the file into extending.rst, without its licence"
+
+
+@pytest.mark.long
+def test_playbooks_work_with_the_documented_replies(ansible):
+    """Every node gives the documented reply, under its own id."""
+    (ansible.home / "replay.py").write_text(REPLAY)
+    (ansible.home / "nothing.yml").write_text("- ansible.builtin.debug:")
+    replies, topologies = {one.get("cluster"): one for one in documented_messages() if "members" in one}, {}
+    for name, cluster in (("pg", "7301"), ("db", "9f2c"), ("bus", "east")):
+        reply = json.loads(json.dumps(replies[cluster]).replace("10.0.4.", "127.0.0."))
+        ids = [one["id"] for one in reply["members"] if one.get("holds_data", True)]
+        topologies[name] = {
+            **topology(sys.executable, "-S", "replay.py", options=reply, timeout=30),
+            "config": {"nodes": [{"name": one, "address": f"127.0.0.{one[-1]}"} for one in ids]},
+        }
+    content = {"plugin": "selfheal.cluster.nodes", "topologies": topologies}
+    (ansible.home / "db.cluster.yml").write_text(json.dumps(content))
+    status = ansible.run("ansible-playbook", "-i", "db.cluster.yml", "selfheal.cluster.status").ok().stdout
+    assert "2 of 2 members running, leader pg1: 1 failure tolerated" in status
+    assert "3 of 3 members running, quorum 2: 1 failure tolerated" in status
+    assert "not in the source, kept" in status
+    arguments = ("-i", "db.cluster.yml", "selfheal.cluster.rolling", "-e", "rolling_tasks=nothing.yml")
+    run = ansible.run("ansible-playbook", *arguments, "--limit", "db").ok()
+    assert [*column(run.stdout, "OUTCOME").values()][:2] == ["done", "done"]
+    run = ansible.run("ansible-playbook", *arguments, "--limit", "bus", "--check").ok()
+    waits = "would wait: no_quorum"
+    assert column(run.stdout, "OUTCOME").items() >= {("n1", waits), ("n2", waits)}
+    assert "stream logs has one replica" in run.text
