@@ -144,6 +144,11 @@ class MaintenanceRun:
         placement, table = await find_machines(identities, self._request.machines), poll.observation.member_table
         members = select_members(self._request, poll, placement)
         unresolved = placement.unresolved.intersection(table.running_member_names if table else ())
+        unplaced = {name for name in unresolved if not identities[name].has_address}
+        unresolved -= unplaced
+        if unplaced and self._request.is_present:
+            cause = f"the machine of {abbreviate_names(unplaced)} is unknown, because the cluster lists no address"
+            self._outcome.findings.append(Finding(cause, Code.STOP_RISK, "Check that no other member runs on it"))
         if unresolved and self._request.is_present:
             cause = (
                 f"the host names of {abbreviate_names(unresolved)} do not resolve, so members that share a machine "

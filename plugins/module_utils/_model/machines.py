@@ -24,12 +24,14 @@ class Identity(NamedTuple):
 
     ``advertised``: the hosts at which the other members reach a member.
     ``machine``: the name of a member's machine, if the source gives it.
+    ``has_address``: False for a member of a table that nothing locates. Its ``address`` is then only its name.
     """
 
     address: str
     names: tuple[str, ...]
     advertised: tuple[str, ...] = ()
     machine: str = ""
+    has_address: bool = True
 
     @property
     def hosts(self) -> tuple[str, ...]:
@@ -58,7 +60,9 @@ def identify_members(names: Iterable[str], nodes: Sequence[Node], observation: O
         aliases = [alias for alias in observation.member_aliases(name) if len(owners[alias]) == 1]
         node = by_name.get(name, Node(name))
         all_names = tuple(dict.fromkeys(filter(None, (*_source_names(node), *aliases))))
-        identities[name] = Identity(address, all_names, advertised[name], machine_in_source(node.attributes))
+        has_address = name in by_name or name in endpoints or not _lacks_hosts(name, observation)
+        machine = machine_in_source(node.attributes)
+        identities[name] = Identity(address, all_names, advertised[name], machine, has_address)
     return identities
 
 
@@ -183,6 +187,11 @@ def _advertised_hosts(name: str, observation: Observation) -> tuple[str, ...]:
     entry = observation.member_table.by_name.get(name) if observation.member_table else None
     hosts = (entry and entry.hosts) or filter(None, [name.partition("@")[2]])
     return tuple(host for host in map(normalize_host, hosts) if not canonical_ip(host) or usable_addresses([host]))
+
+
+def _lacks_hosts(name: str, observation: Observation) -> bool:
+    entry = observation.member_table.by_name.get(name) if observation.member_table else None
+    return entry is not None and not entry.hosts and "@" not in name
 
 
 def _own_endpoints(observation: Observation) -> dict[str, str]:

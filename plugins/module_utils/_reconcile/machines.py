@@ -35,7 +35,7 @@ async def find_machines(
     :param by_first_label: whether a short host name matches the full names that begin with it.
     """
     identities = {host: Identity(names[0], (host, *names)) for host, names in machines.items()}
-    hosts = {host for one in members.values() for host in one.hosts}
+    hosts = {host for one in members.values() if one.has_address for host in one.hosts}
     if not all(match_machines(members, identities).values()):
         hosts.update(one.address for one in identities.values())
     resolved = await resolve_hosts(hosts, _LOOKUP_TIMEOUT)

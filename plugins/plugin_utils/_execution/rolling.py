@@ -46,6 +46,7 @@ class RollingPlanner:
                 tuple(member["names"]),
                 tuple(member["hosts"][1:]),
                 machine_in_source(self._nodes.get(name, {}).get("attributes") or {}),
+                has_address=name in self._nodes or {*member["hosts"], *member["names"]} != {name},
             )
             for name, member in self._members.items()
         }

@@ -271,6 +271,14 @@ def test_program_of_the_driver_external_is_installed_and_its_plain_secrets_are_r
         schedule_kubernetes([str(with_secret("hunter22"))], "selfheal", "ops", 60)
 
 
+def test_shipped_program_needs_only_its_certificates(directory: Path) -> None:
+    config = {"program": "patroni", "options": {"ca_cert": "pki/ca.pem", "client_key": "own.key"}}
+    topology = {"strategy": "static", "config": {"nodes": ["db"]}, "driver": "external", "driver_config": config}
+    cluster = json.dumps({"plugin": "selfheal.cluster.nodes", "topologies": {"db": topology}})
+    write(directory, {"db.cluster.yml": cluster, "pki/ca.pem": "a CA", "own.key": "a key", "patroni": "another file"})
+    assert list(project_of([str(directory / "db.cluster.yml")]).files) == ["db.cluster.yml", "own.key", "pki/ca.pem"]
+
+
 @pytest.mark.parametrize("text", ["keep: [kv3]", VAULT])
 def test_vars_from_gets_the_group_variables_beside_the_cluster_file(directory: Path, text: str) -> None:
     """Without them, a scheduled run would silently use the inventory's value, and protect no member."""

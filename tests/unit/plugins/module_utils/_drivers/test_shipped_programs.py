@@ -17,7 +17,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.program import Program
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.programs import galera, patroni
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.protocol import check_reply
+from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.request import MaintenanceRequest
+from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.run import run_maintenance
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import machines
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect_cluster
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 RECORDINGS = Path(__file__).with_name("recorded")
 PROGRAMS = {"galera": galera, "patroni": patroni}
@@ -25,6 +29,8 @@ MAY_STOP = {
     "galera-backup": "",
     "galera-desynced": "db1 db2 db3",
     "galera-garbd": "db1 db2 garb",
+    "galera-garbd_and_one": "db2",
+    "galera-lagging": "db2",
     "galera-long_name": "db1 db2 db3",
     "galera-not_primary": "db2",
     "galera-stopped": "db3",
@@ -55,6 +61,12 @@ def load(situation):
     return [json.loads(line) for line in (RECORDINGS / f"{situation}.jsonl").read_text().splitlines()]
 
 
+def topology_of(servers, policy):
+    nodes = [{"name": one["name"], "address": one["address"]} for one in servers]
+    driver = {"driver": "external", "driver_config": {"argv": ["true"], "max_lag": 0.01}, "policy": policy}
+    return parse_topology({"strategy": "static", "config": {"nodes": nodes}, **driver})
+
+
 @pytest.fixture
 def inspect(monkeypatch):
     """Return a function that runs ``membership_info`` on a recording."""
@@ -70,9 +82,7 @@ def inspect(monkeypatch):
             return check_reply(operation, {"protocol": 1, **reply})
 
         monkeypatch.setattr(Program, "call", call)
-        nodes = [{"name": one["name"], "address": one["address"]} for one in servers]
-        driver = {"driver": "external", "driver_config": {"argv": ["true"], "max_lag": 0.01}, "policy": policy}
-        return inspect_cluster(parse_topology({"strategy": "static", "config": {"nodes": nodes}, **driver})).values
+        return inspect_cluster(topology_of(servers, policy)).values
 
     return run
 
@@ -108,6 +118,22 @@ def test_accepting_the_loss_of_the_majority_frees_only_healthy_galera_nodes(insp
 def test_table_shows_only_what_the_system_has(inspect, situation, leader, quorum, tolerance):
     table = inspect(situation)["table"]
     assert (table["leader"], table["quorum"], table["tolerance"]) == (leader, quorum, tolerance)
+
+
+def test_name_of_garbd_is_not_taken_for_a_host_name(inspect, monkeypatch, tmp_path):
+    inspect("galera-garbd")
+    looked_up = set()
+
+    async def resolve_hosts(hosts, _timeout):
+        looked_up.update(hosts)
+        return {host: {host} for host in hosts}
+
+    monkeypatch.setattr(machines, "resolve_hosts", resolve_hosts)
+    topology = topology_of(load("galera-garbd"), {})
+    request = MaintenanceRequest("db1", is_present=True)
+    warnings = run_maintenance(topology, request, open_state(topology, str(tmp_path)), lambda _event: None).warnings
+    assert looked_up == {one["address"] for one in load("galera-garbd")}
+    assert "the machine of garb is unknown" in str(warnings)
 
 
 def test_galera_joiner_stays_after_its_donor_has_finished(inspect):
