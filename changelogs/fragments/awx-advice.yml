@@ -5,5 +5,6 @@
 minor_changes:
   - In an AWX job, advice names the template to launch, the holder of a lock or a maintenance is the job, and a pause is
     credited to the AWX user.
+  - schedule - the operation ``clear_holds`` in ``schedule_awx_operations`` adds a template that tries held steps again.
 bugfixes:
   - An AWX job that was launched by hand no longer counts as a scheduled run.

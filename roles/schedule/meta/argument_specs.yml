@@ -387,9 +387,10 @@ argument_specs:
             C(status.yml), beside O(schedule_awx_playbook).
           - V(remove) is a workflow that removes members after a person's approval. It needs C(preview_removals.yml), and
             includes V(status).
+          - V(clear_holds) is a job template that runs O(schedule_awx_playbook) with C(converge_clear_holds=true).
         type: list
         elements: str
-        choices: [status, pause, rolling, remove]
+        choices: [status, pause, rolling, remove, clear_holds]
         default: []
       schedule_awx_approvers:
         description:

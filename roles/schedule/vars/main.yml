@@ -55,6 +55,7 @@ __schedule_awx_surveys:
     - {variable: rolling_take_over, question_name: "Continue the maintenance that a failed job has left?", type: multiplechoice,
        choices: ["false", "true"], required: true, default: "false"}
   preview_removals: []
+  clear_holds: []
 __schedule_given_files: "{{ schedule_files.split(',') | map('trim') | select if schedule_files is string else schedule_files }}"
 __schedule_project: "{{ __schedule_found.project }}"
 

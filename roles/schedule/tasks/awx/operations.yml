@@ -10,14 +10,13 @@
     job_type: run
     inventory: "{{ __schedule_awx_inventory.id | string }}"
     project: "{{ __schedule_awx_applied_project.id | string }}"
-    playbook: "{{ (schedule_awx_playbook | dirname, item ~ '.yml') | path_join }}"
+    playbook: "{{ schedule_awx_playbook if item == 'clear_holds' else (schedule_awx_playbook | dirname, item ~ '.yml') | path_join }}"
     execution_environment: "{{ __schedule_awx_execution_environment.id | string }}"
     credentials: "{{ __schedule_awx_job_credentials }}"
     # The preview also fails if there is nothing to remove, so its workflow reports the real failures
     notification_templates_error: "{{ __schedule_awx_notify if item == 'rolling' and __schedule_awx_has_notify else omit }}"
     notification_templates_success: "{{ __schedule_awx_preview_notify if item == 'preview_removals' and __schedule_awx_has_notify else omit }}"
-    # AWX cannot require a limit
-    extra_vars: "{{ __schedule_awx_job_variables | combine({'__rolling_requires_limit': true} if item == 'rolling' else {}) }}"
+    extra_vars: "{{ __schedule_awx_job_variables | combine(__schedule_awx_own_variables[item] | default({})) }}"
     become_enabled: "{{ schedule_awx_rolling_become | default(omit) if item == 'rolling' else omit }}"
     forks: "{{ schedule_awx_forks }}"
     timeout: "{{ 0 if item == 'rolling' else __schedule_deadline }}"
@@ -28,6 +27,10 @@
     survey_spec: "{{ {'name': '', 'description': '', 'spec': __schedule_awx_surveys[item]} if __schedule_awx_surveys[item] else omit }}"
   loop: "{{ __schedule_awx_wanted_templates }}"
   register: __schedule_awx_applied_operations
+  vars:
+    __schedule_awx_own_variables:
+      rolling: {__rolling_requires_limit: true}  # AWX cannot require a limit
+      clear_holds: {converge_clear_holds: true}
 
 # The preview fails if there is nothing to remove. The status job then ends the workflow, and shows real failures.
 # AWX passes the preview's artifact converge_remove on to the last job, which is a run of the schedule's own template.
