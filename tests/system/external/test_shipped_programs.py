@@ -45,6 +45,7 @@ def python_with(directory, options):
     return str(path)
 
 
+@pytest.mark.long
 def test_programs_travel_with_the_module_and_ignore_files_in_the_working_directory(ansible):
     for name in ("socket", *LIBRARIES):
         (ansible.home / f"{name}.py").write_text("raise SystemExit('a file of the user')")
