@@ -6,6 +6,9 @@ __schedule_awx_approvers: "{{ schedule_awx_approvers.split(',') | map('trim') | 
 __schedule_awx_approver_teams: >-
   {{ schedule_awx_approver_teams.split(',') | map('trim') | select if schedule_awx_approver_teams is string else schedule_awx_approver_teams }}
 __schedule_awx_default_memory: "{{ 'kubernetes://' ~ schedule_awx_state_namespace if schedule_awx_state_namespace else schedule_memory_path }}"
+__schedule_awx_earlier_memory: >-
+  {{ (__schedule_awx_found.job_template.extra_vars | default('') | from_yaml or {}).converge_default_memory | default('', true) }}
+__schedule_awx_earlier_namespace: "{{ __schedule_awx_earlier_memory.partition('kubernetes://')[2] }}"
 # With these names, a job's advice says which template to launch
 __schedule_awx_template_names: >-
   {{ dict(__schedule_awx_operations | zip(__schedule_awx_operations | map('regex_replace', '^', schedule_name ~ ' ')), converge=schedule_name | string) }}
@@ -72,8 +75,10 @@ __schedule_awx_state_name: >-
      if schedule_awx_state_namespace and __schedule_awx_state_secret else '' }}
 
 # Templates for AWX's notifications, which AWX resolves. An image with an older collection publishes only the names.
+# A preview that is launched by hand may list other members than the approval that waits.
 __schedule_awx_proposal: >-
-  {% raw %}{% set proposal = 'Proposed removals: ' ~ (job.artifacts.get('selfheal_cluster_removals', []) | join('; ')
+  {% raw %}{% set proposal = ('Proposed removals: ' if job.launch_type == 'workflow' else 'Only a preview, not part of an approval: ')
+  ~ (job.artifacts.get('selfheal_cluster_removals', []) | join('; ')
   or job.artifacts.get('converge_remove', {}) | tojson) %}{% endraw %}
 __schedule_awx_proposal_text: "{% raw %}{{ proposal }}. Preview: {{ url }}{% endraw %}"
 # A webhook's receiver expects one shape of JSON, so the proposal takes the place of the name in the approval's body

@@ -119,7 +119,7 @@ class Jobs:
         assert all(wanted.get(f"ask_{prompt}_on_launch") for prompt in prompts), (
             "AWX would ignore a prompt that is not enabled"
         )
-        wanted = {**wanted, **prompts, "extra_data": variables}
+        wanted = {"launch_type": self.launch_type, **wanted, **prompts, "extra_data": variables}
         try:
             for source in self._controller.all("inventory_sources"):
                 if source["inventory"] == wanted["inventory"] and source["update_on_launch"]:
@@ -143,6 +143,7 @@ class Jobs:
 
     def _record(self, template: Mapping[str, Any], job: Job) -> Job:
         fields = {"name": template["name"], "job_template": template["id"], "status": job.status, "stdout": job.output}
+        fields["launch_type"] = template["launch_type"]
         stored = self._controller.add("jobs", {**fields, "artifacts": job.stats.get("artifact_data") or {}})
         notify_of_job(self._controller, template, stored)
         return replace(job, id=stored["id"])
@@ -165,6 +166,7 @@ class Jobs:
             node = self._controller.get("workflow_job_template_nodes", next_one)
             if template := templates.get(node["unified_job_template"]):
                 prompts = {key: node[key] for key in ("job_type", "job_slice_count") if node.get(key)}
+                template = {**template, "launch_type": "workflow"}
                 jobs += self._launch(template, {**node["extra_data"], **artifacts}, {"limit": limit, **prompts})
                 artifacts |= jobs[-1].stats.get("artifact_data") or {}
                 succeeded = jobs[-1].status == "successful"

@@ -26,7 +26,8 @@
     # AWX does not reveal a template's secrets, so a template that was edited is copied again
     __schedule_awx_current_text: >-
       {%- for original in __schedule_awx_originals -%}
-      {%- for copy in __schedule_awx_copies if copy.name == original.name ~ __schedule_awx_suffix and copy.created >= original.modified -%}
+      {%- for copy in __schedule_awx_copies if copy.name == original.name ~ __schedule_awx_suffix and copy.created >= original.modified
+            and copy.messages.success.message | default('') == __schedule_awx_proposal ~ __schedule_awx_proposal_text -%}
       {{ copy.id }}{{ ' ' }}
       {%- endfor -%}
       {%- endfor -%}
@@ -37,7 +38,10 @@
         name: "{{ item.id | string }}"
         organization: "{{ item.organization | string }}"
         state: absent
-      loop: "{{ __schedule_awx_copies | reject('in', __schedule_awx_current) }}"
+      # A webhook's custom body can hold a key, and Ansible prints the items of a loop
+      loop: >-
+        {{ __schedule_awx_copies | reject('in', __schedule_awx_current)
+           | map('dict2items') | map('rejectattr', 'key', 'eq', 'messages') | map('items2dict') }}
       loop_control:
         label: "{{ item.name }}"
 
@@ -64,6 +68,7 @@
       loop_control:
         label: "{{ __schedule_awx_originals[item].name }}"
       register: __schedule_awx_applied_copies
+      no_log: "{{ __schedule_awx_own_body | length > 0 }}"
       when: __schedule_awx_originals[item].name ~ __schedule_awx_suffix not in __schedule_awx_current | map(attribute='name')
 
     - name: Record the copies

@@ -38,6 +38,34 @@
              | intersect(__schedule_awx_tokens | map(attribute='name') + __schedule_awx_tokens | map(attribute='id') | map('string')) }}
       when: __schedule_awx_credentials | length > 0
 
+- name: Look for a credential whose account is not in this Kubernetes cluster
+  when:
+    - schedule_awx_state_namespace is truthy
+    - __schedule_awx_earlier_namespace == schedule_awx_state_namespace | string
+    - __schedule_awx_state_own | length == 0
+    - __schedule_awx_stranded | length > 0
+  vars:
+    __schedule_awx_stranded: >-
+      {{ (lookup('ansible.builtin.url', __schedule_awx_url ~ 'credentials/' ~ __schedule_awx_marked, **__schedule_awx_request) | from_json).results
+         | selectattr('inputs.bearer_token', 'defined') | selectattr('inputs.host', 'defined') | first | default({}) }}
+    __schedule_awx_mismatch: >-
+      {{ __schedule_subject }}: the jobs keep their state at {{ __schedule_awx_stranded.inputs.host }}, but the Kubernetes cluster that
+      you have selected has no account {{ __schedule_awx_account }} in the namespace {{ schedule_awx_state_namespace }}.
+  block:
+    # With the wrong kubeconfig context, the jobs would lose their pauses, holds and pending changes
+    - name: Refuse to move the jobs to an empty state
+      ansible.builtin.fail:
+        msg: >-
+          {{ __schedule_awx_mismatch }} Nothing was changed. Check your kubeconfig's context. If the account was deleted, or the state
+          is meant to move, delete the credential "{{ __schedule_awx_stranded.name }}" in AWX and run the role again.
+      when: schedule_state == 'present'
+
+    - name: Report that the token may stay valid
+      ansible.builtin.debug:
+        msg: >-
+          {{ __schedule_awx_mismatch }} If that is another cluster, the token stays valid. To revoke it, run there:
+          kubectl -n {{ schedule_awx_state_namespace }} delete serviceaccount,role,rolebinding {{ __schedule_awx_account }}
+
 # The role has no way to know whether today's kubeconfig still selects the same cluster
 - name: Name the account that the schedule no longer uses
   ansible.builtin.debug:
@@ -46,7 +74,3 @@
       schedule_awx_state_namespace does not name. The state stays there, and its token stays valid. To revoke the token, run:
       kubectl -n {{ __schedule_awx_earlier_namespace }} delete serviceaccount,role,rolebinding {{ __schedule_awx_account }}
   when: __schedule_awx_earlier_namespace not in ['', schedule_awx_state_namespace | string]
-  vars:
-    __schedule_awx_earlier_memory: >-
-      {{ (__schedule_awx_found.job_template.extra_vars | default('') | from_yaml or {}).converge_default_memory | default('', true) }}
-    __schedule_awx_earlier_namespace: "{{ __schedule_awx_earlier_memory.partition('kubernetes://')[2] }}"

@@ -32,7 +32,10 @@
     namespace: "{{ schedule_awx_state_namespace }}"
   no_log: true
   register: __schedule_awx_state_issued
-  until: __schedule_awx_state_issued is failed or __schedule_awx_state_issued.resources[0].data.token is defined
+  # A task that runs out of retries fails without a message, despite failed_when
+  until: >-
+    __schedule_awx_state_issued is failed or __schedule_awx_state_issued.resources[0].data.token is defined
+    or __schedule_awx_state_issued.attempts | default(0) >= 30
   retries: 30
   delay: 1
   failed_when: false
