@@ -13,10 +13,10 @@ from ..plugin_utils._inventory.source_options import PluginError
 from ..plugin_utils._schedule.pod_spec import merge_pod_spec
 
 
-def schedule_pod_spec(own: dict[str, Any], name: str, fields: Any) -> dict[str, Any]:
+def schedule_pod_spec(own: dict[str, Any], name: str, fields: Any, is_trial: bool = False) -> dict[str, Any]:
     """Return the role's pod spec with the user's fields. See schedule_pod_spec.yml."""
     try:
-        return merge_pod_spec(own, fields)
+        return merge_pod_spec(own, fields, is_trial)
     except PluginError as error:
         problem = str(error)
     raise AnsibleFilterError(f"schedule {str(name)!r}: {problem}")

@@ -27,6 +27,11 @@ DOCUMENTATION:
         - The user's fields. A field whose value is V(none) is removed.
       type: dict
       required: true
+    is_trial:
+      description:
+        - Whether the pod is for the trial, whose container gets no probes.
+      type: bool
+      default: false
 EXAMPLES: |
   ---
   - name: Show the pod spec with a node selector

@@ -31,7 +31,16 @@ def guard_requests(check: Callable[[], None]) -> Iterator[None]:
         _guard.reset(token)
 
 
+def report_request() -> None:
+    """Call the listener for a request that needs no guard, such as a poll of the source."""
+    listener = request_listener.get()
+    if listener:
+        listener()
+
+
 def check_request_allowed() -> None:
     """Raise :class:`RequestBlockedError` if the run may send no more requests."""
-    for call in filter(None, (request_listener.get(), _guard.get())):
-        call()
+    report_request()
+    check = _guard.get()
+    if check:
+        check()

@@ -28,7 +28,7 @@ class LoopObserver:
         """
 
     def record_progress(self) -> None:
-        """Record that a round has begun, or is sending a request to the cluster."""
+        """Record that a round has begun, or is sending a request to the cluster or the source."""
 
     def record_event(self, event: TimedEvent) -> None:
         """Record an event of the loop. Its secrets are not masked."""

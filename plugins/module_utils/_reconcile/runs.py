@@ -11,6 +11,7 @@ from typing import Any, Callable, Collection, Coroutine, Mapping, Optional
 from .._config.topology import BUSY, parse_fail_on
 from .._drivers.registry import create_driver
 from .._io.net import parse_ip_literal, resolve_host
+from .._io.request_guard import report_request
 from .._io.threads import to_thread
 from .._model.errors import OptionError, RoundAborted, RoundError, UnreachableError
 from .._model.findings import Code
@@ -155,6 +156,7 @@ def run_reconciler(
 
     async def poll_source(attempt: int, delay: float) -> Discovery:
         await asyncio.sleep(delay)
+        report_request()
         return await to_thread(lambda: discover(topology.source, attempt))
 
     async def run_and_close_driver() -> None:

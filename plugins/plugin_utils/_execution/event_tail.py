@@ -25,18 +25,22 @@ _POLL_SECONDS = 0.2
 _MAX_READ_BYTES = 1 << 20
 """The maximum number of bytes per read."""
 
+Observe = Callable[[bytes], None]
+
 
 class EventTailer:
     """A context manager that shows each event appended to a file, even if the file is rotated.
 
     :param show: called with each line, from a background thread.
+    :param observe: called with each line before it is formatted.
 
     :raises OSError: the file cannot be opened at its current end.
     """
 
-    def __init__(self, path: Path, show: Callable[[str], None]) -> None:
+    def __init__(self, path: Path, show: Callable[[str], None], observe: Observe | None = None) -> None:
         self._path = path
         self._show = show
+        self._observe = observe
         self._file = self._open(os.SEEK_END) if path.exists() else None
         self._partial_line = b""
         self._stopped = threading.Event()
@@ -71,6 +75,8 @@ class EventTailer:
             return True
         *lines, self._partial_line = (self._partial_line + data).split(b"\n")
         for line in lines:
+            if self._observe:
+                self._observe(line)
             text = format_event(line)
             if text:
                 self._show(text)
@@ -110,12 +116,12 @@ def with_absolute_events_file(arguments: dict[str, Any], directory: str) -> dict
 
 
 @contextmanager
-def follow_event_files(paths: Iterable[str]) -> Iterator[None]:
+def follow_event_files(paths: Iterable[str], observe: Observe | None = None) -> Iterator[None]:
     """Print the events that are appended to these files. The run itself reports a file that cannot be opened."""
     with ExitStack() as stack:
         for path in {Path(os.path.expandvars(one)).expanduser().absolute() for one in paths}:
             with suppress(OSError):
-                stack.enter_context(EventTailer(path, print_to_stderr))
+                stack.enter_context(EventTailer(path, print_to_stderr, observe))
         yield
 
 

@@ -26,10 +26,13 @@ from ...module_utils._results.findings import REPORTED_VARIABLE, warnings_beside
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.source_options import TopologyError
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
+from .._monitor.health_files import HealthFiles
+from .._monitor.task_reporter import TaskReporter
 from .arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
 from .event_tail import follow_event_files, with_absolute_events_file
 from .in_process import becomes_on_controller, can_run_in_process
 from .interruption import is_interrupted, stop_module_on_interrupt
+from .loop_supervisor import total_loop_duration_seconds
 from .runner import print_debug_log, run_topologies
 
 _ROLE = "selfheal.cluster.converge"
@@ -41,11 +44,32 @@ class ModuleAction(ActionBase):
     _supports_async = True
     module: str
     command: Command
+    _reporter: TaskReporter | None = None
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
         export_awx_launch(task_vars or {})
-        variables = task_vars or {}
+        self._reporter = self._create_loop_reporter(task_vars or {})
+        result: dict[str, Any] = {"failed": True}
+        try:
+            result = self._run_topology(task_vars or {})
+        finally:
+            if self._reporter and result.get("failed"):
+                self._reporter.record_failed_task()
+        return result
+
+    def _create_loop_reporter(self, variables: Mapping[str, Any]) -> TaskReporter | None:
+        """Return a reporter if this task is a loop in a pod that has probes. An async loop outlives its task."""
+        files = HealthFiles.from_environment()
+        if not files or "duration" not in self.command.spec or self._task.check_mode or self._task.async_val:
+            return None
+        arguments = self._task.args
+        duration = arguments.get("duration") or self._templar.template(variables.get("topology_duration"))
+        name = arguments.get("topology") or self._templar.template(variables.get("topology_name"))
+        seconds = total_loop_duration_seconds(duration) if duration else 0.0
+        return TaskReporter(files, str(name or variables["inventory_hostname"]), seconds) if seconds else None
+
+    def _run_topology(self, variables: dict[str, Any]) -> dict[str, Any]:
         self._drop_become_meant_for_servers(variables)
         problem = self._find_configuration_error(variables)
         if problem:
@@ -63,7 +87,7 @@ class ModuleAction(ActionBase):
             events: AbstractContextManager[Any] = nullcontext()
             if "events_file" in self.command.spec and self._runs_on_controller and not self._task.no_log:
                 path = arguments["events_file"] = arguments.get("events_file") or f"{directory}/events"
-                events = follow_event_files([path])
+                events = follow_event_files([path], self._reporter.record_event if self._reporter else None)
             result = self._run_module(arguments, variables, events)
         if not self._task.no_log:
             print_debug_log(result)
@@ -98,7 +122,8 @@ class ModuleAction(ActionBase):
                 return result
         if is_reported:  # ansible-core 2.21 takes the warnings of a module before they could be filtered here
             self._task.environment = [*(self._task.environment or ()), {REPORTED_VARIABLE: "1"}]
-        with events, stop_module_on_interrupt():
+        health = self._reporter.running_module() if self._reporter else nullcontext()
+        with health, events, stop_module_on_interrupt():
             return self._execute_module(
                 self.module, arguments, task_vars=variables, wrap_async=bool(self._task.async_val)
             )

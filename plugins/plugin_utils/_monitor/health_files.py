@@ -100,6 +100,9 @@ class HealthFiles:
         """Return the line of each failing topology, by the name of its file."""
         return self._read_all(".failed")
 
+    def is_failing(self, topology: str) -> bool:
+        return (self._directory / f"{_file_name(topology)}.failed").exists()
+
     def is_ready(self) -> bool:
         """Return the result of the readiness probe."""
         deadlines = self._read_all(".alive").values()

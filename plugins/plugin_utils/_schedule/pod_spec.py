@@ -22,14 +22,17 @@ _MERGE_KEYS = {
     "volumes": "name",
 }
 """The key that identifies the items of each list that the role fills. Any other list is replaced."""
-_ALTERNATIVES = ({"exec", "grpc", "httpGet", "tcpSocket"}, {"value", "valueFrom"})
+_PROBES = ("livenessProbe", "readinessProbe", "startupProbe")
+_HANDLERS = {"exec", "grpc", "httpGet", "tcpSocket"}
+_ALTERNATIVES = (_HANDLERS, {"value", "valueFrom"})
 """Kubernetes accepts only one key of each set, so the user's key replaces the role's."""
 
 
-def merge_pod_spec(own: Mapping[str, Any], given: Any) -> dict[str, Any]:
+def merge_pod_spec(own: Mapping[str, Any], given: Any, is_trial: bool = False) -> dict[str, Any]:
     """Return the role's pod spec with the user's fields. A field whose value is None is removed.
 
-    :raises PluginError: the fields cannot be merged, or a container has no image.
+    :param is_trial: whether to leave out the probes of the schedule's container, which are meant for a loop.
+    :raises PluginError: the fields cannot be merged, a container has no image, or a probe has no handler.
     """
     if not isinstance(given, Mapping):
         raise PluginError(f"{_OPTION}: is not a dictionary")
@@ -40,6 +43,14 @@ def merge_pod_spec(own: Mapping[str, Any], given: Any) -> dict[str, Any]:
                 f"{_OPTION}.containers: {container['name']!r} has no image. To change the schedule's own container, "
                 f"use the name {own['containers'][0]['name']!r}"
             )
+        for probe in _PROBES:
+            if is_trial and container["name"] == own["containers"][0]["name"]:
+                container.pop(probe, None)
+            elif isinstance(container.get(probe), Mapping) and not _HANDLERS & container[probe].keys():
+                raise PluginError(
+                    f"{_OPTION}.containers[{container['name']}].{probe}: needs one of {', '.join(sorted(_HANDLERS))}. "
+                    "The role provides only a readiness and a liveness probe, and only with schedule_loop"
+                )
     return merged
 
 

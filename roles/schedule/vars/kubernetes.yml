@@ -41,7 +41,7 @@ __schedule_kubernetes_has_secret: "{{ schedule_secrets | length > 0 or __schedul
 __schedule_kubernetes_workload: "{{ 'Deployment' if schedule_loop | bool else 'CronJob' }}"
 __schedule_kubernetes_pod: >-
   {{ lookup('ansible.builtin.template', 'kubernetes/pod.yml.j2') | from_yaml
-     | selfheal.cluster.schedule_pod_spec(schedule_name, schedule_kubernetes_pod_spec) }}
+     | selfheal.cluster.schedule_pod_spec(schedule_name, schedule_kubernetes_pod_spec, __schedule_is_trial) }}
 # The errors that OpenSSL reports only with X509_V_FLAG_X509_STRICT
 __schedule_kubernetes_strict_checks:
   - CA cert does not include key usage extension

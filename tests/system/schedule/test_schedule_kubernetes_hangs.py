@@ -70,6 +70,29 @@ def test_hung_topology_makes_the_pod_unready_and_only_a_frozen_process_fails_liv
     assert "stuck: the loop hangs: it made no progress for 3 s, and could not be cancelled" in output
 
 
+def test_loops_in_their_own_tasks_decide_readiness_too(tmp_path_factory) -> None:
+    source = {"strategy": "command", "config": {"argv": ["/bin/cat", "/tmp/nodes"]}}
+    home = tmp_path_factory.mktemp("home")
+    (home / "host_vars").mkdir()
+    (home / "host_vars" / "module.yml").write_text("ansible_python_interpreter: /usr/bin/python3\n")
+    invalid = {**IDLE, "driver_config": {"cookie": "{{ lookup('ansible.builtin.file', '/missing') }}"}}
+    topologies = {"module": {**IDLE, **COOKIE, **source}, "invalid": invalid}
+    with running_pod(home, topologies, loop=True, interval=1) as loop:
+
+        def await_causes(*starts: str) -> None:
+            def has_causes() -> bool:
+                lines = sorted((loop.probe("readiness") or "").splitlines())
+                return len(lines) == len(starts) and all(map(str.startswith, lines, starts))
+
+            loop.until(has_causes, 90, f"the probe to show {starts}")
+
+        await_causes("invalid: its task has failed", "module: discovery failed")
+        assert loop.execute("sh", "-c", "echo [] >/tmp/nodes").returncode == 0
+        await_causes("invalid: its task has failed")
+        assert loop.execute("sh", "-c", "rm /tmp/selfheal-health/loops/*.failed").returncode == 0
+        assert (loop.probe("readiness"), loop.probe("liveness")) == (None, None)
+
+
 def test_loop_is_renewed_in_its_container_and_ends_without_an_error(tmp_path_factory) -> None:
     home = tmp_path_factory.mktemp("home")
     with running_pod(home, {"idle": {**IDLE, **COOKIE}}, loop=True, interval=1, loop_duration=4) as loop:

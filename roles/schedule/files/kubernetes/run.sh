@@ -34,6 +34,8 @@ while [ -z "$is_stopping" ]; do
       elif [ "$duration" -gt 0 ] && ! { is_current $secrets "$old_secrets" && is_current $project "$old_project"; }; then why=files
       fi
       [ -z "$why" ] || { kill_at=$((now + grace)); kill -TERM $run; }
+      # No kubelet is waiting, so the last step and the hooks get as long as at the end of the duration.
+      [ "$why" != files ] || kill_at=$((kill_at + limit - duration))
     fi
     sleep 1
   done

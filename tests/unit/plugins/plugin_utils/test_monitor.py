@@ -12,12 +12,15 @@ import subprocess
 import threading
 import urllib.error
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.request_guard import check_request_allowed
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import ApiError
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import execute_command
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import MAX_FRESH_ANSWER_WAIT
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.modules.membership import COMMAND
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import build_validated_request
@@ -95,6 +98,20 @@ def test_probes_follow_the_health_files(files: HealthFiles, tmp_path: Path) -> N
     check("No loop is running")
 
 
+def test_changed_secret_leaves_a_loop_time_for_its_hooks(tmp_path: Path) -> None:
+    for version in ("old", "new"):
+        (tmp_path / "secrets" / version).mkdir(parents=True)
+    (tmp_path / "secrets" / "..data").symlink_to("old")
+    script = (SCRIPTS / "run.sh").read_text().replace("/run/selfheal", str(tmp_path))
+    # The first run changes the Secret, and outlasts the grace period of 0 s. The second run ends the container.
+    loop = """[ ! -e hooked ] || exit 7
+        trap 'sleep 2; touch hooked; exit' TERM
+        ln -sfn new secrets/..data
+        while sleep 0.1; do :; done"""
+    command = ["sh", "-c", script, "run.sh", "900", "0", "600", tmp_path, "sh", "-c", loop]
+    assert subprocess.run(command, capture_output=True, check=False, timeout=60).returncode == 7
+
+
 def test_round_that_sends_requests_may_take_hours_and_a_hung_one_is_restarted(files, clock, monkeypatch) -> None:
     request, failures, converge = loop_request(), [], Reconciler.converge
     reporter = LoopReporter(request, files, None, False)
@@ -128,6 +145,23 @@ def test_round_that_sends_requests_may_take_hours_and_a_hung_one_is_restarted(fi
     assert during_drain == []
     assert during_hang.startswith("chat: the loop hangs: it made no progress for ")
     assert (results[0].problem, files.read_failures(), reporter.is_stuck) == (None, {}, False)
+
+
+def test_round_that_polls_its_source_many_times_does_not_hang(files, clock, monkeypatch) -> None:
+    request, failures = loop_request(duration=0.1), []
+    reporter = LoopReporter(request, files, None, False)
+
+    async def confirm_through_a_cache(self, *_arguments) -> None:
+        for attempt in range(20):
+            clock.now += MAX_FRESH_ANSWER_WAIT
+            reporter.cancel_if_hung()
+            failures.extend(files.read_failures().values())
+            await self._query_source(attempt, 0.0)
+
+    monkeypatch.setattr(Reconciler, "converge", confirm_through_a_cache)
+    with ThreadPoolExecutor() as thread:
+        thread.submit(supervise_loop, partial(execute_command, COMMAND), request, bool, reporter).result(60)
+    assert (failures, clock.now >= 20 * MAX_FRESH_ANSWER_WAIT) == ([], True)
 
 
 def test_secrets_reach_neither_health_files_nor_events(files: HealthFiles, tmp_path: Path) -> None:

@@ -65,11 +65,19 @@ def test_volume_keeps_one_source(source, merged) -> None:
         ([{"name": "selfheal", "imagePullPolicy": "Always"}], "'selfheal' has no image.*use the name 'converge'"),
         ([{"imagePullPolicy": "Always"}], "containers: must be a list of dictionaries that each have the key 'name'"),
         ([{"name": "converge", "env": {"A": "1"}}], r"containers\[converge\].env: must be a list"),
+        ([{"name": "converge", "startupProbe": {"periodSeconds": 30}}], r"startupProbe: needs one of exec, "),
     ],
 )
 def test_fields_that_cannot_be_merged_are_refused(containers, problem) -> None:
     with pytest.raises(PluginError, match=problem):
         merge_pod_spec(POD, {"containers": containers})
+
+
+def test_trial_gets_none_of_the_probes_that_are_meant_for_the_loop() -> None:
+    main, sidecar = {"name": "converge", "image": "ours"}, {**MAIN, "name": "proxy"}
+    probes = {"readinessProbe": {"periodSeconds": 30}, "livenessProbe": {"httpGet": {"port": "metrics"}}}
+    given = {"containers": [{"name": "converge", **probes}, sidecar]}
+    assert merge_pod_spec({"containers": [main]}, given, is_trial=True) == {"containers": [main, sidecar]}
 
 
 @pytest.mark.parametrize(
