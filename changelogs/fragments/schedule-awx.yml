@@ -7,8 +7,7 @@ minor_changes:
     credential for the jobs' state. ``schedule_awx_project_dir`` writes the playbooks that the project needs.
   - schedule role - with AWX, a notification and the preview name the members that an approval removes.
     ``schedule_awx_approvers`` and ``schedule_awx_approver_teams`` may approve, and read the preview.
-  - schedule role - ``schedule_awx_notify`` also reports failed rolling jobs and workflows. If it is set, it replaces the
-    notification templates that were attached to those by hand.
+  - schedule role - ``schedule_awx_notify`` also reports failed rolling jobs and workflows.
   - schedule role - AWX's rolling template asks for its time limits, and ``schedule_awx_rolling_become`` gives it privilege
     escalation. With several topologies, its jobs need a limit, which may be ``all``.
 bugfixes:

@@ -11,7 +11,8 @@ __schedule_awx_earlier_memory: >-
 __schedule_awx_earlier_namespace: "{{ __schedule_awx_earlier_memory.partition('kubernetes://')[2] }}"
 # With these names, a job's advice says which template to launch
 __schedule_awx_template_names: >-
-  {{ dict(__schedule_awx_operations | zip(__schedule_awx_operations | map('regex_replace', '^', schedule_name ~ ' ')), converge=schedule_name | string) }}
+  {{ dict(__schedule_awx_operations | zip(__schedule_awx_operations | map('replace', '_', ' ') | map('regex_replace', '^', schedule_name ~ ' ')),
+          converge=schedule_name | string) }}
 
 # The Kubernetes objects with which the jobs reach their state. Topologies come and go with the repository, so the Role
 # cannot name their ConfigMaps.

@@ -58,9 +58,13 @@ def test_role_keeps_a_schedule_off_and_its_notifications_current(schedule: Sched
     assert preview["notification_templates_success"] == [copy["id"]]
     assert copy["messages"]["success"]["body"] == copy["messages"]["success"]["message"]
 
+    pager = controller.add("notification_templates", {"name": "pager", "organization": organization})
+    controller.one(workflow)["notification_templates_error"].append(pager["id"])
+    preview["notification_templates_success"].append(pager["id"])
     schedule.run(awx_notify=[], awx_operations=["remove", "rolling"]).ok()
-    assert controller.all("notification_templates") == [mail]
-    assert controller.one(workflow)["notification_templates_error"] == []
+    assert controller.all("notification_templates") == [mail, pager]
+    assert controller.one(workflow)["notification_templates_error"] == [pager["id"]], "a user attached it"
+    assert preview["notification_templates_success"] == [pager["id"]]
     controller.queue("selfheal rolling")
     schedule.fails(f"AWX job {controller.one('jobs')['id']} has not ended", interval=180)
     assert controller.one("schedules")["rrule"].endswith("=1")

@@ -2,14 +2,24 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The operations keep the notification templates that a user attached, unless schedule_awx_notify is or was in use
-- name: Find out whether the schedule has notifications
+# The schedule's own template still has the previous value of schedule_awx_notify. A user has attached all others.
+- name: Find the notification templates that a user attached to the operations
   ansible.builtin.set_fact:
-    __schedule_awx_has_notify: >-
-      {{ __schedule_awx_notify | length > 0
-         or __schedule_awx_found.job_template.id is defined
-         and (lookup('ansible.builtin.url', __schedule_awx_url ~ 'job_templates/' ~ __schedule_awx_found.job_template.id
-                     ~ '/notification_templates_error/', **__schedule_awx_request) | from_json).count > 0 }}
+    __schedule_awx_attached: >-
+      {{ __schedule_awx_attached | default({}) | combine({item.key:
+           (lookup('ansible.builtin.url', __schedule_awx_url ~ item.value | format(__schedule_awx_owners[item.key].id), **__schedule_awx_request)
+            | from_json).results | rejectattr('description', 'eq', __schedule_awx_mark) | map(attribute='id') | map('string')
+           | reject('in', __schedule_awx_attached.job_template | default([]) if item.key in ('rolling', 'remove') else [])
+           if __schedule_awx_owners[item.key].id is defined else []}) }}
+  loop:
+    - {key: job_template, value: job_templates/%s/notification_templates_error/}
+    - {key: rolling, value: job_templates/%s/notification_templates_error/}
+    - {key: remove, value: workflow_job_templates/%s/notification_templates_error/}
+    - {key: preview_removals, value: job_templates/%s/notification_templates_success/}
+  loop_control:
+    label: "{{ item.key }}"
+  vars:
+    __schedule_awx_owners: "{{ __schedule_awx_found | combine(__schedule_awx_found_operations) }}"
   when: __schedule_awx_operations | length > 0
 
 - name: Create the job template

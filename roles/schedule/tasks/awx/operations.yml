@@ -14,8 +14,8 @@
     execution_environment: "{{ __schedule_awx_execution_environment.id | string }}"
     credentials: "{{ __schedule_awx_job_credentials }}"
     # The preview also fails if there is nothing to remove, so its workflow reports the real failures
-    notification_templates_error: "{{ __schedule_awx_notify if item == 'rolling' and __schedule_awx_has_notify else omit }}"
-    notification_templates_success: "{{ __schedule_awx_preview_notify if item == 'preview_removals' and __schedule_awx_has_notify else omit }}"
+    notification_templates_error: "{{ __schedule_awx_notify + __schedule_awx_attached.rolling if item == 'rolling' else omit }}"
+    notification_templates_success: "{{ __schedule_awx_preview_notify + __schedule_awx_attached[item] if item == 'preview_removals' else omit }}"
     extra_vars: "{{ __schedule_awx_job_variables | combine(__schedule_awx_own_variables[item] | default({})) }}"
     become_enabled: "{{ schedule_awx_rolling_become | default(omit) if item == 'rolling' else omit }}"
     forks: "{{ schedule_awx_forks }}"
@@ -41,7 +41,7 @@
     organization: "{{ __schedule_awx_organization_id }}"
     ask_limit_on_launch: true
     notification_templates_approvals: "{{ __schedule_awx_notify }}"
-    notification_templates_error: "{{ __schedule_awx_notify if __schedule_awx_has_notify else omit }}"
+    notification_templates_error: "{{ __schedule_awx_notify + __schedule_awx_attached['remove'] }}"
     # The module reports a change whenever it gets an approval node
     workflow_nodes: "{{ omit if __schedule_awx_has_all_nodes else __schedule_awx_nodes }}"
   when:
