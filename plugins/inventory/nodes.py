@@ -210,6 +210,11 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             raise AnsibleParserError(f"{path}: {NESTED_PROBLEM}")
         if os.environ.get(SCHEDULE_VARIABLE) and "ansible_remote_tmp" not in self.inventory.groups["all"].get_vars():
             self.inventory.set_variable("all", "ansible_remote_tmp", _LOCAL_TMP_OF_SCHEDULE)
+        if os.environ.get(SCHEDULE_VARIABLE):
+            from ..plugin_utils._monitor.health_files import HealthFiles  # this loads the reports
+
+            if health := HealthFiles.from_environment():
+                health.announce_reports()
         self._problems = InventoryProblems(path)
         self._path = path
         try:

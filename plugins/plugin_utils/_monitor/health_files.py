@@ -56,6 +56,11 @@ class HealthFiles:
         directory = os.environ.get(DIRECTORY_VARIABLE)
         return cls(directory) if directory else None
 
+    def announce_reports(self) -> None:
+        """Show that this release reports its health. The readiness probe then waits for a loop, however long."""
+        with suppress(OSError):
+            self._directory.mkdir(parents=True, exist_ok=True)
+
     def mark_alive(self, process: str, seconds: float) -> None:
         self._write(f"{process}.alive", str(int(time.time() + seconds)))
 

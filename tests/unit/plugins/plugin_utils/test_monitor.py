@@ -77,6 +77,12 @@ def test_image_that_writes_no_health_files_becomes_ready_and_is_never_killed(tmp
         assert (probe("ready", tmp_path), probe("alive", tmp_path)) == (readiness, None)
 
 
+def test_pod_whose_ansible_hangs_before_the_first_loop_does_not_become_ready(files, tmp_path):
+    (tmp_path / "started").write_text("0\n")
+    files.announce_reports()
+    assert probe("ready", tmp_path) == "No loop is running"
+
+
 def test_probes_follow_the_health_files(files: HealthFiles, tmp_path: Path) -> None:
     def check(readiness: str | None, liveness: str | None = None) -> None:
         assert (probe("ready", tmp_path), probe("alive", tmp_path)) == (readiness, liveness)
