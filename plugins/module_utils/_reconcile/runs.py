@@ -168,21 +168,25 @@ def run_reconciler(
             await reconciler.driver.close()
 
     reconciler = Reconciler(topology, create_driver(topology), record, poll_source, state)
-    return run_in_new_event_loop(run_and_close_driver, result)
+    return run_in_new_event_loop(run_and_close_driver, result, lambda: reconciler.record.interrupted_wait)
 
 
 def run_in_new_event_loop(
-    main: Callable[[], Coroutine[Any, Any, None]], result: Callable[[], ModuleResult]
+    main: Callable[[], Coroutine[Any, Any, None]],
+    result: Callable[[], ModuleResult],
+    describe_wait: Callable[[], str] = str,
 ) -> ModuleResult:
     """Run ``main`` in a new event loop, and turn its outcome into a result or an error.
 
+    :param describe_wait: returns what an interrupted run was waiting for, if that is known.
     :raises RoundError: a round was aborted or interrupted. The error carries the partial result.
     """
     problem = None
     try:
         asyncio.run(main())
     except asyncio.CancelledError:
-        problem = "interrupted. The result shows what was done so far, and it is safe to run again"
+        when = f" while waiting: {describe_wait()}" if describe_wait() else ""
+        problem = f"interrupted{when}. The result shows what was done so far, and it is safe to run again"
     except RoundAborted as error:
         problem = str(error)
     returned = result()

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import logging
 import time
 from collections import deque
@@ -57,7 +58,7 @@ from .findings import (
 from .identities import identify_changed_nodes
 from .islands import Islands, find_islands
 from .verdict import find_verdicts
-from .waiting import report_waiting
+from .waiting import WAIT_REASONS, report_waiting
 
 MAX_ENTRIES = 1000
 """A result keeps this many of the newest steps, events, connects and prunes. A loop emits each event at once."""
@@ -68,7 +69,7 @@ MAX_FULL_VIEWS = 50
 FLAPPING_REASONS = (Reason.NOT_YET, Reason.SAMPLES)
 """The refusal reasons that can come and go with each answer from the source."""
 
-_NOT_QUERIED = Discovery.failed(["the source was not queried"])
+_NOT_QUERIED = Discovery.failed(["the run ended before it had read both the source and the members"])
 
 
 class PreviousRunEndState(NamedTuple):
@@ -87,6 +88,7 @@ class RunRecord:
     """The observations and actions of one run, from which its result is built even if the run is aborted.
 
     ``discovery``, ``observation``: the latest results from the source and from the cluster.
+    ``interrupted_wait``: what the run was waiting for when it was cancelled.
     ``lock_holder``: the other run that is changing the cluster.
     ``harm``: a message for each step that made the cluster worse. The run fails with them.
     ``removable``: the refused members that a person may name for removal.
@@ -134,6 +136,7 @@ class RunRecord:
         self.unknown_names: list[str] = []
         self.past_changes: Sequence[PastChange] = ()
         self.lock_holder: Optional[str] = None
+        self.interrupted_wait = ""
         self.confirmation_notes: set[str] = set()
         self._ok_to_stop: dict[str, OkToStop] = {}
         self._connected: list[Action] = []
@@ -155,6 +158,9 @@ class RunRecord:
         try:
             with report_waiting(phase, self._emit, lambda: self._progress):
                 yield
+        except asyncio.CancelledError:
+            self.interrupted_wait = self.interrupted_wait or WAIT_REASONS[phase]
+            raise
         finally:
             self._progress = ""
             self._timings[phase] = self._timings.get(phase, 0.0) + time.monotonic() - start
@@ -340,7 +346,7 @@ class RunRecord:
     def findings(self) -> list[Finding]:
         """All problems of the run and of the cluster's last observed state, grouped by cause."""
         plan = self._plan or Plan()
-        discovery = self.discovery or _NOT_QUERIED
+        discovery = self.discovery or Discovery.complete(())  # a run that ended early has found no fault in the source
         table = self.observation.member_table
         harm = findings_with_code(Code.STEP_DID_HARM, *self.harm)
         found = [

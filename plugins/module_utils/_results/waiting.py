@@ -15,7 +15,7 @@ from .events import Emit, add_timestamp, build_event
 FIRST_REPORT_DELAY = 5.0
 """Seconds that a phase may take before the first ``waiting`` event."""
 _REPEAT_INTERVAL = 30.0
-_WAIT_REASONS = {
+WAIT_REASONS = {
     "discover": "the source has not answered yet",
     "confirm": "more discoveries must confirm that a node is gone before it is pruned",
     "turn": "another run is changing this cluster",
@@ -41,7 +41,7 @@ def report_waiting(phase: str, emit: Optional[Emit], progress: Callable[[], str]
 
     def emit_waiting_event() -> None:
         nonlocal timer
-        reason = f"{': '.join(filter(None, (_WAIT_REASONS[phase], progress())))} ({loop.time() - began:.0f} s)"
+        reason = f"{': '.join(filter(None, (WAIT_REASONS[phase], progress())))} ({loop.time() - began:.0f} s)"
         emit(add_timestamp(build_event("waiting", None, reason)))
         timer = loop.call_later(_REPEAT_INTERVAL, emit_waiting_event)
 

@@ -20,8 +20,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import loop as _loop
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import runs, timing
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import runs as _reconcile
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import timing
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import Backoff, LoopTiming
 from ansible_collections.selfheal.cluster.plugins.module_utils._results import history as _history
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.files import StateFiles
@@ -208,6 +208,21 @@ def test_interruption_during_discovery_keeps_the_previous_result(loop_in_real_ti
     result = loop_in_real_time(scenario, LoopTiming(duration=600, interval=0.1))
     over.set()
     assert (result["converged"], result["status"], len(result["desired"])) == (True, "complete", 3), result
+
+
+def test_run_that_is_interrupted_while_a_member_is_frozen_does_not_blame_the_source(monkeypatch) -> None:
+    driver = SimulatedDriver(Cluster(names(1, 2)))
+
+    async def hang(*_arguments):
+        os.kill(os.getpid(), signal.SIGTERM)
+        await asyncio.sleep(60)
+
+    monkeypatch.setattr(driver, "observe", hang)
+    monkeypatch.setattr(runs, "create_driver", lambda _topology: driver)
+    topology = parse_topology({"strategy": "static", "config": {"nodes": list(names(1, 2))}})
+    with pytest.raises(RoundError, match="interrupted while waiting: some members have not answered") as raised:
+        runs.converge(topology, False, 1)
+    assert raised.value.result["findings"] == []
 
 
 def test_loop_that_is_interrupted_while_its_rounds_fail_keeps_the_cause(loop_in_real_time) -> None:
