@@ -97,7 +97,9 @@ def test_last_disc_node_stays_until_another_has_joined(rabbits: Rabbits, tmp_pat
         ram.start_app()
         for node in nodes:
             stack.enter_context(node.setting("cluster_partition_handling", "pause_minority"))
-        assert "only running disc node" in wait_for_stop_answer([disc, ram], disc, "no_quorum", "last_copy")
+        details = wait_for_stop_answer([disc, ram], disc, "no_quorum", "no_quorum", "last_copy")
+        assert "only running disc node" in details
+        assert f"pause_minority would also stop {ram.name}" in details
         result = heal([ram], tmp_path, policy={**LIVE, "max_prune": "100%"})
         assert refusals(result) == {disc.name: "last_copy"}
         assert "only in memory. Add a new node" in text_of(result)

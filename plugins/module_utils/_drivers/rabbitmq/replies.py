@@ -93,6 +93,7 @@ class NodeSettings:
     ``own_alarms``: the resources, such as memory or disk, that this node is short of.
     ``free_bytes``: the free disk space above ``disk_free_limit``, or None if RabbitMQ cannot measure it.
     ``can_drain``: whether the node supports maintenance mode.
+    ``pauses_in_minority``: whether the node stops RabbitMQ while it reaches no majority (``pause_minority``).
     """
 
     preferred_nodes: frozenset[str] = frozenset()
@@ -102,6 +103,7 @@ class NodeSettings:
     own_alarms: frozenset[str] = frozenset()
     free_bytes: Optional[int] = field(default=None, compare=False)
     can_drain: bool = True
+    pauses_in_minority: bool = False
 
 
 @dataclass(frozen=True)
@@ -171,9 +173,9 @@ def parse_node_status(observer: str, answer: Any) -> RabbitNodeStatus:
 
 
 def _parse_settings(answer: Any) -> NodeSettings:
-    if not _is_tuple(answer, 6) or not _is_tuple(answer[2], 2):
+    if not _is_tuple(answer, 7) or not _is_tuple(answer[2], 2):
         raise UnreachableError("the node's report on its settings is malformed")
-    preferred, disc_nodes, (backend, kept), alarms, free_bytes, can_drain = answer
+    preferred, disc_nodes, (backend, kept), alarms, free_bytes, can_drain, pauses = answer
     return NodeSettings(
         parse_node_names(preferred, "the query for the nodes of pause_if_all_down"),
         parse_node_names(disc_nodes, "the query for disc nodes"),
@@ -182,6 +184,7 @@ def _parse_settings(answer: Any) -> NodeSettings:
         _parse_alarms(alarms),
         free_bytes if isinstance(free_bytes, int) else None,
         can_drain == "true",
+        pauses == "true",
     )
 
 

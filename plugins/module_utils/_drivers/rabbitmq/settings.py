@@ -34,6 +34,14 @@ def find_stop_risks(name: str, running: Views) -> Iterator[StopRisk]:
     if pausing:
         detail = f"{_describe_pause(name, pausing)}. Start another node of that list, or extend the list"
         yield StopRisk(name, f"{detail}. To accept the outage, set {FORCE}", Reason.NO_QUORUM)
+    minority = [one for one in others if len(others) < quorum_size(len(one.members))]
+    pausing = [one.observer for one in minority if one.settings.pauses_in_minority]
+    if pausing:  # policy.accept_loss does not cover this, because the checks of a stop are not made for these members
+        detail = (
+            f"pause_minority would also stop {abbreviate_names(pausing)} without {name}, which deletes the transient "
+            f"messages there. Start or add members, or change cluster_partition_handling, or set {FORCE}"
+        )
+        yield StopRisk(name, detail, Reason.NO_QUORUM)
     if _is_last_running_disc_node(name, running):
         detail = f"{name} is the only running disc node, so the metadata would be only in memory while it is stopped"
         yield StopRisk(name, f"{detail}. {_disc_node_advice(view, name)}, or set {FORCE}", Reason.LAST_COPY)

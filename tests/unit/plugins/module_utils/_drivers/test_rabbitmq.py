@@ -64,7 +64,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands 
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.verdict import find_verdicts
 
 A, B, C, D, E = (f"rabbit@{letter}" for letter in "abcde")
-SETTINGS: tuple[Any, ...] = ([], [Atom(A), Atom(B)], (b"", []), [], 1000, Atom("true"))
+SETTINGS: tuple[Any, ...] = ([], [Atom(A), Atom(B)], (b"", []), [], 1000, Atom("true"), Atom("false"))
 STATUS = ([*b"3.10.8"], "mnesia", b"id", [Atom(A), Atom(B)], [Atom(A)], [Atom(C)], [], Atom("false"), SETTINGS)
 TOPOLOGY = parse_topology({"strategy": "static", "config": {"nodes": [A]}, "driver": "rabbitmq"})
 ORDERS = Definition("queue", "orders in /", 1)

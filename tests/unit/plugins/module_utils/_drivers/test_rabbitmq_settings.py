@@ -20,7 +20,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
 
 def running(names: str, **values: Any) -> dict[str, RabbitNodeStatus]:
     """Return the statuses of some of the members a to e. A string of letters stands for a set of nodes."""
-    given = {key: value if key == "cleanup_backend" else frozenset(value) for key, value in values.items()}
+    plain = ("cleanup_backend", "pauses_in_minority")
+    given = {key: value if key in plain else frozenset(value) for key, value in values.items()}
     return {name: RabbitNodeStatus(name, frozenset("abcde") - {name}, settings=NodeSettings(**given)) for name in names}
 
 
@@ -30,6 +31,8 @@ def running(names: str, **values: Any) -> dict[str, RabbitNodeStatus]:
         ("abcde", {"preferred_nodes": "ab"}, [], None),
         ("acde", {"preferred_nodes": "ab"}, ["no_quorum"], "no_quorum"),
         ("abcde", {"preferred_nodes": "ax"}, ["no_quorum"], None),
+        ("abcd", {"pauses_in_minority": True}, [], None),
+        ("abc", {"pauses_in_minority": True}, ["no_quorum"], None),
         ("abcde", {"disc_nodes": "ab"}, [], None),
         ("acde", {"disc_nodes": "ab"}, ["last_copy"], "last_copy"),
         ("abcde", {"cleanup_backend": "rabbit_peer_discovery_k8s"}, ["last_copy"], None),
@@ -37,7 +40,7 @@ def running(names: str, **values: Any) -> dict[str, RabbitNodeStatus]:
     ],
 )
 def test_settings_decide_whether_a_member_may_stop_or_leave(
-    names: str, values: dict[str, str], stop: list[str | None], removal: str | None
+    names: str, values: dict[str, Any], stop: list[str | None], removal: str | None
 ) -> None:
     views = running(names, **values)
     assert [risk.reason for risk in settings.find_stop_risks("a", views)] == stop

@@ -6,8 +6,8 @@
 -module(settings).
 -export([node_settings/1]).
 
-%% Return {PreferredNodes, DiscNodes, {Cleanup, KeptNodes}, OwnAlarms, FreeBytes | unknown, CanDrain}. The class
-%% NodeSettings in replies.py describes the elements.
+%% Return {PreferredNodes, DiscNodes, {Cleanup, KeptNodes}, OwnAlarms, FreeBytes | unknown, CanDrain, PausesInMinority}.
+%% The class NodeSettings in replies.py describes the elements.
 node_settings(Store) ->
     {Preferred, DiscNodes} = case Store of
         mnesia -> {preferred_nodes(), mnesia:table_info(schema, disc_copies)};
@@ -15,7 +15,8 @@ node_settings(Store) ->
     end,
     Alarms = [atom_to_binary(Resource, utf8)
               || {{resource_limit, Resource, Node}, _} <- rabbit_alarm:get_alarms(), Node =:= node()],
-    {Preferred, DiscNodes, node_cleanup(), Alarms, free_bytes(), can_drain()}.
+    Pauses = Store =:= mnesia andalso application:get_env(rabbit, cluster_partition_handling, ignore) =:= pause_minority,
+    {Preferred, DiscNodes, node_cleanup(), Alarms, free_bytes(), can_drain(), Pauses}.
 
 preferred_nodes() ->
     case application:get_env(rabbit, cluster_partition_handling, ignore) of
