@@ -55,6 +55,16 @@ def test_two_nodes_restart_if_a_clean_stop_is_promised(tmp_path):
             gate(nodes, options={"tls": True}).stops()
         roll(tmp_path, nodes, CLEAN_STOPS)
 
+        nodes[1].sql("SET GLOBAL wsrep_desync = ON")  # db1 would wait for a donor
+        assert gate(nodes, CLEAN_STOPS).may_stop() == ["db2"]
+        nodes[1].sql("SET GLOBAL wsrep_desync = OFF")
+        wait_until_synced(nodes)
+        nodes[1].set_weight(0)  # even a clean stop of db1 would end the primary component
+        wait_until(lambda: all(one.status("cluster_weight") == "1" for one in nodes), 60, "the new weight")
+        assert gate(nodes, CLEAN_STOPS).may_stop() == ["db2"]
+        nodes[1].set_weight(1)
+        wait_until(lambda: all(one.status("cluster_weight") == "2" for one in nodes), 60, "the old weight")
+
         nodes[1].kill()
         wait_until(lambda: nodes[0].status("cluster_status") != "Primary", 60, "the loss of the quorum")
         assert "db1" not in gate(nodes, CLEAN_STOPS).may_stop("not_primary")

@@ -263,6 +263,8 @@ class StopRules:
             return f"This needs the promotion of {abbreviate_names(joining)}. {advice}"
         if len(table.voters) > 1 and not others:  # no member could take over the work
             return f"Spread the voters over more machines, or set {FORCE} to accept the outage"
+        if others and not table.count_votes(others):  # Galera, for one, does not recover from this by itself
+            return "No other member has a vote. Give another member a weight above 0"
         return ""
 
     @cached_property

@@ -21,11 +21,6 @@ from ..._rules.tables.voting import VotingRules
 from .protocol import ADD, HAND_OVER, PROMOTE, REMOVE, SETTLE
 from .table_builder import Facts, count_spare_copies, current_voters, facts_of, survives_voter_without_data
 
-_STARTING = (
-    "{} does not respond, but the cluster reports it as connected, so it may be starting or receiving a copy of the "
-    "data. Wait, or check its log"
-)
-
 
 class ExternalRules(VotingRules):
     joining_role = "learner"
@@ -120,6 +115,11 @@ class ExternalRules(VotingRules):
         if entry.voter and table.foreign_nodes:
             detail = f"{min(table.foreign_nodes)} may be its replacement. The member stays while that node cannot join"
             return ReasonToRefuse(Reason.CHANGING, detail)
+        # A listed node that has yet to start looks like a member that has left the list, and only those have no weight.
+        absent = [one.name for one in table.entries if not one.weight]
+        if entry.voter and absent and self.drain:
+            detail = f"{min(absent)} may be its replacement. The member stays until that node is in the member list"
+            return ReasonToRefuse(Reason.CHANGING, detail)
         obstacle = super()._why_running_member_must_stay(entry, leaving, table)
         if not obstacle and entry.name == table.leader and HAND_OVER not in facts_of(table).operations:
             detail = "the member is the leader, and the program has no hand_over. Restart it, so that another one leads"
@@ -141,7 +141,10 @@ class ExternalRules(VotingRules):
         risks = [StopRisk(name, detail, reason) for name, (reason, detail) in table.unremovable.items()]
         if facts.blocked:
             risks += [StopRisk(name, _describe_block(facts), Reason.BLOCKED) for name in table.by_name]
-        risks += [StopRisk(name, _STARTING.format(name), Reason.NO_ANSWER) for name in sorted(facts.starting)]
+        risks += [
+            StopRisk(name, f"{name} does not respond, but {sign}", Reason.NO_ANSWER)
+            for name, sign in facts.signs_of_life.items()
+        ]
         maybe_running = frozenset(risk.member for risk in risks)
         risks += [risk for name in sorted(table.by_name) for risk in self._find_stop_risks({name}, table)]
         risks += [StopRisk(name, f"stopping {name}: {warning}") for name, warning in facts.warnings.items()]
@@ -222,13 +225,25 @@ def _describe_block(facts: Facts) -> str:
 
 
 def _why_program_needs_member(name: str, table: MemberTable) -> Optional[ReasonToRefuse]:
-    """Return why the program's rules for stops also forbid the removal of a member that is running."""
+    """Return why the program's rules for stops also forbid the removal of a member."""
     facts = facts_of(table)
     if facts.blocked and name in table.running_member_names:
         return ReasonToRefuse(Reason.BLOCKED, _describe_block(facts))
     groups = [one.name for one in facts.groups if name in one.current and len(one.current) <= one.required]
-    detail = f"without this member, too few replicas of {abbreviate_names(groups)} would be left. Add one first"
-    return ReasonToRefuse(Reason.LAST_COPY, detail) if groups else None
+    if groups:
+        detail = f"without this member, too few replicas of {abbreviate_names(groups)} would be left. Add one first"
+        return ReasonToRefuse(Reason.LAST_COPY, detail)
+    entry = table.by_name[name]
+    if entry.lost and entry.state != RUNS:
+        return None
+    groups = [one.name for one in facts.groups if name in one.replicas and not one.current]
+    if groups:
+        detail = f"no other member has a current replica of {abbreviate_names(groups)}. Restore one first"
+    elif name in facts.warnings:
+        detail = f"a removal would make the cost of its stop permanent: {facts.warnings[name]}. Resolve that first"
+    else:
+        return None
+    return ReasonToRefuse(Reason.LAST_COPY, ". ".join(filter(None, (detail, entry.to_remove))))
 
 
 def _warn_of_joint_stop(names: AbstractSet[str]) -> StopRisk:

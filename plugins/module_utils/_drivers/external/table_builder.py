@@ -30,6 +30,11 @@ class Report(MemberReport):
 
 Snapshot = ClusterSnapshot[Report]
 
+_STARTING = (
+    "the cluster reports it as connected, so it may be starting or receiving a copy of the data. Wait, or check its log"
+)
+_FOLLOWED = "{} follows it as the leader, so it may still take writes. Wait for a failover, or check its port and log"
+
 
 class Facts(NamedTuple):
     """The ``driver_data`` of the member table.
@@ -41,7 +46,7 @@ class Facts(NamedTuple):
     ``groups``: the program's further rules on which members must run.
     ``blocked``: why no member may stop, or an empty string.
     ``warnings``: what it costs to stop a member, by name.
-    ``starting``: the members that do not respond, although their place in the list shows that they run.
+    ``signs_of_life``: why each of these members may be running although it does not respond, by name.
     """
 
     operations: frozenset[str]
@@ -53,7 +58,7 @@ class Facts(NamedTuple):
     groups: tuple[ReplicaGroup, ...]
     blocked: str
     warnings: Mapping[str, str]
-    starting: frozenset[str]
+    signs_of_life: Mapping[str, str]
 
 
 def facts_of(table: MemberTable) -> Facts:
@@ -262,7 +267,7 @@ def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
         unjoinable=unjoinable,
         in_progress=next(waiting, ""),
         faults=tuple(_describe_faults(table, snapshot)),
-        data_tolerance=max(0, spare) if lead.proven else None,
+        data_tolerance=max(0, spare) if lead.proven else None if table.has_votes else -1,
     )
 
 
@@ -288,11 +293,7 @@ def _collect_facts(table: MemberTable, snapshot: Snapshot) -> Facts:
     without_data = frozenset(names[key] for key in _ids_without_data(snapshot) & names.keys())
     groups = (group for reply in replies for group in reply.get("groups", ()))
     blocks = (one.get("blocked") for one in (*replies, *(one.reply for one in find_outsiders(snapshot).values())))
-    starting: set[str] = set()
-    if lead.proven and "unreachable" in lead.reply and _do_members_leave(snapshot):
-        starting = set(lead.member_ids).difference(
-            lead.reply["unreachable"], snapshot.responding_reports, arbiter_ids(lead.reply)
-        )
+    signs = dict(_find_signs_of_life(table, snapshot))
     return Facts(
         operations=frozenset(lead.reply.get("operations", ())),
         list_version=lead.reply.get("list_version"),
@@ -307,8 +308,24 @@ def _collect_facts(table: MemberTable, snapshot: Snapshot) -> Facts:
             for one in _entries_of_all_replies(snapshot)
             if one.get("warning") and one["id"] in names
         },
-        starting=frozenset(one.name for one in table.entries if one.id in starting and one.state == SILENT),
+        signs_of_life={
+            one.name: signs[one.id]
+            for one in table.entries
+            if one.id in signs and one.state == SILENT and one.id not in snapshot.responding_reports
+        },
     )
+
+
+def _find_signs_of_life(table: MemberTable, snapshot: Snapshot) -> Iterator[tuple[str, str]]:
+    """Yield the id of each member that the replies of other members show to be running, and the evidence."""
+    lead, do_members_leave = leading_report(snapshot), _do_members_leave(snapshot)
+    if lead.proven and "unreachable" in lead.reply and do_members_leave:
+        for key in set(lead.member_ids).difference(lead.reply["unreachable"], arbiter_ids(lead.reply)):
+            yield key, _STARTING
+    if not (lead.proven or table.has_votes):  # only the primary confirms, so no confirmation proves no outage
+        for key, one in snapshot.responding_reports.items():
+            if one.leader and (do_members_leave or one.position is not None):
+                yield one.leader, _FOLLOWED.format(snapshot.member_names_by_id[key])
 
 
 def _parse_group(group: Json, names: Mapping[str, str], healthy: frozenset[str]) -> ReplicaGroup:

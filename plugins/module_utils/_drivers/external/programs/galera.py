@@ -39,9 +39,14 @@ def query(request: Json) -> tuple[Json, list[Any], bool]:
     login = {"user": options.get("username", "selfheal"), "password": request["secrets"].get("password", "").encode()}
     limits = dict.fromkeys(("connect_timeout", "read_timeout"), 0.4 * request["timeout"])
     address = {"host": node["host"], "port": node["port"] or 3306}
-    connection = pymysql.connect(autocommit=True, ssl=context, **address, **login, **limits)
-    if context and not connection.server_capabilities & pymysql.constants.CLIENT.SSL:  # type: ignore[attr-defined]
-        raise ConnectionError("the server does not offer TLS")  # older releases of PyMySQL go on without it
+
+    class Connection(pymysql.Connection):
+        def _request_authentication(self: Any) -> None:  # older releases of PyMySQL would log in without TLS
+            if context and not self.server_capabilities & pymysql.constants.CLIENT.SSL:
+                raise ConnectionError("the server does not offer TLS")
+            super()._request_authentication()  # type: ignore[misc]
+
+    connection = Connection(autocommit=True, ssl=context, **address, **login, **limits)
     with connection, connection.cursor() as cursor:
 
         def rows(statement: str) -> list[Any]:
@@ -94,7 +99,8 @@ def describe(wsrep: Json, view: list[Any], confirmed: bool) -> Json:
     elif "Joining" in state or int(wsrep["wsrep_desync_count"]) > (wsrep["wsrep_desync"] == "ON"):
         reply["blocked"] = f"{own} is {state}, as in a state transfer or a backup. Wait until it is Synced"
     elif state != "Synced":
-        reply["problems"] = [f"it is {state}, so it may fall behind (wsrep_desync is {wsrep['wsrep_desync']})"]
+        reply["position"] = None  # only a Synced node can bring a restarted node up to date
+        reply["problems"] = [f"it is {state}, so it cannot be a donor (wsrep_desync is {wsrep['wsrep_desync']})"]
     return reply
 
 

@@ -57,6 +57,8 @@ def query(request: Json) -> tuple[Json, list[Json], Json]:
 
 
 def describe(own: Json, listed: list[Json], config: Json) -> Json:
+    if "name" not in own["patroni"]:
+        return {"error": f"Patroni {own['patroni']['version']} does not report its name. Upgrade it to 3.2 or later"}
     if "database_system_identifier" not in own:
         return {"error": f"Patroni runs, but PostgreSQL has no data yet (state: {own['state']})"}
     name, wal, leads = quote(own["patroni"]["name"]), own.get("xlog", {}), own["role"] in LEADING
@@ -109,16 +111,18 @@ def describe_replication(leader: str, own: Json, members: Json, config: Json) ->
     direct = [key for key in tags if quote(str(tags[key].get("replicatefrom"))) not in members.keys() - {leader, key}]
     heirs = [key for key in tags if priority(tags[key], "nofailover", "failover_priority") > 0]
     waited_for = [key for key in direct if streams.get(key, "async") != "async"]  # by the user's own PostgreSQL setting
-    required, behind = sum(streams[key] != "potential" for key in waited_for), []
+    required, behind, unseen = sum(streams[key] != "potential" for key in waited_for), [], []
     if is_on(config.get("synchronous_mode")) and own["role"] != "standby_leader":
         waited_for = [key for key in direct if priority(tags[key], "nosync", "sync_priority") > 0]
         required = int(is_on(config.get("synchronous_mode_strict")))  # Patroni can do without any further standby
+        unseen = [key for key in waited_for if members[key]["state"] not in ("running", "streaming")]  # in the DCS
         standbys = [key for key in tags if members[key]["role"] != "replica"]  # only these are promoted
         heirs = [key for key in heirs if key in (standbys or waited_for)]
         behind = [] if standbys else heirs  # Patroni is about to choose among them
     groups = [{"name": "the primary role", "members": [leader, *heirs], "min": 1, "behind": behind}]
     if required:
-        groups.append({"name": "synchronous commits", "members": [leader, *waited_for], "min": 1 + required})
+        commits = {"name": "synchronous commits", "members": [leader, *waited_for], "min": 1 + required}
+        groups.append({**commits, "behind": unseen})
     gone = [key for key in direct if key not in streams and members[key]["state"] != "creating replica"]
     return {"groups": groups, "min_copies": 1 + required, "unreachable": gone}
 

@@ -344,3 +344,73 @@ def test_run_id_is_known_although_the_leader_restarts_in_its_hand_over(system, m
 def test_reply_with_contradictory_votes_is_rejected(system, fields, problem):
     with pytest.raises(protocol.BadReplyError, match=problem):
         protocol.check_reply("read", {**system.read("1"), **fields})
+
+
+def test_accepting_the_loss_of_the_majority_needs_a_vote_that_stays(system):
+    system.without_leader("12")
+    system.with_weights(1, n1=1, n2=0)
+    assert system.stoppable(**MAJORITY) == "n2"
+    assert "No other member has a vote" in system.decide("n1", **MAJORITY).obstacles[0].detail
+
+
+@pytest.mark.parametrize(
+    ("replica", "stoppable"),
+    [
+        ({}, ""),
+        ({"position": ABSENT}, ""),
+        ({"members_leave": False}, ""),
+        ({"leader": None}, "n1"),
+        ({"members_leave": False, "position": ABSENT}, "n1"),
+    ],
+)
+def test_primary_that_refuses_connections_stays_while_a_replica_shows_that_it_runs(system, replica, stoppable):
+    system.without_votes("12")
+    system.dead, system.says["2"] = {"1"}, {"unreachable": ABSENT, **replica}
+    assert system.stoppable() == stoppable
+
+
+@pytest.fixture
+def removing(system):
+    """Return three voters whose program offers every operation."""
+    system.operations = list(protocol.OPERATIONS)
+    return system
+
+
+@pytest.mark.parametrize("is_dead", [False, True])
+@pytest.mark.parametrize(
+    "says",
+    [
+        {"members": [entry("1"), entry("2"), entry("3", warning="stream logs has one replica")]},
+        {"groups": [{"name": "stream logs", "members": ["3"], "behind": ["3"]}]},
+    ],
+    ids=["warning", "group"],
+)
+def test_member_with_the_only_replica_is_removed_only_if_it_is_lost(removing, says, is_dead):
+    removing.says["1"], removing.dead = says, {"3"} if is_dead else set()
+    assert (refusals(removing.converge("12")), removing.requests) == ({"n3": "last_copy"}, [])
+    removing.dead = {"3"}
+    assert [one["node"] for one in removing.converge("12", check=True, lost=["3"])["pruned"]] == ["n3"]
+
+
+def test_running_member_stays_until_the_node_that_replaces_it_runs(removing):
+    removing.common, removing.dead = {"members_leave": True}, {"4"}
+    assert (refusals(removing.converge("124")).get("n3"), removing.requests) == ("changing", [])
+
+
+@pytest.mark.parametrize("has_votes", [False, True])
+def test_member_without_an_address_stays_while_it_may_be_a_listed_node(removing, has_votes):
+    removing.members["3"] = {"id": "3", "voter": True, "holds_data": False}
+    removing.common = {"unreachable": []}
+    if not has_votes:
+        removing.without_votes("123")
+        removing.members = {number: {"id": number} for number in "123"}
+    removing.dead = {"3"}
+    removing.converge("123")
+    assert removing.requests == []
+
+
+def test_tolerance_is_negative_while_no_primary_takes_writes(system):
+    system.without_votes("123", leader=None)
+    system.dead.add("1")
+    assert system.inspect().info_result()["table"]["tolerance"] == -1
+    assert system.status()[:2] == ("no_quorum", "2 of 3 members running: no leader can commit a write")

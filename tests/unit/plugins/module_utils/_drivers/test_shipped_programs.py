@@ -183,3 +183,46 @@ def test_bad_option_is_named(monkeypatch, program, options, fact):
     monkeypatch.setattr("sys.stdin", io.StringIO(json.dumps({"options": options, "secrets": {}})))
     with pytest.raises(SystemExit, match=fact):
         program.main()
+
+
+def test_galera_node_stays_if_only_a_desynced_node_could_be_its_donor(inspect):
+    servers = load("galera-garbd")
+    for wsrep, *_rest in servers[1]["reads"]:
+        wsrep.update(wsrep_desync="ON", wsrep_desync_count="1", wsrep_local_state_comment="Donor/Desynced")
+    assert may_stop(inspect("galera-garbd", servers, accept_loss=["majority"])) == "db2 garb"
+
+
+def test_galera_does_not_log_in_without_the_tls_that_was_requested(monkeypatch):
+    """PyMySQL 1.1 logs in without TLS if the server offers none."""
+    logins = []
+
+    def connect(connection):
+        connection.server_capabilities = 0
+        connection._request_authentication()
+
+    monkeypatch.setattr(galera.pymysql.Connection, "connect", connect)
+    monkeypatch.setattr(galera.pymysql.Connection, "_request_authentication", lambda one: logins.append(one.user))
+    with pytest.raises(ConnectionError, match="does not offer TLS"):
+        galera.query({"node": {"host": "127.0.0.1", "port": 1}, "options": {"tls": True}, "secrets": {}, "timeout": 1})
+    assert logins == []
+
+
+def test_patroni_primary_stays_while_only_its_api_is_down(inspect):
+    primary, replica = load("patroni-two")
+    result = inspect("patroni-two", [{**primary, "reads": [None]}, replica])
+    assert may_stop(result) == ""
+    assert "db2 follows it" in str(result["ok_to_stop"]["db1"])
+
+
+def test_patroni_standby_counts_only_once_the_dcs_shows_it_running(inspect):
+    servers = load("patroni-strict_sync_standby")
+    for _own, members, _config in servers[0]["reads"]:
+        (replica,) = (one for one in members if one["role"] == "replica")
+        replica["state"] = "starting"
+    assert may_stop(inspect("patroni-strict_sync_standby", servers)) == replica["name"]
+
+
+def test_patroni_that_is_too_old_is_reported():
+    own, members, config = load("patroni-two")[0]["reads"][0]
+    own["patroni"] = {"version": "3.0.2", "scope": "shop"}
+    assert "Upgrade it to 3.2" in patroni.describe(own, members, config)["error"]
