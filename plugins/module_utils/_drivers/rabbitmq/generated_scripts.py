@@ -227,9 +227,9 @@ utf8), []} end end,
 
 F@node_settings = fun (Store) -> {Preferred, DiscNodes} = case Store of mnesia -> {F@preferred_nodes(),
 mnesia:table_info(schema, disc_copies)}; khepri -> {[], []} end, Alarms = [atom_to_binary(Resource, utf8) ||
-{{resource_limit, Resource, Node}, _} <- rabbit_alarm:get_alarms(), Node =:= node()], Pauses = Store =:= mnesia andalso
-application:get_env(rabbit, cluster_partition_handling, ignore) =:= pause_minority, {Preferred, DiscNodes,
-F@node_cleanup(), Alarms, F@free_bytes(), F@can_drain(), Pauses} end,
+{{resource_limit, Resource, Node}, _} <- rabbit_alarm:get_alarms(), Node =:= node()], Handling =
+application:get_env(rabbit, cluster_partition_handling, ignore), Pauses = Store =:= mnesia andalso Handling =:=
+pause_minority, {Preferred, DiscNodes, F@node_cleanup(), Alarms, F@free_bytes(), F@can_drain(), Pauses} end,
 
 F@only_copy_costs = fun (Queue, MirrorState, Counts) -> IsEmpty = maps:get(messages, Counts, unknown) =:= 0, IsExclusive
 = amqqueue:get_exclusive_owner(Queue) =/= none, case {amqqueue:is_durable(Queue), Counts} of _ when IsExclusive ->

@@ -15,7 +15,8 @@ node_settings(Store) ->
     end,
     Alarms = [atom_to_binary(Resource, utf8)
               || {{resource_limit, Resource, Node}, _} <- rabbit_alarm:get_alarms(), Node =:= node()],
-    Pauses = Store =:= mnesia andalso application:get_env(rabbit, cluster_partition_handling, ignore) =:= pause_minority,
+    Handling = application:get_env(rabbit, cluster_partition_handling, ignore),
+    Pauses = Store =:= mnesia andalso Handling =:= pause_minority,
     {Preferred, DiscNodes, node_cleanup(), Alarms, free_bytes(), can_drain(), Pauses}.
 
 preferred_nodes() ->
