@@ -150,3 +150,62 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, topology: chat}
             exp_annotations: {summary: "Cluster chat was read 11m 0s ago: its schedule has stopped"}
+
+  - name: A loop that crashes, has never started or has lost its pod is reported
+    interval: 1m
+    input_series:
+      - series: up{app_kubernetes_io_name="selfheal-cluster",app_kubernetes_io_instance="selfheal",namespace="crashing",pod="a"}
+        values: "1 1 1 0 0 0 1 0 0 0 1 0 0"
+      - series: up{app_kubernetes_io_name="selfheal-cluster",app_kubernetes_io_instance="selfheal",namespace="invalid",pod="a"}
+        values: "0x12"
+      - series: up{app_kubernetes_io_name="selfheal-cluster",app_kubernetes_io_instance="selfheal",namespace="gone",pod="a"}
+        values: "1 1 1 stale"
+    alert_rule_test:
+      - {eval_time: 2m, alertname: ClusterLoopDown, exp_alerts: []}
+      - eval_time: 12m
+        alertname: ClusterLoopDown
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: crashing, app_kubernetes_io_instance: selfheal}
+            exp_annotations:
+              summary: Loop crashing/selfheal is down or cannot be scraped
+              description: Its clusters may not be healed, and their other alerts cannot fire. See the pod's Events and log.
+          - exp_labels: {severity: warning, namespace: invalid, app_kubernetes_io_instance: selfheal}
+            exp_annotations:
+              summary: Loop invalid/selfheal is down or cannot be scraped
+              description: Its clusters may not be healed, and their other alerts cannot fire. See the pod's Events and log.
+          - exp_labels: {severity: warning, namespace: gone, app_kubernetes_io_instance: selfheal}
+            exp_annotations:
+              summary: Loop gone/selfheal is down or cannot be scraped
+              description: Its clusters may not be healed, and their other alerts cannot fire. See the pod's Events and log.
+
+  - name: A missed scrape, a replaced pod and a node exporter that is down are not reported as a loop that is down
+    interval: 1m
+    input_series:
+      - series: up{app_kubernetes_io_name="selfheal-cluster",app_kubernetes_io_instance="selfheal",namespace="renewed",pod="a"}
+        values: "1x7 0 1x5"
+      - series: up{app_kubernetes_io_name="selfheal-cluster",app_kubernetes_io_instance="selfheal",namespace="replaced",pod="a"}
+        values: "1 1 0 stale"
+      - series: up{app_kubernetes_io_name="selfheal-cluster",app_kubernetes_io_instance="selfheal",namespace="replaced",pod="b"}
+        values: "_ _ _ 0 1x10"
+      - series: up{job="node",instance="host:9100"}
+        values: "1 0x12"
+      - series: selfheal_cluster_reading_timestamp_seconds{job="node",instance="host:9100",topology="chat"}
+        values: "0 stale"
+    promql_expr_test:
+      - {eval_time: 12m, expr: 'count_over_time(ALERTS{alertstate="firing"}[12m])', exp_samples: []}
+
+  - name: A missed scrape neither restarts a timer nor resolves an alert
+    interval: 1m
+    input_series:
+      - series: selfheal_cluster_islands{topology="chat"}
+        values: "2 2 stale 2 2 stale 2 1"
+      - series: selfheal_cluster_verdict{topology="chat",verdict="split"}
+        values: "1 1 stale 1 1 stale 1 0"
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: ClusterSplit
+        exp_alerts: &split
+          - exp_labels: {severity: critical, topology: chat}
+            exp_annotations: {summary: Cluster chat is split into 2 islands}
+      - {eval_time: 5m, alertname: ClusterSplit, exp_alerts: *split}
+      - {eval_time: 7m, alertname: ClusterSplit, exp_alerts: []}
