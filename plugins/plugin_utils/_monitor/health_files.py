@@ -7,9 +7,13 @@ The role ``schedule`` names the directory in an environment variable, and its pr
 
 ``NAME.alive``: the Unix time until which a process counts as responsive.
 ``NAME.starting``, ``NAME.failed``: one line on why a topology is not ready.
+``NAME.passed``: a round of the topology has succeeded since Ansible started.
 ``NAME.metrics``: the samples of a topology's last round, which only the metrics server reads.
 
 Topologies may run in several processes, so the files are also how one process sees the loops of the others.
+
+The container empties ``loops/`` whenever it starts Ansible. The file ``announced`` is outside it, and lasts as long as
+the pod. It lists the failures that were published as Events and have not been followed by a recovery.
 """
 
 from __future__ import annotations
@@ -19,7 +23,7 @@ import hashlib
 import json
 import os
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
@@ -49,6 +53,7 @@ class HealthFiles:
     def __init__(self, directory: str) -> None:
         self._directory = Path(directory, "loops")
         self._lock_path = Path(directory, "lock")
+        self._announced_path = Path(directory, "announced")
         self._lock: int | None = None
 
     @classmethod
@@ -88,6 +93,8 @@ class HealthFiles:
             self._write(f"{name}.failed", truncate(make_printable(f"{topology}: {problem}", " "), _MAX_CAUSE_LENGTH))
         else:
             self._remove(f"{name}.failed")
+            if not os.path.exists(self._directory / f"{name}.passed"):
+                self._write(f"{name}.passed", "")
         self._remove(f"{name}.starting")
 
     def mark_loop_failed(self, topology: str, problem: str) -> None:
@@ -104,6 +111,21 @@ class HealthFiles:
     def read_failures(self) -> dict[str, str]:
         """Return the line of each failing topology, by the name of its file."""
         return self._read_all(".failed")
+
+    def has_passed(self, failure: str) -> bool:
+        """Return True if a round has succeeded since Ansible started, given a key from :meth:`read_failures`."""
+        return os.path.exists((self._directory / failure).with_suffix(".passed"))
+
+    def read_announced(self) -> dict[str, str]:
+        """Return the failures that :meth:`write_announced` stored, even before Ansible started again."""
+        try:
+            return dict(json.loads(self._announced_path.read_text(encoding="utf-8")))
+        except (OSError, ValueError):
+            return {}
+
+    def write_announced(self, failures: Mapping[str, str]) -> None:
+        with suppress(OSError):
+            self._announced_path.write_text(json.dumps(failures), encoding="utf-8")
 
     def is_failing(self, topology: str) -> bool:
         return (self._directory / f"{_file_name(topology)}.failed").exists()

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import math
 import os
 import threading
 import time
@@ -68,7 +69,7 @@ class _Monitor:
             for key, request in requests.items()
         }
         self._process = str(os.getpid())
-        self._failures: dict[str, tuple[str, float]] = {}
+        self._announced_at: dict[str, float] = {}
         self._stopped = threading.Event()
         self._watcher = threading.Thread(target=self._watch, daemon=True)
         # A slow API server must not delay the signs of life.
@@ -118,12 +119,15 @@ class _Monitor:
 
     def _queue_failures(self, events: PodEvents) -> None:
         """Queue an Event for each topology of the pod that has begun to fail, fails differently, or has recovered."""
-        failures, now = self._files.read_failures(), time.monotonic()
-        for name in self._failures.keys() - failures.keys():
-            subject = self._failures.pop(name)[0].partition(": ")[0]
+        before = self._files.read_announced()
+        passed = {name for name in before if self._files.has_passed(name)}
+        failures, announced, now = self._files.read_failures(), dict(before), time.monotonic()
+        for name in passed - failures.keys():
+            subject = announced.pop(name).partition(": ")[0]
             events.add(name, "Recovered", f"{subject}: works again", False)
         for name, line in failures.items():
-            known, since = self._failures.get(name, ("", now))
-            if line != known or now - since > _REMINDER_SECONDS:
-                self._failures[name] = line, now
+            if line != before.get(name) or now - self._announced_at.get(name, -math.inf) > _REMINDER_SECONDS:
+                announced[name], self._announced_at[name] = line, now
                 events.add(name, "RoundFailed", line, True)
+        if announced != before:
+            self._files.write_announced(announced)

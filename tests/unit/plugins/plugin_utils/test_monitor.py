@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 import os
+import shutil
 import subprocess
 import threading
 import urllib.error
@@ -29,6 +30,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._monitor import l
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._monitor.health_files import HealthFiles
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._monitor.loop_reporter import LoopReporter
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._monitor.metrics_server import MetricsServer
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._monitor.monitor import _Monitor
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._monitor.pod_events import PodEvents
 
 SCRIPTS = Path(__file__).parents[4] / "roles" / "schedule" / "files" / "kubernetes"
@@ -181,6 +183,33 @@ def test_secrets_reach_neither_health_files_nor_events(files: HealthFiles, tmp_p
     written = "".join(file.read_text() for file in (tmp_path / "loops").iterdir()) + str(sent)
     assert COOKIE not in written
     assert written.count("********") == 3
+
+
+def test_recovery_is_published_after_ansible_has_started_again(files: HealthFiles, tmp_path: Path) -> None:
+    sent = []
+    events = PodEvents("ops/loop/uid", print, lambda _method, _name, body: sent.append(body.get("message", "again")))
+
+    def publish(monitor):
+        sent.clear()
+        monitor._queue_failures(events)
+        events.publish()
+        return sorted(sent)
+
+    first = _Monitor(files, {}, print)
+    for topology in ("chat", "removed", "web"):
+        files.mark_outcome(topology, None)
+        files.mark_outcome(topology, "rejected")
+    assert publish(first) == ["chat: rejected", "removed: rejected", "web: rejected"]
+    assert publish(first) == []
+
+    shutil.rmtree(tmp_path / "loops")
+    second = _Monitor(files, {}, print)
+    files.mark_starting("chat")
+    assert publish(second) == []
+    files.mark_outcome("chat", None)
+    files.mark_outcome("web", "rejected")
+    assert publish(second) == ["again", "chat: works again"]
+    assert publish(second) == []
 
 
 def test_events_are_limited_merged_and_counted(clock: Clock) -> None:
