@@ -345,7 +345,8 @@ options:
         on this host that runs the topology, or else C(selfheal.cluster) in Ansible's home directory (C($ANSIBLE_HOME)
         or C(~/.ansible)). V(false) turns stored state off.
       - If the directory cannot be used, the run warns and continues without stored state. It then removes no member of
-        a cluster with a member table. If the API cannot be used, the run warns and only connects meshes.
+        a cluster with a member table. If the API cannot be used, the run warns, and its only changes are
+        to connect the nodes of a mesh, such as Erlang nodes.
     type: str
   paused_until:
     description:

@@ -17,7 +17,8 @@ _LOCAL_CONSEQUENCE = (
     "restart from zero"
 )
 _REMOTE_CONSEQUENCE = (
-    "The state may hold a pause or an unfinished change, so until this is fixed, runs only connect the nodes of meshes"
+    "The state may hold a pause or an unfinished change, so until this is fixed, runs remove no node, and do not "
+    "change clusters such as etcd, RabbitMQ or Redis. They still connect Erlang nodes"
 )
 
 
