@@ -8,15 +8,20 @@ from __future__ import annotations
 from typing import Any
 
 from ansible.errors import AnsibleFilterError
+from ansible.utils.display import Display
 
 from ..plugin_utils._inventory.source_options import PluginError
-from ..plugin_utils._schedule.pod_spec import merge_pod_spec
+from ..plugin_utils._schedule.pod_spec import merge_pod_spec, sidecar_warnings
 
 
 def schedule_pod_spec(own: dict[str, Any], name: str, fields: Any, is_trial: bool = False) -> dict[str, Any]:
     """Return the role's pod spec with the user's fields. See schedule_pod_spec.yml."""
     try:
-        return merge_pod_spec(own, fields, is_trial)
+        pod = merge_pod_spec(own, fields, is_trial)
+        # The role deletes the trial's Job as soon as the schedule's own container has ended.
+        for warning in () if is_trial else sidecar_warnings(pod):
+            Display().warning(f"schedule {str(name)!r}: {warning}")
+        return pod
     except PluginError as error:
         problem = str(error)
     raise AnsibleFilterError(f"schedule {str(name)!r}: {problem}")

@@ -50,3 +50,16 @@ def test_trial_finds_a_missing_vault_password_and_a_job_runs_the_project(tmp_pat
         outputs = "".join(file.read_text() for file in pods.glob("*/output"))
         assert is_whole(nodes[:2]), outputs
         assert HOOK_OUTPUT in outputs
+
+        # A suspended CronJob, with a sidecar, whose pods a quota rejects
+        cron_job = api.request("GET", f"{batch}/cronjobs/{NAME}")
+        del cron_job["metadata"]["resourceVersion"]
+        api.request("PUT", f"{batch}/cronjobs/{NAME}", {**cron_job, "spec": {**cron_job["spec"], "suspend": True}})
+        quota = {"metadata": {"name": "none"}, "spec": {"hard": {"pods": "0"}}}
+        api.request("POST", "/api/v1/namespaces/default/resourcequotas", quota)
+        text = schedule.run(kubernetes_pod_spec={"containers": [{"name": "proxy", "image": "proxy"}]}).ok().text
+        assert "was turned off in Kubernetes, and stays off" in text
+        assert api.request("GET", f"{batch}/cronjobs/{NAME}")["spec"]["suspend"] is True
+        assert text.count("a Job cannot end while 'proxy' runs") == 1
+        assert "Kubernetes created no pod. Error creating: pods" in text
+        assert "quota: none" in text

@@ -87,7 +87,14 @@ def test_loop_shows_each_failure_in_its_readiness_and_its_events(api, tmp_path_f
         assert "the loop will publish no Events" in schedule.run(**installer_without_events(api)).ok().text
         assert role_names(api) == {"installer", f"{home}:{NAME}", f"{home}:{NAME}:state"}
         assert "EVENTS" not in str(deployed_pod(api))
-        assert "no Events" not in schedule.run(**connection(api)).ok().text
+        deployment = f"/apis/apps/v1/namespaces/{home}/deployments/{NAME}"
+        assert api.request("GET", deployment)["spec"]["replicas"] == 1
+        scale = {"metadata": {"name": NAME, "namespace": home}, "spec": {"replicas": 0}}
+        api.request("PUT", f"{deployment}/scale", scale)
+        text = schedule.run(**connection(api)).ok().text
+        assert "no Events" not in text
+        assert f"kubectl -n {home} scale deployment {NAME} --replicas=1" in text
+        assert api.request("GET", deployment)["spec"]["replicas"] == 0
 
         template = deployed_pod(api)
         assert template["metadata"]["annotations"]["prometheus.io/port"] == str(port)
@@ -134,9 +141,10 @@ def test_loop_shows_each_failure_in_its_readiness_and_its_events(api, tmp_path_f
         assert 'selfheal_cluster_failed{topology="chat"} 1' in metrics()
         loop.update_volume("secrets", "COOKIE", COOKIE)
         await_recovery()
+        await_event("Normal Recovered x1", "chat: works again")
 
         # A permission for the state, and one for the source
-        for number, (role, cause) in enumerate([(":state", "(state_unusable)"), ("", "discovery failed")], start=1):
+        for number, (role, cause) in enumerate([(":state", "(state_unusable)"), ("", "discovery failed")], start=2):
             api.request("DELETE", f"{rbac(api, 'rolebindings')}/{home}:{NAME}{role}")
             await_failure(cause)
             await_event("Warning RoundFailed", cause)

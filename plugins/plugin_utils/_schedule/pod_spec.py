@@ -54,6 +54,20 @@ def merge_pod_spec(own: Mapping[str, Any], given: Any, is_trial: bool = False) -
     return merged
 
 
+def sidecar_warnings(pod: Mapping[str, Any]) -> list[str]:
+    """Return a warning for each container that may keep a Job from ending, given a merged pod spec.
+
+    This is not an error, because such a container may exit by itself.
+    """
+    if pod.get("restartPolicy", "Always") == "Always":
+        return []
+    return [
+        f"{_OPTION}.containers: a Job cannot end while {container['name']!r} runs, and no other Job starts meanwhile. "
+        "Unless that container exits by itself, move it to initContainers and give it restartPolicy: Always"
+        for container in pod.get("containers", ())[1:]
+    ]
+
+
 def _merge_fields(own: Mapping[str, Any], given: Mapping[str, Any], path: str) -> dict[str, Any]:
     replaced = {key for keys in _ALTERNATIVES if any(given.get(one) is not None for one in keys) for key in keys}
     merged = {key: value for key, value in own.items() if key in given or key not in replaced}

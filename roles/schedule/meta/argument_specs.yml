@@ -200,6 +200,8 @@ argument_specs:
           - Extra fields for the pod spec, such as C(imagePullSecrets), C(nodeSelector) and C(tolerations).
           - Containers, variables and volumes are merged by name, mounts by path and ports by number. The schedule's
             container is called C(converge). Other lists are replaced, and V(null) removes a field.
+          - "Put a CronJob's sidecar in C(initContainers), with C(restartPolicy: Always). In C(containers), it keeps each
+            Job from ending."
         type: dict
         default: {}
       schedule_kubernetes_events:

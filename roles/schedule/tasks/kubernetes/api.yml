@@ -29,6 +29,13 @@
       {%- endfor -%}
     __schedule_kubernetes_foreign: "{{ __schedule_kubernetes_foreign_text | default('', true) | split }}"
     __schedule_kubernetes_conflicts: "{{ __schedule_kubernetes_objects | map(attribute='kind') | select('in', __schedule_kubernetes_foreign) }}"
+    # A CronJob that someone suspended, or a loop that someone scaled to 0
+    __schedule_kubernetes_workloads: >-
+      {{ __schedule_kubernetes_existing | selectattr('kind', 'in', ['CronJob', 'Deployment'])
+         | rejectattr('kind', 'in', __schedule_kubernetes_foreign) | map(attribute='spec') }}
+    __schedule_kubernetes_is_off: >-
+      {{ __schedule_kubernetes_workloads | map(attribute='suspend', default=false) is any
+         or 0 in __schedule_kubernetes_workloads | map(attribute='replicas', default=1) }}
     __schedule_kubernetes_account: "{{ __schedule_kubernetes_existing | selectattr('kind', 'eq', 'ServiceAccount') | first | default({}) }}"
     __schedule_kubernetes_role_namespaces: >-
       {{ (__schedule_kubernetes_account.metadata.annotations | default({}, true))[__schedule_kubernetes_mark] | default('') | split(',') | select }}
@@ -132,6 +139,17 @@
       vars:
         __schedule_kubernetes_others: >-
           {{ __schedule_kubernetes_objects | rejectattr('kind', 'eq', 'Secret') | rejectattr('metadata.name', 'search', ':.*:events$') }}
+
+    - name: Report that the schedule is off
+      ansible.builtin.debug:
+        msg: >-
+          {{ __schedule_subject }}: the schedule was turned off in Kubernetes, and stays off. Nothing heals the clusters until
+          you run: kubectl -n {{ schedule_kubernetes_namespace }} {{ __schedule_kubernetes_commands[__schedule_kubernetes_workload] }}
+      when: schedule_state == 'present' and __schedule_kubernetes_is_off
+      vars:
+        __schedule_kubernetes_commands:
+          CronJob: patch cronjob {{ schedule_name }} -p '{"spec":{"suspend":false}}'
+          Deployment: scale deployment {{ schedule_name }} --replicas=1
 
     - name: Try the project
       ansible.builtin.include_tasks: kubernetes/trial.yml

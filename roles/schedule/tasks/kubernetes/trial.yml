@@ -55,6 +55,16 @@
       failed_when: false
       when: __schedule_kubernetes_job | length > 0
 
+    - name: Read why the trial has no pod
+      kubernetes.core.k8s_info:
+        api_version: v1
+        kind: Event
+        namespace: "{{ schedule_kubernetes_namespace }}"
+        field_selectors: ["involvedObject.name={{ __schedule_kubernetes_job }}", reason=FailedCreate]
+      register: __schedule_kubernetes_rejections
+      failed_when: false
+      when: __schedule_kubernetes_job | length > 0 and not __schedule_kubernetes_trial_pod
+
     - name: Read the output of the trial
       kubernetes.core.k8s_log:
         name: "{{ __schedule_kubernetes_trial_pod.metadata.name }}"
@@ -91,8 +101,11 @@
              | default(__schedule_kubernetes_obstacle) }}
         consequence: The schedule is installed, and its runs will fail in the same way.{{ __schedule_vault_hint }}
       vars:
+        __schedule_kubernetes_no_pod_cause: >-
+          {{ __schedule_kubernetes_rejections.resources | default([]) | map(attribute='message') | last
+             | default('Check the events of the namespace') }}
         __schedule_kubernetes_obstacle: >-
-          {{ 'Kubernetes created no pod. Check the events of the namespace' if not __schedule_kubernetes_trial_pod
+          {{ 'Kubernetes created no pod. ' ~ __schedule_kubernetes_no_pod_cause if not __schedule_kubernetes_trial_pod
              else 'its pod is ' ~ __schedule_kubernetes_phase ~ ' ' ~ __schedule_kubernetes_waiting.values() | join(': ')
              if not __schedule_kubernetes_has_ended
              else 'its container ended with ' ~ __schedule_kubernetes_container.terminated.reason | default('an error')

@@ -8,7 +8,10 @@ from __future__ import annotations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.kubernetes_objects import grace_period
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.pod_spec import merge_pod_spec
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.pod_spec import (
+    merge_pod_spec,
+    sidecar_warnings,
+)
 
 MAIN = {
     "name": "converge",
@@ -71,6 +74,15 @@ def test_volume_keeps_one_source(source, merged) -> None:
 def test_fields_that_cannot_be_merged_are_refused(containers, problem) -> None:
     with pytest.raises(PluginError, match=problem):
         merge_pod_spec(POD, {"containers": containers})
+
+
+@pytest.mark.parametrize(
+    ("policy", "field", "count"),
+    [("Never", "containers", 1), ("Never", "initContainers", 0), ("Always", "containers", 0)],
+)
+def test_only_a_plain_sidecar_of_a_job_gets_a_warning(policy, field, count) -> None:
+    pod = merge_pod_spec({**POD, "restartPolicy": policy}, {field: [{"name": "proxy", "image": "theirs"}]})
+    assert ["while 'proxy' runs" in warning for warning in sidecar_warnings(pod)] == [True] * count
 
 
 def test_trial_gets_none_of_the_probes_that_are_meant_for_the_loop() -> None:
