@@ -381,7 +381,7 @@ class TableDriver(BaseTableDriver[R]):
         if not main:
             found = self.explain_unusable_reports(reports)
             for name, one in reports.items():
-                unreachable[name] = Unreachable.from_finding(found.get(name) or _explain_unusable_report(one, reports))
+                unreachable[name] = Unreachable.from_finding(found.get(name) or explain_unusable_report(one, reports))
             return ClusterReading(Observation({}, unreachable))
         foreign = {name: report for name, report in reports.items() if report.is_foreign_to(main)}
         inside = {name: report for name, report in reports.items() if name not in foreign}
@@ -452,7 +452,7 @@ def _is_change_partly_done(outcome: Outcome) -> bool:
     return isinstance(outcome, Pending) and outcome.is_partial
 
 
-def _explain_unusable_report(own: R, reports: Mapping[str, R]) -> Unreachable:
+def explain_unusable_report(own: R, reports: Mapping[str, R]) -> Unreachable:
     """Explain a node's state when none of the reported member lists can be taken as correct."""
     others = [report for report in reports.values() if not report.blank]
     if own.blank:

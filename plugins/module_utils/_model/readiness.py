@@ -68,6 +68,7 @@ class ReplicationState:
     ``problem``: why the state could not be read. If it is set, no running member may be stopped.
     ``problem_reason``: the reason code for ``problem``.
     ``lag_causes``: why the replicas on a member have not caught up, where that is known.
+    ``cut_off_causes``: why a member that responds is not working with the others, where that is known.
     ``risks``: the further costs of stopping each running member.
     ``joint_risks``: returns the reasons not to stop several members together that do not apply to any of them alone.
     ``maybe_running``: the unresponsive members whose ``risks`` apply even if they look down.
@@ -82,6 +83,7 @@ class ReplicationState:
     risks: tuple[StopRisk, ...] = ()
     joint_risks: Optional[Callable[[AbstractSet[str]], Iterable[StopRisk]]] = field(default=None, compare=False)
     maybe_running: frozenset[str] = frozenset()
+    cut_off_causes: Mapping[str, str] = field(default_factory=dict)
 
 
 class ServerProcess(NamedTuple):

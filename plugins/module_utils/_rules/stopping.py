@@ -151,7 +151,8 @@ class StopRules:
         if not entry:
             return "the node is not a member of the cluster"
         if entry.state != RUNS:
-            return "the member responds, but has not caught up with the other members"
+            cause = self._readiness.cut_off_causes.get(name)
+            return cause or "the member responds, but has not caught up with the other members"
         if name in self._readiness.drained:
             return "the member is still drained"
         behind = [

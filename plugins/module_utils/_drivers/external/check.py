@@ -17,7 +17,7 @@ from ..._model.reasons import Reason
 from ..common.member_lists import Member
 from .driver import ExternalDriver
 from .protocol import ADD, HAND_OVER, PROMOTE, REMOVE, Json
-from .table_builder import Report, facts_of
+from .table_builder import Report, describe_target_position, facts_of
 
 _WITHOUT_OPERATION = {
     ADD: "missing nodes are only reported",
@@ -106,7 +106,7 @@ def _find_inconsistencies(table: MemberTable, reports: Mapping[str, Report]) -> 
             )
     for name, report in reports.items():
         if name in facts.behind:
-            fact = "is missing" if report.position is None else "does not reach the leader's position"
+            fact = "is missing" if report.position is None else f"does not reach {describe_target_position(table)}"
             yield f"{name}: position {fact}, so the member does not count as caught up"
         is_witness = table.by_name[name].voter if table.has_votes else report.proven
         if is_witness and report.connected is None and REMOVE in facts.operations:

@@ -8,10 +8,10 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from dataclasses import replace
-from typing import AbstractSet, Any, Callable, Hashable, Optional, Sequence, Union
+from typing import AbstractSet, Any, Callable, Hashable, Mapping, Optional, Sequence, Union
 
 from ..._model.errors import ClusterError, PermanentError, UnreachableError
-from ..._model.findings import Code
+from ..._model.findings import Code, Finding
 from ..._model.member_table import RUNS, UNSTARTED, MemberEntry, MemberTable
 from ..._model.nodes import Node, node_host
 from ..._model.observation import Observation
@@ -24,7 +24,7 @@ from ..._rules.tables.voting import choose_request_target
 from ..base import ConnectionPhase
 from ..common.member_lists import PortsAndHostsForMatching
 from ..common.polling import poll_until
-from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver
+from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver, explain_unusable_report
 from .inference import match_members_without_address
 from .program import PROGRAM_PHASE, Program, ProgramError
 from .protocol import ADD, DONE, FAILED, HAND_OVER, PROMOTE, READ, REMOVE, RETRY, SETTLE, UNKNOWN, Json
@@ -38,10 +38,12 @@ from .table_builder import (
     describe_contradiction,
     facts_of,
     find_lagging_reports,
+    find_other_parts,
     find_outsiders,
     leading_report,
     parse_report,
     position_to_reach,
+    quote_problems,
     with_shared_facts,
 )
 
@@ -106,6 +108,22 @@ class ExternalDriver(TableDriver[Report]):
         unreachable = {name: why for name, why in observation.unreachable.items() if name not in arbiters}
         return replace(reading, observation=replace(observation, unreachable=unreachable))
 
+    def explain_unusable_reports(self, reports: Mapping[str, Report]) -> Mapping[str, Finding]:
+        """Add the program's problems, and do not speak of votes if the system may have none."""
+        names, found = {one.id: name for name, one in reports.items()}, {}
+        for name, report in reports.items():
+            why = explain_unusable_report(report, reports)
+            if why.code == Code.NO_MEMBER_LIST and report.id and not report.members and "min_copies" in report.reply:
+                remedy = "Keep its data, and bring back the other members"
+                if report.leader:
+                    remedy = (
+                        f"Keep its data. Bring back its primary {names.get(report.leader, report.leader)} with the "
+                        "primary's own data, or make sure that the primary has stopped and promote a replica"
+                    )
+                why = replace(why, cause="the node responds, but no node reports a member list", remedy=remedy)
+            found[name] = replace(why, cause=why.cause + quote_problems(report))
+        return found
+
     async def complete_snapshot(self, snapshot: Snapshot) -> Snapshot:
         """Read each member that seems to be behind again, because the members were not read at the same instant."""
         ports = {
@@ -114,10 +132,11 @@ class ExternalDriver(TableDriver[Report]):
         silent = (one for one in snapshot.main.members if one.id not in snapshot.responding_reports)
         known_as = match_members_without_address(silent, self.desired.keys() - snapshot.reports.keys(), self.listed_as)
         snapshot = replace(with_shared_facts(snapshot), ports=ports, known_as=known_as)
-        target = position_to_reach(snapshot)
-        if target is None or describe_contradiction(snapshot):
+        target, is_split = position_to_reach(snapshot), bool(find_other_parts(snapshot))
+        if target is None or (describe_contradiction(snapshot) and not is_split):
             return snapshot
-        snapshot = await self._discount_positions_read_later(snapshot, target)
+        if not is_split:
+            snapshot = await self._discount_positions_read_later(snapshot, target)
         lagging = [one for one in find_lagging_reports(snapshot) if one.proven and one.position is not None]
         reached = await asyncio.gather(*(self._reaches(target, snapshot.endpoints[one.id], one) for one in lagging))
         return snapshot.with_reports(

@@ -9,7 +9,7 @@ That is the state of arbiters and of members that have left the list, and the we
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Iterable, Mapping, Sequence, TypeVar
+from typing import Iterable, Mapping, TypeVar
 
 from ..._model.member_table import DEAD, RUNS, SILENT, MemberDetails, MemberEntry, MemberTable
 from ..common.member_lists import ClusterSnapshot, Member, MemberReport
@@ -92,11 +92,11 @@ def with_weights(table: MemberTable, lead: Json, replies: Mapping[str, Json]) ->
 
 
 def with_departed_members(
-    table: MemberTable, snapshot: ClusterSnapshot[R], lead: Json, outsiders: Sequence[str]
+    table: MemberTable, snapshot: ClusterSnapshot[R], lead: Json, outsiders: Mapping[str, str]
 ) -> MemberTable:
     """Add the desired nodes that have dropped out of the member list, as members whose votes do not count.
 
-    :param outsiders: the desired nodes that respond with the cluster's id, but are not in the list.
+    :param outsiders: a message for each desired node that responds with the cluster's id, but is not in the list.
     """
     is_awaited = snapshot.refusing.keys() if lead.get("add_before_start") else ()
     stopped = table.missing.difference(snapshot.foreign_nodes, is_awaited)
@@ -110,11 +110,8 @@ def with_departed_members(
         key = next((one for one in (own, earlier_ids.get(name), name) if one and one not in taken), None)
         if key:
             taken.add(key)
-            problem = "the member responds, but is not in the member list. Check its log and its network"
             state = DEAD if lead["confirmed"] and name in stopped else SILENT
-            added.append(
-                MemberEntry(name, key, state, (key,), weight=0, peer_problem=problem if name in outsiders else "")
-            )
+            added.append(MemberEntry(name, key, state, (key,), weight=0, peer_problem=outsiders.get(name, "")))
     names = {one.name for one in added}
     return replace(
         table,

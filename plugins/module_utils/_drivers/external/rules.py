@@ -19,7 +19,14 @@ from ..._model.reasons import BaseOperation, Operation, Reason
 from ..._rules.base import ReasonToRefuse, refuse_connect
 from ..._rules.tables.voting import VotingRules
 from .protocol import ADD, HAND_OVER, PROMOTE, REMOVE, SETTLE
-from .table_builder import Facts, count_spare_copies, current_voters, facts_of, survives_voter_without_data
+from .table_builder import (
+    Facts,
+    count_spare_copies,
+    current_voters,
+    describe_target_position,
+    facts_of,
+    survives_voter_without_data,
+)
 
 
 class ExternalRules(VotingRules):
@@ -156,7 +163,10 @@ class ExternalRules(VotingRules):
         return ReplicationState(
             facts.groups,
             active=leaders if HAND_OVER in facts.operations else frozenset(),
-            lag_causes=dict.fromkeys(facts.behind, "the member has not reached the leader's position"),
+            lag_causes=dict.fromkeys(facts.behind, f"the member has not reached {describe_target_position(table)}"),
+            cut_off_causes={
+                one.name: table.blocker if table.is_partitioned else one.peer_problem for one in table.entries
+            },
             risks=tuple(risks),
             joint_risks=partial(self._find_joint_risks, table),
             maybe_running=maybe_running,

@@ -10,14 +10,15 @@ from statistics import multimode
 from typing import AbstractSet, Iterable, Iterator, Mapping, NamedTuple, Optional
 
 from ..._model.findings import Code, Finding
-from ..._model.member_table import RUNS, SILENT, UNSTARTED, MemberDetails, MemberEntry, MemberTable
+from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberDetails, MemberEntry, MemberTable
 from ..._model.names import abbreviate_names
 from ..._model.readiness import ReplicaGroup
-from ..._model.reasons import Reason
-from ..common.forks import find_fork
+from ..._model.reasons import Reason, Role
+from ..common.forks import Fork, find_fork
 from ..common.member_lists import ClusterSnapshot, Member, MemberReport, choose_trusted_report
 from .inference import arbiter_ids, with_departed_members, with_reported_states, with_weights
 from .protocol import PROMOTE, REMOVE, Json
+from .splits import describe_split, find_rivals
 
 
 @dataclass(frozen=True)
@@ -33,6 +34,7 @@ Snapshot = ClusterSnapshot[Report]
 _STARTING = (
     "the cluster reports it as connected, so it may be starting or receiving a copy of the data. Wait, or check its log"
 )
+_IN_OTHER_PART = "it may be running in a part of the split cluster"
 _FOLLOWED = "{} follows it as the leader, so it may still take writes. Wait for a failover, or check its port and log"
 
 
@@ -83,6 +85,11 @@ def count_spare_copies(table: MemberTable, without: AbstractSet[str] = frozenset
     return len(facts.current - without) - facts.min_copies
 
 
+def describe_target_position(table: MemberTable) -> str:
+    """Name the position that a member must reach to count as caught up."""
+    return "the leader's position" if table.needs_leader else "the position of the other members"
+
+
 def parse_report(reply: Json) -> Report:
     """Build a report from a valid reply to ``read``."""
     if "cluster" not in reply or "id" not in reply:
@@ -115,10 +122,18 @@ def parse_report(reply: Json) -> Report:
 
 
 def choose_report(reports: Iterable[Report]) -> Optional[Report]:
-    """Return the trusted report of the cluster that most listed nodes are in, however large the other clusters are."""
+    """Return the trusted report of the cluster that most listed nodes are in, however large the other clusters are.
+
+    If that cluster is split, the report is from its largest part.
+    """
     members = [one for one in reports if one.id in one.member_ids or (one.id and not one.members)]
     largest = multimode(cluster for cluster, _id in {(one.cluster, one.id) for one in members})
-    return choose_trusted_report(one for one in members if [one.cluster] == largest)
+    chosen = choose_trusted_report(one for one in members if [one.cluster] == largest)
+    # Only these nodes count as outsiders, and so block every change, when another part is chosen.
+    leaving = [one for one in members if one.reply.get("members_leave") and not one.reply.get("may_join")]
+    if not chosen or chosen not in leaving:
+        return chosen
+    return max((chosen, *find_rivals(chosen, leaving)), key=lambda one: len(one.members))
 
 
 def leading_report(snapshot: Snapshot) -> Report:
@@ -135,6 +150,35 @@ def find_outsiders(snapshot: Snapshot) -> dict[str, Report]:
         return {}
     cluster = leading_report(snapshot).cluster
     return {name: one for name, one in snapshot.foreign_nodes.items() if one.cluster == cluster and not one.blank}
+
+
+def find_other_parts(snapshot: Snapshot) -> list[Report]:
+    """Return a confirmed report from each further part of a split cluster."""
+    return find_rivals(snapshot.main, find_outsiders(snapshot).values())
+
+
+def _find_fork_or_split(snapshot: Snapshot) -> Fork:
+    """Return the sign that some listed node has writes that the members lack, or may take such writes."""
+    fork = find_fork(snapshot, lambda report: report.position, "position")
+    main, rivals = snapshot.main, find_other_parts(snapshot)
+    if not rivals:
+        return fork
+    names = {**{one.id: name for name, one in find_outsiders(snapshot).items()}, **snapshot.member_names_by_id}
+    # Later runs must not take a part that is behind for the cluster, just because the part ahead does not respond.
+    is_ahead = any((one.position or 0) < (main.position or 0) for one in rivals)
+    return Fork(fork.peer or (names[main.id] if is_ahead else ""), describe_split((main, *rivals), names))
+
+
+def quote_problems(report: Report) -> str:
+    """Return the program's ``problems`` as a sentence to append to a message, or an empty string."""
+    problems = "; ".join(one.rstrip(".") for one in report.reply.get("problems", ()))
+    return problems and f". The program reports: {problems}"
+
+
+def _describe_outsider(report: Report, rivals: Iterable[Report]) -> str:
+    if any(report.id in one.member_ids for one in rivals):
+        return f"the node is in another part of the split cluster{quote_problems(report)}"
+    return f"the other members have no link to the node{quote_problems(report)}. Check its log and its network"
 
 
 def _has_votes(snapshot: Snapshot) -> bool:
@@ -224,7 +268,7 @@ def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
     table = _complete_entries(table, snapshot)
     facts = _collect_facts(table, snapshot)
     current, behind = facts.current, facts.behind
-    fork_peer, fork = find_fork(snapshot, lambda report: report.position, "position")
+    fork_peer, fork = _find_fork_or_split(snapshot)
     blocker = (table.blocker or describe_contradiction(snapshot)) if lead.proven else _describe_no_quorum(table)
     table = replace(
         table,
@@ -280,9 +324,22 @@ def _complete_entries(table: MemberTable, snapshot: Snapshot) -> MemberTable:
         has_votes=_has_votes(snapshot),
     )
     table = with_weights(with_reported_states(table, lead, replies), lead, replies)
-    if _do_members_leave(snapshot):
-        return with_departed_members(table, snapshot, lead, sorted(find_outsiders(snapshot)))
-    return table
+    if not _do_members_leave(snapshot):
+        return table
+    outsiders, rivals = find_outsiders(snapshot), find_other_parts(snapshot)
+    problems = {name: _describe_outsider(one, rivals) for name, one in outsiders.items()}
+    table = with_departed_members(table, snapshot, lead, problems)
+    leaders = {one.leader for one in rivals}
+    entries = [one._replace(role=Role.LEADER.value) if one.id in leaders else one for one in table.entries]
+    if _has_unseen_members(snapshot):
+        entries = [one._replace(state=SILENT) if one.state == DEAD else one for one in entries]
+    return replace(table, entries=tuple(entries))
+
+
+def _has_unseen_members(snapshot: Snapshot) -> bool:
+    """Return True if another part of a split cluster lists a member that did not respond, which may be any node."""
+    seen = {one.id for one in find_outsiders(snapshot).values()}
+    return any(one.member_ids - seen for one in find_other_parts(snapshot))
 
 
 def _collect_facts(table: MemberTable, snapshot: Snapshot) -> Facts:
@@ -322,6 +379,9 @@ def _find_signs_of_life(table: MemberTable, snapshot: Snapshot) -> Iterator[tupl
     if lead.proven and "unreachable" in lead.reply and do_members_leave:
         for key in set(lead.member_ids).difference(lead.reply["unreachable"], arbiter_ids(lead.reply)):
             yield key, _STARTING
+    if _has_unseen_members(snapshot):
+        seen = {one.id for one in find_outsiders(snapshot).values()}
+        yield from ((one.id, _IN_OTHER_PART) for one in table.entries if one.id not in seen)
     if not (lead.proven or table.has_votes):  # only the primary confirms, so no confirmation proves no outage
         for key, one in snapshot.responding_reports.items():
             if one.leader and (do_members_leave or one.position is not None):
@@ -349,8 +409,9 @@ def _annotate_entry(entry: MemberEntry, snapshot: Snapshot) -> MemberEntry:
     report = snapshot.responding_reports.get(entry.id)
     advice = f'If its data is gone for good, add "{entry.id}" to driver_config.lost'
     if report and entry.peer_problem:
-        fact = entry.peer_problem if report.proven else "does not report the confirmed leader"
-        entry = entry._replace(peer_problem=f"the member responds, but {fact}. Check its log and its network")
+        lacks = "report the confirmed leader" if leading_report(snapshot).leader else "confirm the member list"
+        fact = entry.peer_problem if report.proven else f"the member does not {lacks}"
+        entry = entry._replace(peer_problem=f"{fact}. Check its log and its network")
     return entry._replace(
         to_remove="" if report or entry.lost else advice,
         start_instructions="start the server, and run again" if entry.state == UNSTARTED else "",

@@ -310,7 +310,7 @@ def test_refused_change_needs_no_settling(cluster, outcome, state):
         ({"2": {"id": "3"}}, "member 2 at its address 127.0.0.2:70 gives the id 3"),
         ({number: {"id": f"n{number}"} for number in "123"}, "own id is not in its list"),
         ({"2": {"cluster": "d"}}, "n2: the node belongs to another cluster"),
-        ({"2": {"leader": "127.0.0.1"}}, "n2: the member responds, but does not report the confirmed leader"),
+        ({"2": {"leader": "127.0.0.1"}}, "n2: the member does not report the confirmed leader"),
         ({"2": {"unreachable": ABSENT}}, "n2: unreachable or members is missing"),
         ({"2": {"postion": 9}}, "did you mean position?"),
         ({"2": {"members": [entry("1"), entry("1")]}}, "members has the same id twice"),

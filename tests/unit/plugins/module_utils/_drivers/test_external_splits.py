@@ -1,0 +1,121 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the driver ``external`` reports about a cluster that is split or has lost its primary, from scripted replies."""
+
+from __future__ import annotations
+
+import itertools
+import json
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external import program
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
+
+from tests.harness.simulation.external import ABSENT
+from tests.harness.simulation.runs import refusals
+
+from .test_external_stop_rules import MAJORITY, System
+
+
+@pytest.fixture
+def system(tmp_path, monkeypatch):
+    simulated = System(tmp_path / "state")
+    monkeypatch.setattr(program, "run_to_exit", simulated.run_to_exit)
+    return simulated
+
+
+def split(system, *parts, has_leader=False):
+    """Let each part confirm a list of its own. With a leader, only the first node of a part has the list."""
+    (system.without_votes if has_leader else system.without_leader)("".join(sorted("".join(parts))))
+    for part in parts:
+        members = [system.members[number] for number in part]
+        for number in part:
+            says = system.says[number] = {"members": members, "unreachable": []}
+            if has_leader:
+                says.update(leader=part[0], confirmed=number == part[0], members=members if number == part[0] else [])
+
+
+def output(system):
+    return json.dumps(system.inspect(system.listed).info_result())
+
+
+@pytest.mark.parametrize("position", [0, 9, 50])
+@pytest.mark.parametrize("has_leader", [False, True])
+@pytest.mark.parametrize(("larger", "stray"), [("12", "3"), ("23", "1")])
+def test_split_names_each_part_and_shows_the_larger(system, larger, stray, has_leader, position):
+    split(system, larger, stray, has_leader=has_leader)
+    system.says[stray]["position"] = position
+    verdict, _line, rows = system.status()
+    assert (verdict, [name for name, row in rows.items() if row["State"] != "running"]) == (
+        "partitioned",
+        [f"n{stray}"],
+    )
+    assert rows[f"n{stray}"].get("Role") == ("leader" if has_leader else None)
+    kind, primary = ("primaries", f", with the primary n{larger[0]}") if has_leader else ("primary components", "")
+    assert f"has 2 {kind}: (n{larger[0]}, n{larger[1]}{primary}) and (n{stray}). Each part may" in output(system)
+    assert (system.stoppable(**MAJORITY), system.reasons(f"n{stray}")) == ("", ["partitioned"])
+    system.operations = ["add", "remove", "settle"]
+    assert (system.converge(larger[0] + stray)["verdict"], system.requests) == ("partitioned", [])
+
+
+def test_replica_in_a_split_cluster_is_read_again_before_it_counts_as_behind(system, monkeypatch):
+    split(system, "12", "3", has_leader=True)
+    read, positions = system.read, itertools.count()
+    monkeypatch.setattr(system, "read", lambda one: {**read(one), "position": next(positions) - (one == "2") * 2})
+    assert system.status()[2]["n2"]["Caught up"] == "yes"
+
+
+def test_split_into_three_names_all_parts(system):
+    split(system, "1", "234", "56")
+    assert "3 primary components: (n2, n3, n4) and (n5, n6) and (n1)" in output(system)
+
+
+def test_unresponsive_member_of_the_smaller_part_may_not_stop(system):
+    split(system, "123", "45")
+    system.dead.add("5")
+    assert system.stoppable(**MAJORITY) == ""
+
+
+def test_part_that_is_behind_stays_blocked_while_the_larger_part_does_not_respond(system, monkeypatch):
+    split(system, "123", "45")
+    system.says["4"]["position"] = system.says["5"]["position"] = 0
+    system.converge("12345")
+    read = system.read
+    monkeypatch.setattr(system, "read", lambda one: read(one) if one in "45" else {"protocol": 1, "error": "timeout"})
+    assert system.converge("12345")["verdict"] == "partitioned"
+
+
+@pytest.mark.parametrize("restarted", ["n1", "n2"])
+def test_node_that_returns_as_its_own_primary_is_reported_as_a_split(system, restarted):
+    system.without_votes("12")
+    system.maintain(restarted)
+    split(system, "1", "2", has_leader=True)
+    with pytest.raises(RoundAborted, match=r"is not back.*has 2 primaries"):
+        system.maintain(restarted, begin=False)
+
+
+def test_node_outside_the_list_shows_the_problems_of_the_program(system):
+    split(system, "12", "3")
+    system.says["3"].update(confirmed=False, problems=["it is outside the primary component"])
+    text = "have no link to the node. The program reports: it is outside the primary component. Check"
+    assert (text in output(system), refusals(system.converge("123"))) == (True, {"n3": "no_answer"})
+    with pytest.raises(RoundAborted, match=text):
+        system.maintain("n3", begin=False)
+
+
+@pytest.mark.parametrize(("min_copies", "advice"), [(1, "its primary 1"), (ABSENT, "the voting members")])
+def test_replicas_of_a_stopped_primary_show_the_problems_of_the_program(system, min_copies, advice):
+    system.without_votes("123", members=[], unreachable=ABSENT, problems=["its link is down"], min_copies=min_copies)
+    system.dead.add("1")
+    with pytest.raises(RoundAborted, match=r"The program reports: its link is down\. Keep its data") as error:
+        system.inspect("123")
+    why = str(error.value)
+    assert (advice in why, "quorum" in why) == (True, min_copies is ABSENT)
+
+
+def test_lag_in_a_system_without_a_leader_names_no_leader(system):
+    system.without_leader("123")
+    system.says["2"] = {"position": 8}
+    with pytest.raises(RoundAborted, match="has not reached the position of the other members"):
+        system.maintain("n2", begin=False)
