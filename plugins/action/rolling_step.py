@@ -131,6 +131,8 @@ class ActionModule(ActionBase):
         progress = RollingProgress(plan, visits, self._task.check_mode)
         print_lines([TableLine(line) for line in self._format_table(progress)])
         set_exit_report(self._topology_name, [])
+        if wait := progress.describe_first_wait():
+            print_lines([TableLine(f"{self._topology_name}: {wait}")])
         if missed := progress.missed_restarts():
             Display().warning(
                 f"topology {self._topology_name!r}: the tasks did not restart {abbreviate_names(missed)}. If a restart "

@@ -51,7 +51,7 @@ def test_three_nodes_restart_with_tls_and_a_client_certificate(tmp_path):
 def test_two_nodes_restart_if_a_clean_stop_is_promised(tmp_path):
     with galera_cluster(tmp_path, 2) as nodes:
         assert gate(nodes).may_stop("two") == []
-        with pytest.raises(RoundError, match="SSL is required|does not offer TLS"):
+        with pytest.raises(RoundError, match="SSL is required"):
             gate(nodes, options={"tls": True}).stops()
         roll(tmp_path, nodes, CLEAN_STOPS)
 

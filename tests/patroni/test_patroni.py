@@ -54,7 +54,7 @@ def test_two_members_restart_with_tls_and_a_login(tmp_path):
     with patroni_cluster(tmp_path, 2, tls=authority) as members:
         for wrong, fact in (
             ({"tls": True}, "certificate verify failed"),
-            ({"ca_cert": "ca.crt"}, "certificate required|EOF|reset|Broken pipe"),
+            ({"ca_cert": "ca.crt"}, "set options.client_cert"),
             ({"ca_cert": "absent.crt"}, "absent.crt"),
             ({}, "TLS"),
         ):
@@ -65,6 +65,7 @@ def test_two_members_restart_with_tls_and_a_login(tmp_path):
         run, order = wrong_login.roll(tmp_path, restart_replica, "-e", "rolling_wait_timeout=20")
         assert (bool(run.code), order, members[0].leads()) == (True, ["db2"], True)
         assert "secrets.password" in run.output
+        assert "(wait_timeout): db1 has not handed over" not in run.output
         assert roll(tmp_path, members, options=options, secrets={"password": PASSWORD}) == ["db2", "db1"]
 
 

@@ -26,7 +26,10 @@ _CREDENTIAL_PATTERNS = (
         r"(?:\s*=\s*|[\"']\s*[:=]\s*|(?::\s*|\s+)(?=[^\s:,;]*[0-9])(?=[^\s:,;]{8}))[\"']?)[^\s,;\"']+",
         re.IGNORECASE,
     ),
-    re.compile(r"()(?<![\w/+%-])(?=[\w/+%-]*[0-9])(?=[\w/+%-]*[A-Za-z])[\w+%-][\w/+%-]{31,}={0,2}"),
+    re.compile(
+        r"(?!(?<=\[SSL: )[A-Z0-9_]+\])"  # OpenSSL's name for an error, such as TLSV13_ALERT_CERTIFICATE_REQUIRED
+        r"()(?<![\w/+%-])(?=[\w/+%-]*[0-9])(?=[\w/+%-]*[A-Za-z])[\w+%-][\w/+%-]{31,}={0,2}"
+    ),
 )
 
 

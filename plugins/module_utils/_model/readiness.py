@@ -25,6 +25,9 @@ class ReplicaGroup(NamedTuple):
     ``current``: the members whose replica has just responded and has caught up.
     ``needs_majority``: whether the data needs a majority of its replicas to stay available, rather than ``minimum``.
     ``is_optional``: an outage of this data causes a warning and does not block a stop.
+    ``is_role``: whether messages speak of members for a duty, such as the primary role, rather than of replicas.
+    ``excluded``: the members that cannot have that role, each with the cause.
+    ``advice``: what to do if too few members can have that role.
     """
 
     name: str
@@ -33,6 +36,9 @@ class ReplicaGroup(NamedTuple):
     needs_majority: bool = True
     is_optional: bool = False
     minimum: int = 1
+    is_role: bool = False
+    excluded: tuple[tuple[str, str], ...] = ()
+    advice: str = ""
 
     @property
     def required(self) -> int:

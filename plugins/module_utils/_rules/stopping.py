@@ -21,6 +21,7 @@ from .._model.readiness import FORCE, MAJORITY, ReplicaGroup, ReplicationState, 
 from .._model.reasons import Reason
 from .base import ReasonToRefuse, is_data_loss_accepted
 
+_MAX_ROLES_SHOWN = 3
 _NEVER_SAFE = (
     f"With so few members or replicas, every stop causes an outage. Add members or replicas, or set {FORCE} to "
     "accept the outage"
@@ -156,11 +157,11 @@ class StopRules:
         if name in self._readiness.drained:
             return "the member is still drained"
         behind = [
-            group.name
+            group
             for group in self._readiness.groups
             if name in group.replicas and name not in group.current and not group.is_optional
         ]
-        lagging = f"the member's replicas of {abbreviate_names(behind)} have not caught up" if behind else ""
+        lagging = _describe_lag(behind) if behind else ""
         return table.blocker or self._readiness.problem or self._readiness.lag_causes.get(name) or lagging
 
     def _apply_accept_loss(self, risk: StopRisk) -> StopRisk:
@@ -355,7 +356,30 @@ def _is_replica_group_at_risk(group: ReplicaGroup, names: AbstractSet[str]) -> b
     return bool(names & group.replicas) and len(group.current - names) < group.required
 
 
+def _describe_lag(behind: Sequence[ReplicaGroup]) -> str:
+    names = abbreviate_names(group.name for group in behind)
+    if any(group.is_role for group in behind):
+        return f"the member is not ready for {names} yet"
+    return f"the member's replicas of {names} have not caught up"
+
+
+def _role_risk(group: ReplicaGroup, names: AbstractSet[str]) -> StopRisk:
+    left = len(group.current - names)
+    count = f"only {left} of the {group.required} members needed" if left else "no member"
+    sentences = [f"stopping {_list(names)} would leave {count} for {group.name}"]
+    sentences += [f"{name} does not count, because {why}" for name, why in group.excluded if name not in names]
+    if len(group.replicas - names) >= group.required:
+        sentences.append(f"Down or behind: {abbreviate_names(group.replicas - group.current - names)}")
+        return StopRisk(min(names), ". ".join(sentences), Reason.NO_QUORUM)
+    sentences += [group.advice or "Add a member", f"To accept an outage instead, set {FORCE}"]
+    return StopRisk(min(names), ". ".join(sentences), Reason.LAST_COPY)
+
+
 def _replica_risks(at_risk: Sequence[ReplicaGroup], names: AbstractSet[str]) -> Iterator[StopRisk]:
+    roles = [_role_risk(group, names) for group in at_risk if group.is_role]
+    for reason in (Reason.LAST_COPY, Reason.NO_QUORUM):
+        yield from [risk for risk in roles if risk.reason == reason][:_MAX_ROLES_SHOWN]
+    at_risk = [group for group in at_risk if not group.is_role]
     too_small = [one for one in at_risk if len(one.replicas - names) < one.required]
     lasting = [one.name for one in too_small if not one.needs_majority]
     healthy = [one.name for one in too_small if one.needs_majority and one.replicas - names <= one.current]

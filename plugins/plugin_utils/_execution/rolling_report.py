@@ -57,6 +57,13 @@ class RollingProgress:
         others_did = any(row["restarted"] for row in rows)
         return [row["name"] for row in rows if row["restarted"] is False and (others_did or row["name"] in resumed)]
 
+    def describe_first_wait(self) -> str:
+        """Return why the first member that a real run would wait for may not stop, or an empty string."""
+        for step, visit in zip(self._steps, self._visits if self._check_mode else ()):
+            if details := [one["detail"] for one in visit["begin"].get("reasons", ())]:
+                return make_printable(f"{step['name']} may not stop now: {'; '.join(details)}")
+        return ""
+
     def table(self) -> Iterator[str]:
         cells = [_format_row(row) for row in self.rows()]
         widths = [max(map(len, column)) for column in zip(_HEADINGS, *cells)]

@@ -187,9 +187,11 @@ def _change_and_problem_lines(result: TopologyResult, would: bool, with_quorum: 
     for name, answer in result.data["ok_to_stop"].items():
         if answer["maintenance_until"]:
             yield f"{result.display_name(name)} is in maintenance until {format_time(answer['maintenance_until'])}"
-    # A member list has its own column. For a mesh that is not whole, the other lines already show the cause.
+    # If the cluster is not whole, the other lines already show the cause.
     if not result.table and result.verdict == Verdict.WHOLE and len(result.data["ok_to_stop"]) > 1:
         yield from (f"may not stop: {text}" for text in _describe_stop_blockers(result))
+    if result.table and result.verdict == Verdict.WHOLE and len(result.data["ok_to_stop"]) > 1:
+        yield from _explain_stop_blockers(result)
     if result.data["changing"]:
         yield f"being changed by {truncate(result.data['changing'], _MAX_TEXT_LENGTH)}"
     yield from (finding.text for finding in findings.refusal_problems(result))
@@ -205,6 +207,16 @@ def _describe_stop_blockers(result: TopologyResult) -> Iterator[str]:
     for reason in sorted(set(blocked.values())):
         why = describe_stop_reason(reason, result.table)
         yield f"{result.abbreviate_display_names(name for name in blocked if blocked[name] == reason)} ({why})"
+
+
+def _explain_stop_blockers(result: TopologyResult) -> Iterator[str]:
+    """Yield one member's cause and remedy for each reason code. A maintenance has a line of its own."""
+    lines: dict[str, str] = {}
+    for name, answer in result.data["ok_to_stop"].items():
+        for why in answer["reasons"][:1]:
+            if why["reason"] != Reason.MAINTENANCE and why["detail"]:
+                lines.setdefault(why["reason"], f"{result.display_name(name)} may not stop: {why['detail']}")
+    return (truncate(line, _MAX_TEXT_LENGTH) for line in lines.values())
 
 
 def _group_by_verb(rows: Iterable[ActionRow], would: bool) -> dict[str, list[ActionRow]]:

@@ -16,10 +16,13 @@ from tests.harness.paths import ROOT
 def strings_used_by(where: str) -> set[str]:
     """Return the strings in the system test ``file::test``, and in the helpers and fixtures that it uses.
 
+    A file of another suite needs its directory, as in ``_drivers/test_external.py``.
+
     :raises AssertionError: there is no such test, or it is always skipped.
     """
     file, _colons, name = where.partition("::")
-    (path,) = (one for suite in ("system/*", "guides", "mongodb") for one in ROOT.glob(f"tests/{suite}/{file}"))
+    suites = ("**",) if "/" in file else ("system/*", "guides", "mongodb")
+    (path,) = (one for suite in suites for one in ROOT.glob(f"tests/{suite}/{file}"))
     test = _definitions(path).get(name)
     assert isinstance(test, ast.FunctionDef | ast.ClassDef), f"{where}: no such test"
     marks = {ast.unparse(decorator) for decorator in test.decorator_list}

@@ -136,7 +136,8 @@ def documented_messages():
 
 
 def test_documented_program_is_the_shipped_one():
-    (shown,) = (block.text for block in guide("extending") if block.language == "python")
+    shown, outline = (block.text for block in guide("extending") if block.language == "python")
+    compile(outline, "extending.rst", "exec")
     shipped = ROOT / "plugins" / "module_utils" / "_drivers" / "external" / "programs" / "galera.py"
     assert shown == shipped.read_text().split("\n", 3)[3], "copy the file into extending.rst, without its licence"
 
@@ -167,3 +168,4 @@ def test_playbooks_work_with_the_documented_replies(ansible):
     waits = "would wait: no_quorum"
     assert column(run.stdout, "OUTCOME").items() >= {("n1", waits), ("n2", waits)}
     assert "stream logs has one replica" in run.text
+    assert "may not stop now: stopping n" in run.text

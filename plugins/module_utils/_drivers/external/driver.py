@@ -300,8 +300,10 @@ class ExternalDriver(TableDriver[Report]):
         via_id = next((report.id for node, report in self._responding.values() if node == via), None)
         reply = await self._program.call(operation, via, via_id, member=member, **basis, **fields)
         if reply["outcome"] != DONE:
-            message = reply.get("message") or reply["outcome"]
-            raise _NotDoneError(reply["outcome"], f"{self._program.label} ({operation}): {message}")
+            message = f"{self._program.label} ({operation}): {reply.get('message') or reply['outcome']}"
+            if operation == HAND_OVER and reply["outcome"] == FAILED and reply.get("permanent"):
+                raise PermanentError(message)
+            raise _NotDoneError(reply["outcome"], message)
 
     async def _wait_for(self, holds: Callable[[MemberTable], bool], seconds: float) -> bool:
         """Observe the cluster until a confirmed member table meets the condition. Return False on a timeout."""

@@ -21,7 +21,7 @@ from .protocol import READ, VERSION, BadReplyError, Json, check_reply
 from .shipped import build_command
 
 PROGRAM_PHASE = "program"
-_FREE_TEXT = ("blocked", "error", "message", "needed", "problems", "system", "version", "warning")
+_FREE_TEXT = ("blocked", "error", "excluded", "message", "needed", "problems", "system", "version", "warning")
 
 
 class ProgramError(UnreachableError):
@@ -111,11 +111,16 @@ class Program:
         if "members" in reply:
             safe["members"] = [self._with_safe_texts(member) for member in reply["members"]]
         if "groups" in reply:
-            safe["groups"] = [{**group, "name": self._make_safe(group["name"])} for group in reply["groups"]]
+            safe["groups"] = [
+                {key: self._make_safe(value) if key in ("advice", "name") else value for key, value in group.items()}
+                for group in reply["groups"]
+            ]
         return safe
 
     def _make_safe(self, text: Any) -> Any:
-        """Return a text, or each text of a list, as one short line without secrets."""
+        """Return a text, or each text of a list or an object, as one short line without secrets."""
         if isinstance(text, list):
             return [self._make_safe(one) for one in text]
+        if isinstance(text, dict):
+            return {self._make_safe(key): self._make_safe(one) for key, one in text.items()}
         return sanitize_program_message(mask(text, self._secrets))

@@ -67,12 +67,16 @@ MEMBER_FIELDS = {
     "learner": _FLAG,
     "name": _WORD,
     "holds_data": _FLAG,
+    "excluded": _Kind(
+        "an object of strings",
+        lambda value: isinstance(value, dict) and all(isinstance(one, str) for one in value.values()),
+    ),
     "needed": _TEXT,
     "started": _FLAG,
     "warning": _TEXT,
     "weight": _VOTES,
 }
-GROUP_FIELDS = {"name": _TEXT, "members": _list_of(_WORD), "min": _COUNT, "behind": _list_of(_WORD)}
+GROUP_FIELDS = {"name": _TEXT, "members": _list_of(_WORD), "min": _COUNT, "behind": _list_of(_WORD), "advice": _TEXT}
 REPORT_FIELDS = {
     "protocol": _PROTOCOL,
     "cluster": _WORD,
@@ -98,7 +102,7 @@ REPORT_FIELDS = {
     "total_weight": _VOTES,
 }
 ERROR_FIELDS = {"protocol": _PROTOCOL, "error": _TEXT, "refused": _FLAG}
-OUTCOME_FIELDS = {"protocol": _PROTOCOL, "outcome": _one_of(OUTCOMES), "message": _TEXT}
+OUTCOME_FIELDS = {"protocol": _PROTOCOL, "outcome": _one_of(OUTCOMES), "message": _TEXT, "permanent": _FLAG}
 
 
 def check_reply(operation: str, reply: Any) -> Json:

@@ -351,6 +351,7 @@ def _collect_facts(table: MemberTable, snapshot: Snapshot) -> Facts:
     groups = (group for reply in replies for group in reply.get("groups", ()))
     blocks = (one.get("blocked") for one in (*replies, *(one.reply for one in find_outsiders(snapshot).values())))
     signs = dict(_find_signs_of_life(table, snapshot))
+    healthy, entries = table.running_member_names - behind, _entries_of_all_replies(snapshot)
     return Facts(
         operations=frozenset(lead.reply.get("operations", ())),
         list_version=lead.reply.get("list_version"),
@@ -358,7 +359,7 @@ def _collect_facts(table: MemberTable, snapshot: Snapshot) -> Facts:
         behind=behind,
         without_data=without_data,
         min_copies=max((one["min_copies"] for one in replies if "min_copies" in one), default=None),
-        groups=tuple(dict.fromkeys(_parse_group(one, names, table.running_member_names - behind) for one in groups)),
+        groups=tuple(dict.fromkeys(_parse_group(one, names, healthy, entries) for one in groups)),
         blocked=next(filter(None, blocks), ""),
         warnings={
             names[one["id"]]: one["warning"]
@@ -388,11 +389,21 @@ def _find_signs_of_life(table: MemberTable, snapshot: Snapshot) -> Iterator[tupl
                 yield one.leader, _FOLLOWED.format(snapshot.member_names_by_id[key])
 
 
-def _parse_group(group: Json, names: Mapping[str, str], healthy: frozenset[str]) -> ReplicaGroup:
+def _parse_group(group: Json, names: Mapping[str, str], healthy: frozenset[str], entries: list[Json]) -> ReplicaGroup:
     """Build a replica group. An id that is not in the member list counts as a replica that is down."""
-    current = healthy.intersection(map(names.get, set(group["members"]).difference(group.get("behind", ()))))
-    replicas = frozenset(names.get(key, key) for key in group["members"])
-    return ReplicaGroup(group["name"], replicas, current, "min" not in group, minimum=group.get("min", 1))
+    name, is_role = group["name"], "min" in group
+    excluded = {one["id"]: one["excluded"][name] for one in entries if is_role and name in one.get("excluded", ())}
+    ids = set(group["members"]).difference(excluded)
+    return ReplicaGroup(
+        name,
+        replicas=frozenset(names.get(key, key) for key in ids),
+        current=healthy.intersection(map(names.get, ids.difference(group.get("behind", ())))),
+        needs_majority=not is_role,
+        minimum=group.get("min", 1),
+        is_role=is_role,
+        excluded=tuple(sorted((names.get(key, key), why) for key, why in excluded.items())),
+        advice=group.get("advice", ""),
+    )
 
 
 def _describe_no_quorum(table: MemberTable) -> str:

@@ -31,6 +31,8 @@ def query(request: Json) -> tuple[Json, list[Any], bool]:
     """Return the node's wsrep status and variables, its last primary view, and whether a quorum confirms it."""
     node, options, context = request["node"], request["options"], None
     if any(map(options.get, TLS_OPTIONS)):
+        if pymysql.VERSION < (1, 2):  # it would log in without TLS if the server offered none
+            raise SystemExit("TLS needs PyMySQL 1.2 or later. Run: pip install --upgrade PyMySQL")
         context = ssl.create_default_context(cafile=options.get("ca_cert"))
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # many self-made CAs lack the extensions that this requires
         context.check_hostname = options.get("check_hostname") is not False
@@ -39,14 +41,7 @@ def query(request: Json) -> tuple[Json, list[Any], bool]:
     login = {"user": options.get("username", "selfheal"), "password": request["secrets"].get("password", "").encode()}
     limits = dict.fromkeys(("connect_timeout", "read_timeout"), 0.4 * request["timeout"])
     address = {"host": node["host"], "port": node["port"] or 3306}
-
-    class Connection(pymysql.Connection):
-        def _request_authentication(self: Any) -> None:  # older releases of PyMySQL would log in without TLS
-            if context and not self.server_capabilities & pymysql.constants.CLIENT.SSL:
-                raise ConnectionError("the server does not offer TLS")
-            super()._request_authentication()  # type: ignore[misc]
-
-    connection = Connection(autocommit=True, ssl=context, **address, **login, **limits)
+    connection = pymysql.connect(autocommit=True, ssl=context, **address, **login, **limits)
     with connection, connection.cursor() as cursor:
 
         def rows(statement: str) -> list[Any]:

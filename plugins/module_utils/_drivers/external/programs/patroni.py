@@ -18,6 +18,8 @@ Json = Dict[str, Any]
 TLS_OPTIONS = ("tls", "ca_cert", "client_cert", "client_key")
 KNOWN = {"options": {"username", "check_hostname", *TLS_OPTIONS}, "secrets": {"password"}}
 LEADING = ("primary", "master", "standby_leader")
+PRIMARY_ROLE = "the primary role"
+DENIALS = {401: "options.username and secrets.password", 403: "options.client_cert and Patroni's restapi.allowlist"}
 
 
 def call(request: Json, path: str, body: Json | None = None) -> tuple[int, str]:
@@ -90,7 +92,13 @@ def describe(own: Json, listed: list[Json], config: Json) -> Json:
         reply["blocked"] = "Patroni is paused, so it would not fail over or start PostgreSQL. Run: patronictl resume"
     elif own.get("failsafe_mode_is_active") or (leads and not listed):
         reply["blocked"] = "the primary cannot reach the DCS, so any stop could demote it. Repair the DCS first"
-    return {**reply, **describe_replication(name, own, members, config)} if reply["confirmed"] else reply
+    excluded = {name: "its watchdog is unusable"} if own.get("watchdog_failed") and not leads else {}
+    if reply["confirmed"]:
+        rules, excluded = describe_replication(name, own, members, config)
+        reply.update(rules)
+    for member in (one for one in reply["members"] if one["id"] in excluded):
+        member["excluded"] = {PRIMARY_ROLE: excluded[member["id"]]}
+    return reply
 
 
 def describe_member(key: str, member: Json, listed: list[Json]) -> Json:
@@ -104,27 +112,41 @@ def describe_member(key: str, member: Json, listed: list[Json]) -> Json:
     return described
 
 
-def describe_replication(leader: str, own: Json, members: Json, config: Json) -> Json:
-    """Return what only the leader knows: which replicas stream from it, can replace it, and let it commit."""
+def describe_replication(leader: str, own: Json, members: Json, config: Json) -> tuple[Json, Json]:
+    """Return the rules for stops that only the leader knows, and why each replica that cannot replace it cannot."""
     streams = {quote(one["application_name"]): one["sync_state"] for one in own.get("replication", ())}
     tags = {key: one["tags"] for key, one in members.items() if key != leader and not one["tags"].get("nostream")}
     direct = [key for key in tags if quote(str(tags[key].get("replicatefrom"))) not in members.keys() - {leader, key}]
     heirs = [key for key in tags if priority(tags[key], "nofailover", "failover_priority") > 0]
     waited_for = [key for key in direct if streams.get(key, "async") != "async"]  # by the user's own PostgreSQL setting
     required, behind, unseen = sum(streams[key] != "potential" for key in waited_for), [], []
+    advice = "Commits would wait for a standby. Name another one in synchronous_standby_names"
+    if "quorum" in streams.values():  # a local setting may override the number in the DCS
+        advice = "Patroni does not report how many standbys ANY needs. Use FIRST in synchronous_standby_names"
     if is_on(config.get("synchronous_mode")) and own["role"] != "standby_leader":
         waited_for = [key for key in direct if priority(tags[key], "nosync", "sync_priority") > 0]
         required = int(is_on(config.get("synchronous_mode_strict")))  # Patroni can do without any further standby
+        advice = "With synchronous_mode_strict, commits would wait. Add a replica that may be synchronous"
         unseen = [key for key in waited_for if members[key]["state"] not in ("running", "streaming")]  # in the DCS
         standbys = [key for key in tags if members[key]["role"] != "replica"]  # only these are promoted
         heirs = [key for key in heirs if key in (standbys or waited_for)]
         behind = [] if standbys else heirs  # Patroni is about to choose among them
-    groups = [{"name": "the primary role", "members": [leader, *heirs], "min": 1, "behind": behind}]
+    role = {"name": PRIMARY_ROLE, "members": [leader, *heirs], "min": 1, "behind": behind}
+    groups = [{**role, "advice": "Make a replica eligible for promotion, or add one"}]
     if required:
-        commits = {"name": "synchronous commits", "members": [leader, *waited_for], "min": 1 + required}
-        groups.append({**commits, "behind": unseen})
+        commits = {"name": "synchronous replication", "members": [leader, *waited_for], "min": 1 + required}
+        groups.append({**commits, "behind": unseen, "advice": advice})
     gone = [key for key in direct if key not in streams and members[key]["state"] != "creating replica"]
-    return {"groups": groups, "min_copies": 1 + required, "unreachable": gone}
+    excluded = {key: why_not_promoted(one["tags"]) for key, one in members.items() if key not in (leader, *heirs)}
+    return {"groups": groups, "min_copies": 1 + required, "unreachable": gone}, excluded
+
+
+def why_not_promoted(tags: Json) -> str:
+    if veto := next(filter(tags.get, ("nofailover", "nostream")), None):
+        return f"it has the tag {veto}"
+    if priority(tags, "nofailover", "failover_priority") <= 0:
+        return f"its failover_priority is {tags['failover_priority']}"
+    return "it has the tag nosync" if tags.get("nosync") else "it is not a synchronous standby"
 
 
 def is_on(value: Any) -> bool:
@@ -146,8 +168,20 @@ def hand_over(request: Json) -> Json:
         if status != 412 and text != "Switchover failed":
             break
     outcome = "done" if status == 200 else "failed" if status < 500 or text == "Switchover failed" else "unknown"
-    advice = ". Check options.username and secrets.password" if status == 401 else ""
-    return {"outcome": outcome, "message": f"HTTP {status}: {text}{advice}"}
+    advice = f". Check {DENIALS[status]}" if status in DENIALS else ""
+    return {"outcome": outcome, "message": f"HTTP {status}: {text}{advice}", "permanent": status in DENIALS}
+
+
+def explain(error: Exception, options: Json) -> str:
+    """Add the likely remedy to an error. A server that rejects the client's certificate may just hang up."""
+    hung_up = isinstance(error, (ConnectionResetError, BrokenPipeError, ssl.SSLEOFError))
+    if not any(map(options.get, TLS_OPTIONS)):
+        return f"{error}. If the REST API uses TLS, set options.ca_cert or options.tls" if hung_up else str(error)
+    if hung_up or (isinstance(error, ssl.SSLError) and "alert" in str(error).lower()):
+        if options.get("client_cert"):
+            return f"{error}. Check that the CA in Patroni's restapi.cafile has signed options.client_cert"
+        return f"{error}. If Patroni requires a client certificate, set options.client_cert and options.client_key"
+    return str(error)
 
 
 def main() -> None:
@@ -162,8 +196,7 @@ def main() -> None:
     try:
         reply = describe(*query(request)) if is_read else hand_over(request)
     except (OSError, HTTPException) as error:
-        text = f"{error}. Check the TLS settings in options" if isinstance(error, ConnectionResetError) else str(error)
-        refused = isinstance(error, ConnectionRefusedError)
+        text, refused = explain(error, request["options"]), isinstance(error, ConnectionRefusedError)
         reply = {"error": text, "refused": refused} if is_read else {"outcome": "unknown", "message": text}
     json.dump({"protocol": 1, **reply}, sys.stdout)
 

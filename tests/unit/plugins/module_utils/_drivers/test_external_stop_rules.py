@@ -305,6 +305,13 @@ def test_refused_hand_over_names_the_next_successor(system):
     assert (system.requests, system.hand_overs) == (["hand_over 2", "hand_over 3"], [["2", "3"], ["3"]])
 
 
+def test_permanent_failure_of_a_hand_over_is_not_repeated(system):
+    system.instead["hand_over"] = {"protocol": 1, "outcome": "failed", "message": "bad login", "permanent": True}
+    with pytest.raises(RoundAborted, match=r"n1 may not stop: .*bad login\. Nothing was changed"):
+        system.maintain("n1")
+    assert system.requests == ["hand_over 2"]
+
+
 def test_program_that_crashes_in_hand_over_ends_the_wait(system, monkeypatch):
     crash = FinishedCommand(b"", b"KeyError: 'id'", "failed with exit code 1", False)
     monkeypatch.setattr(system, "change", lambda request: system.requests.append(json.dumps(request)) or crash)

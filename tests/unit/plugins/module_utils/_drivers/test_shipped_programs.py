@@ -10,6 +10,8 @@ from __future__ import annotations
 
 import io
 import json
+import re
+import ssl
 from pathlib import Path
 
 import pytest
@@ -17,11 +19,16 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.program import Program
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.programs import galera, patroni
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.protocol import check_reply
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.programs import sanitize_program_message
 from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.request import MaintenanceRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.run import run_maintenance
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import machines
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect_cluster
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import detail_lines, format_report_table
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
+
+from tests.harness.docs.code_blocks import guide
 
 RECORDINGS = Path(__file__).with_name("recorded")
 PROGRAMS = {"galera": galera, "patroni": patroni}
@@ -192,19 +199,10 @@ def test_galera_node_stays_if_only_a_desynced_node_could_be_its_donor(inspect):
     assert may_stop(inspect("galera-garbd", servers, accept_loss=["majority"])) == "db2 garb"
 
 
-def test_galera_does_not_log_in_without_the_tls_that_was_requested(monkeypatch):
-    """PyMySQL 1.1 logs in without TLS if the server offers none."""
-    logins = []
-
-    def connect(connection):
-        connection.server_capabilities = 0
-        connection._request_authentication()
-
-    monkeypatch.setattr(galera.pymysql.Connection, "connect", connect)
-    monkeypatch.setattr(galera.pymysql.Connection, "_request_authentication", lambda one: logins.append(one.user))
-    with pytest.raises(ConnectionError, match="does not offer TLS"):
+def test_galera_refuses_tls_with_a_pymysql_that_may_log_in_without_it(monkeypatch):
+    monkeypatch.setattr(galera.pymysql, "VERSION", (1, 1, 2, "final"))
+    with pytest.raises(SystemExit, match=r"TLS needs PyMySQL 1\.2"):
         galera.query({"node": {"host": "127.0.0.1", "port": 1}, "options": {"tls": True}, "secrets": {}, "timeout": 1})
-    assert logins == []
 
 
 def test_patroni_primary_stays_while_only_its_api_is_down(inspect):
@@ -226,3 +224,63 @@ def test_patroni_that_is_too_old_is_reported():
     own, members, config = load("patroni-two")[0]["reads"][0]
     own["patroni"] = {"version": "3.0.2", "scope": "shop"}
     assert "Upgrade it to 3.2" in patroni.describe(own, members, config)["error"]
+
+
+@pytest.mark.parametrize(
+    ("situation", "fact"),
+    [
+        ("patroni-nofailover", "no member for the primary role. db2 does not count, because it has the tag nofailover"),
+        ("patroni-priority_0", "db2 does not count, because its failover_priority is 0"),
+        ("patroni-nosync", "db2 does not count, because it has the tag nosync"),
+        ("patroni-strict_two", "only 1 of the 2 members needed for synchronous replication. With synchronous_mode_"),
+        ("patroni-own_standby_names", "synchronous_standby_names"),
+        ("galera-two", "policy.accept_loss: [majority]"),
+        ("galera-weights", "policy.accept_loss: [majority]"),
+    ],
+)
+def test_status_names_the_cause_of_a_refusal(inspect, situation, fact):
+    (line,) = (one for one in detail_lines(parse_result("db", inspect(situation))) if "db1 may not stop" in one)
+    assert fact in line
+
+
+@pytest.mark.parametrize(("failed", "stoppable"), [(1, "db1 db2 db3"), (2, "db2 db3")])
+def test_patroni_primary_needs_a_replica_with_a_working_watchdog(inspect, failed, stoppable):
+    servers = load("patroni-three")
+    for own, *_rest in (read for one in servers[1 : 1 + failed] for read in one["reads"]):
+        own["watchdog_failed"] = True
+    result = inspect("patroni-three", servers)
+    assert may_stop(result) == stoppable
+    assert ("db3 does not count, because its watchdog" in str(result["ok_to_stop"])) == (failed == 2)
+
+
+def test_patroni_explains_why_all_standbys_of_any_are_needed(inspect):
+    servers = load("patroni-three")
+    for stream in (one for own, *_rest in servers[0]["reads"] for one in own["replication"]):
+        stream["sync_state"] = "quorum"
+    assert "how many standbys ANY needs" in str(inspect("patroni-three", servers)["ok_to_stop"]["db2"])
+
+
+@pytest.mark.parametrize(("status", "permanent"), [(401, True), (403, True), (412, False)])
+def test_patroni_does_not_repeat_a_switchover_that_was_denied(monkeypatch, status, permanent):
+    monkeypatch.setattr(patroni, "call", lambda _request, _path, body=None: (status if body else 200, '{"members":[]}'))
+    assert patroni.hand_over({"node": {"id": "db1"}, "candidates": ["db2"]})["permanent"] == permanent
+
+
+@pytest.mark.parametrize(
+    "error",
+    [BrokenPipeError(32, "Broken pipe"), ssl.SSLError(1, "[SSL: TLSV13_ALERT_CERTIFICATE_REQUIRED] tlsv13 alert")],
+)
+def test_patroni_names_the_missing_client_certificate(error):
+    message = sanitize_program_message(patroni.explain(error, {"ca_cert": "ca.pem"}))
+    assert message.startswith(str(error))
+    assert "set options.client_cert" in message
+
+
+@pytest.mark.parametrize(("page", "situation"), [("galera", "galera-weights"), ("patroni", "patroni-paused")])
+def test_documented_status_is_that_of_a_real_cluster(inspect, page, situation):
+    def without_numbers(line):
+        return re.sub(r"\d+(\.\d+)+(:\d+)?", "", line).split()
+
+    (shown,) = (block.text for block in guide(page) if block.language == "text")
+    printed = [without_numbers(line.text) for line in format_report_table([parse_result("db", inspect(situation))])]
+    assert [line for line in shown.splitlines() if without_numbers(line) not in printed] == [], printed
