@@ -133,7 +133,7 @@ integration: ## Test modules and plugins on real nodes with ansible-test
 	@.venv/nox/bin/nox -s $$(printf 'integration-%s ' $${CORES:-$(OLDEST) $(NEWEST)})
 
 docs: ## Build the documentation in .build/docs
-	@scripts/setup test
+	@scripts/setup docs
 	@.venv/nox/bin/nox -s docs
 
 tables: ## Update the manual's tables of strategy and driver options
