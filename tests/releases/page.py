@@ -53,8 +53,11 @@ which is not repeated for every change.
 
 {rows}
 {problems}
-CI also tests the Kubernetes strategy and state with the API server of Kubernetes 1.34, and the example program for
-:doc:`MongoDB <mongodb>` with MongoDB 8.0. The AWX, EC2 and Consul integrations are tested against simulated APIs only.
+CI also tests the Kubernetes strategy and state with the API server of Kubernetes 1.34, and the program for
+:doc:`MongoDB <mongodb>` with MongoDB 8.0. The programs for :doc:`Patroni <patroni>` (4.1, with PostgreSQL 15) and
+:doc:`Galera <galera>` (26.4, with MariaDB 10.11) are tested on recorded replies in CI, and on real servers by
+``make test-all``. CI tests the AWX, EC2 and Consul integrations against simulated APIs. :doc:`awx` says which parts
+have run on a real AWX.
 
 Versions that are not in the table
 ----------------------------------
