@@ -3,18 +3,25 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh
 # The readiness probe of a loop. Its output appears in the pod's Events. health_files.py describes the files.
-cd "$SELFHEAL_CLUSTER_HEALTH" 2>/dev/null || exit 0
+{ mkdir -p "$SELFHEAL_CLUSTER_HEALTH" && cd "$SELFHEAL_CLUSTER_HEALTH"; } 2>/dev/null || exit 0
 # An older release of the collection writes no files, and counts as ready after a minute.
 if [ ! -d loops ]; then
   read -r now _ </proc/uptime
-  read -r began 2>/dev/null <started || exit 0
-  [ $((${now%.*} - began)) -lt 60 ] || exit 0
+  now=${now%.*}
+  # The first probe can come before run.sh has written this file.
+  [ -e started ] || echo "$now" >started
+  read -r began <started
+  [ $((now - ${began:-$now})) -lt 60 ] || exit 0
   echo "Ansible is starting"
   exit 1
 fi
-if cat loops/*.failed loops/*.starting 2>/dev/null | head -n 5 | grep ''; then exit 1; fi
+report_problems() { if cat loops/*.failed loops/*.starting 2>/dev/null | head -n 5 | grep ''; then exit 1; fi; }
+report_problems
 now=$(date +%s)
-for file in loops/*.alive; do
+# Only the processes of loops have a number as their name.
+for file in loops/[0-9]*.alive; do
   read -r expiry 2>/dev/null <"$file" || { echo "No loop is running"; exit 1; }
   [ "$now" -le "$expiry" ] || { echo "The process of a loop does not respond"; exit 1; }
 done
+# A loop may have started since the first check.
+report_problems

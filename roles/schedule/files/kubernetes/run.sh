@@ -18,7 +18,7 @@ is_stopping=
 trap is_stopping=1 TERM INT
 clock
 # The volume outlives the container.
-if [ -n "$health" ]; then rm -rf "$health/loops"; mkdir -p "$health"; echo "$now" >"$health/started"; fi
+if [ -n "$health" ]; then mkdir -p "$health"; echo "$now" >"$health/started"; rm -rf "$health/loops"; fi
 while [ -z "$is_stopping" ]; do
   old_secrets=$(version $secrets) old_project=$(version $project) began=$now why='' kill_at=''
   cd "$directory" || exit

@@ -79,6 +79,12 @@ def test_image_that_writes_no_health_files_becomes_ready_and_is_never_killed(tmp
         assert (probe("ready", tmp_path), probe("alive", tmp_path)) == (readiness, None)
 
 
+def test_pod_is_not_ready_before_its_start_script_has_run(tmp_path):
+    assert probe("ready", tmp_path / "missing") == "Ansible is starting"
+    (tmp_path / "started").touch()
+    assert probe("ready", tmp_path) == "Ansible is starting"
+
+
 def test_pod_whose_ansible_hangs_before_the_first_loop_does_not_become_ready(files, tmp_path):
     (tmp_path / "started").write_text("0\n")
     files.announce_reports()
