@@ -23,13 +23,13 @@ kubeconfig: {default: "the pod's service account, or as in ``kubectl``"}
 local_epmd.node_host: {default: the host's short name}
 mode: {default: "``ip``"}
 name_variable: {default: formed from the address}
-nameservers: {default: those of the system}
+nameservers: {default: the system's nameservers}
 port: {text: The port of each nameserver that is given without one.}
 rancher.host: {text: The URL of the metadata service.}
 service_name: {default: every matching Service}
 state_variable: {default: all nodes are ready}
 validate_certs: {default: "from the kubeconfig, or ``true``"}
-vault_ids: {default: those of the run}
+vault_ids: {default: the run's Vault IDs}
 verbatim: {default: "``true`` only with ``exec`` and task files"}
 
 # Drivers
