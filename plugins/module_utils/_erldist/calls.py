@@ -9,7 +9,7 @@ import asyncio
 from typing import Any, Optional, Sequence, Union
 
 from .decoder import VERSION, decode_nested_term_at, decode_term_at
-from .encoder import encode, encode_nested_term
+from .encoder import encode_nested_term
 from .errors import BadRpc
 from .terms import Atom, Pid, Ref, TermError
 
@@ -18,8 +18,16 @@ _SEND = 2
 _BADRPC = "badrpc"
 
 _REG_SEND = 6
-_GEN_CALL = bytes((VERSION, 104, 3)) + encode_nested_term(Atom("$gen_call"))
-"""The encoded prefix of the tuple ``{'$gen_call', {Pid, Ref}, Call}``."""
+_TUPLE = 104
+# A request is the header {REG_SEND, Pid, '', rex}, followed by the message {'$gen_call', {Pid, Ref}, Call}.
+_BEFORE_SENDER = bytes((_PASS_THROUGH, VERSION, _TUPLE, 4)) + encode_nested_term(_REG_SEND)
+_AFTER_SENDER = (
+    encode_nested_term(Atom(""))
+    + encode_nested_term(Atom("rex"))
+    + bytes((VERSION, _TUPLE, 3))
+    + encode_nested_term(Atom("$gen_call"))
+    + bytes((_TUPLE, 2))
+)
 _MAX_REQUEST_NUMBER = 2**32 - 1
 
 
@@ -72,8 +80,8 @@ class PendingCalls:
         self._node = Atom(own_name)
         self._creation = creation
         self._where = where
-        self._pid = Pid(self._node, 1, 0, creation)
-        self._frame_prefix = bytes((_PASS_THROUGH,)) + encode((_REG_SEND, self._pid, Atom(""), Atom("rex"))) + _GEN_CALL
+        pid = encode_nested_term(Pid(self._node, 1, 0, creation))
+        self._frame_prefix = _BEFORE_SENDER + pid + _AFTER_SENDER + pid
         self._last_request = 0
         self._waiting: dict[int, tuple[CallBatch, int]] = {}
 
@@ -86,11 +94,8 @@ class PendingCalls:
         for index, call in enumerate(batch.calls):
             self._last_request = self._last_request % _MAX_REQUEST_NUMBER + 1
             self._waiting[self._last_request] = (batch, index)
-            body = (
-                self._frame_prefix
-                + encode_nested_term((self._pid, self._build_request_reference(self._last_request)))
-                + call.encoded
-            )
+            reference = encode_nested_term(self._build_request_reference(self._last_request))
+            body = self._frame_prefix + reference + call.encoded
             frames.append(len(body).to_bytes(4, "big") + body)
         return b"".join(frames)
 
@@ -127,7 +132,7 @@ class PendingCalls:
         :returns: the number of the request that is answered (0 if the message is not a reply), and the offset of the
             reply in the frame.
         """
-        if frame[position : position + 3] != bytes((VERSION, 104, 2)):
+        if frame[position : position + 3] != bytes((VERSION, _TUPLE, 2)):
             return 0, position
         ref, position = decode_nested_term_at(frame, position + 3)
         if not isinstance(ref, Ref) or len(ref.words) != 3 or ref != self._build_request_reference(ref.words[1]):

@@ -56,7 +56,7 @@ def decode_term_at(data: bytes, position: int, max_terms: int = MAX_TERMS) -> tu
     if len(data) > MAX_BYTES:
         raise TermError(f"the term has {len(data)} bytes, but the limit is {MAX_BYTES}")
     parser = _TermParser(data, position, max_terms)
-    if (version := parser.read_uint(1)) != VERSION:
+    if (version := parser.read_byte()) != VERSION:
         raise TermError(f"the term format version is {version}, expected {VERSION}")
     return parser.read_term(), parser.position
 
@@ -85,11 +85,19 @@ class _TermParser:
             raise TermError("the term is truncated")
         return self._data[start : self.position]
 
+    def read_byte(self) -> int:
+        try:
+            byte = self._data[self.position]
+        except IndexError:
+            raise TermError("the term is truncated") from None
+        self.position += 1
+        return byte
+
     def read_uint(self, size: int) -> int:
         return int.from_bytes(self.read_bytes(size), "big")
 
     def read_term(self) -> Any:
-        tag = self.read_uint(1)
+        tag = self.read_byte()
         if tag in _ATOM_FORMATS:
             return self._read_atom_text(*_ATOM_FORMATS[tag])
         if tag not in _READERS_BY_TAG:
@@ -110,7 +118,7 @@ class _TermParser:
         return items
 
     def read_atom(self) -> Atom:
-        tag = self.read_uint(1)
+        tag = self.read_byte()
         if tag not in _ATOM_FORMATS:
             raise TermError(f"expected an atom, found tag {tag}")
         return self._read_atom_text(*_ATOM_FORMATS[tag])
@@ -132,7 +140,7 @@ class _TermParser:
     def read_big_integer(self, size: int) -> int:
         if size > MAX_INTEGER_BYTES:
             raise TermError(f"an integer has {size} bytes, but the limit is {MAX_INTEGER_BYTES}")
-        sign, magnitude = self.read_uint(1), int.from_bytes(self.read_bytes(size), "little")
+        sign, magnitude = self.read_byte(), int.from_bytes(self.read_bytes(size), "little")
         if sign > 1:
             raise TermError(f"an integer has the invalid sign byte {sign}")
         return -magnitude if sign else magnitude
@@ -149,14 +157,14 @@ class _TermParser:
         return list(self.read_bytes(size))
 
     def read_bitstring(self) -> Bitstring:
-        size, last = self.read_uint(4), self.read_uint(1)
+        size, last = self.read_uint(4), self.read_byte()
         if not 1 <= last <= 8 or not size:
             raise TermError(f"invalid bitstring: {size} bytes, with {last} bits in the last byte")
         return Bitstring(self.read_bytes(size), last)
 
     def read_list(self) -> Any:
         items = self.read_terms(self.read_uint(4))
-        if self.read_uint(1) == _NIL:
+        if self.read_byte() == _NIL:
             return items
         if not items:
             raise TermError("an empty list has a tail")
@@ -189,9 +197,9 @@ class _TermParser:
 
     def read_export_fun(self) -> ExportFun:
         module, function = self.read_atom(), self.read_atom()
-        if self.read_uint(1) != _SMALL_INTEGER:
+        if self.read_byte() != _SMALL_INTEGER:
             raise TermError("an external fun has no arity")
-        return ExportFun(module, function, self.read_uint(1))
+        return ExportFun(module, function, self.read_byte())
 
     def read_local_fun(self) -> Fun:
         size = self.read_uint(4)
@@ -206,15 +214,15 @@ _READERS_BY_TAG: dict[int, Callable[[_TermParser], Any]] = {
     88: lambda parser: Pid(parser.read_atom(), parser.read_uint(4), parser.read_uint(4), parser.read_uint(4)),
     89: lambda parser: Port(parser.read_atom(), parser.read_uint(4), parser.read_uint(4)),
     90: _TermParser.read_reference,
-    _SMALL_INTEGER: lambda parser: parser.read_uint(1),
+    _SMALL_INTEGER: lambda parser: parser.read_byte(),
     98: lambda parser: int.from_bytes(parser.read_bytes(4), "big", signed=True),
-    104: lambda parser: tuple(parser.read_terms(parser.read_uint(1))),
+    104: lambda parser: tuple(parser.read_terms(parser.read_byte())),
     105: lambda parser: tuple(parser.read_terms(parser.read_uint(4))),
     _NIL: lambda _parser: [],
     107: _TermParser.read_string,
     108: _TermParser.read_list,
     109: lambda parser: parser.read_bytes(parser.read_uint(4)),
-    110: lambda parser: parser.read_big_integer(parser.read_uint(1)),
+    110: lambda parser: parser.read_big_integer(parser.read_byte()),
     111: lambda parser: parser.read_big_integer(parser.read_uint(4)),
     112: _TermParser.read_local_fun,
     113: _TermParser.read_export_fun,

@@ -47,7 +47,8 @@ async def await_with_deadline(deadline: float, work: Awaitable[Any]) -> Any:
     """
     future = asyncio.ensure_future(work)
     try:
-        await asyncio.wait([future], timeout=deadline - asyncio.get_running_loop().time())
+        if not future.done():
+            await asyncio.wait([future], timeout=deadline - asyncio.get_running_loop().time())
         if not future.done():
             raise DeadlinePassed
         return future.result()

@@ -108,7 +108,7 @@ def normalize_host(host: str) -> str:
 
 def normalize_address(text: str) -> str:
     """Normalise an IP address, and return any other text unchanged."""
-    if not _MAY_BE_ADDRESS(text):
+    if _is_plain_ipv4(text) or not _MAY_BE_ADDRESS(text):
         return text
     address, percent, zone = text.partition("%")
     try:
