@@ -40,8 +40,8 @@ def _send_bare_requests(member: Member, with_metrics: bool) -> None:
     for what, body in _REQUESTS:
         connection.request("POST", f"/v3/{what}", body)
         connection.getresponse().read()
-    if with_metrics:
-        connection.request("GET", "/metrics")
+    for path in ("/debug/vars", "/metrics") if with_metrics else ("/debug/vars",):
+        connection.request("GET", path)
         connection.getresponse().read()
     connection.close()
 

@@ -21,7 +21,7 @@ _WORK = "Converge a healthy cluster"
 _AS_A_MODULE = f"{_WORK}, as a module"
 """The variant that runs as a separate module process, as with ``become`` or on another host."""
 _KEYWORDS: dict[str, Mapping[str, Any]] = {_WORK: {}, _AS_A_MODULE: AS_MODULE}
-_GOALS = {(_WORK, 10): None, (_AS_A_MODULE, 20): None, (_WORK, 50): 1.3, (_WORK, 200): 2.0}
+_GOALS = {(_WORK, 20): 1.05, (_AS_A_MODULE, 20): None, (_WORK, 200): 1.2}
 
 
 def findings(quick: bool) -> Iterator[Finding]:

@@ -36,11 +36,12 @@ _CREATION = 7
 # The distribution flags of OTP 25, including the flag for assigning node names.
 _FLAGS = 0x0D07DF7FBD
 _STARTED = (Atom("started"), Atom("started"))
-# A healthy member's state: no missing, extra or hidden peers, not stopping, not hidden, default kernel settings, never
-# rejoined, no member table, and synchronised with all peers.
+# A healthy member's state: no extra or hidden peers, not stopping, not hidden, default kernel settings, never rejoined,
+# no member table, and synchronised with all peers. A node is not its own peer, so it reports only itself as missing.
 _KERNEL = ((Atom("ok"), True), Atom("undefined"), Atom("undefined"))
-_WHOLE: tuple[Any, ...] = ([], [], [], _STARTED, Atom("error"), *_KERNEL, 10**9, False, [])
-_ANSWER = encode_nested_term(_WHOLE)
+_WHOLE: tuple[Any, ...] = ([], [], _STARTED, Atom("error"), *_KERNEL, 10**9, False, [])
+_TUPLE_START = bytes((104, len(_WHOLE) + 1))
+_TUPLE_END = b"".join(map(encode_nested_term, _WHOLE))
 
 
 def address(number: int) -> str:
@@ -83,7 +84,7 @@ class _Member(asyncio.Protocol):
     def _take(self, frame: bytes) -> None:
         if self._length_bytes == 4:
             # An empty frame is a tick (keepalive).
-            self._send(_answer_to(frame) if frame else b"")
+            self._send(_answer_to(frame, self._name.decode()) if frame else b"")
         elif frame[:1] == b"N":
             given = b"reader@127.0.0.1"
             self._send(b"snamed:" + struct.pack(">H", len(given)) + given + struct.pack(">I", _CREATION))
@@ -98,14 +99,15 @@ class _Member(asyncio.Protocol):
         self._transport.write(len(frame).to_bytes(self._length_bytes, "big") + frame)
 
 
-def _answer_to(frame: bytes) -> bytes:
+def _answer_to(frame: bytes, name: str) -> bytes:
     """Build the reply to ``{'$gen_call', {Pid, Ref}, Call}``. It is the same healthy state for every call."""
     _control, position = decode_term_at(frame, 1)
     _kind, position = decode_nested_term_at(frame, position + 3)
     _pid, after_pid = decode_nested_term_at(frame, position + 2)
     _ref, after_ref = decode_nested_term_at(frame, after_pid)
     to = bytes((112, VERSION, 104, 3, 97, 2)) + encode_nested_term(Atom("")) + frame[position + 2 : after_pid]
-    return to + bytes((VERSION, 104, 2)) + frame[after_pid:after_ref] + _ANSWER
+    state = _TUPLE_START + encode_nested_term([Atom(name)]) + _TUPLE_END
+    return to + bytes((VERSION, 104, 2)) + frame[after_pid:after_ref] + state
 
 
 async def _serve() -> None:
