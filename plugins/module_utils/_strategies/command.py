@@ -10,28 +10,12 @@ import os
 from typing import Any, Mapping, NoReturn, Union
 
 from .._io.process import MAX_OUTPUT_BYTES
-from .._io.programs import ARGV, find_program, sanitize_program_message
+from .._io.programs import find_program, sanitize_program_message
 from .._model.errors import DiscoveryError, OptionError
 from .._model.nodes import Discovery
-from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions, duration_option
 from .common.listed_nodes import discovery_from_node_entries
 from .common.programs import run_program
-
-_JSON, _JSON_LINES, _LINES = "json", "json_lines", "lines"
-
-
-OPTIONS = StrategyOptions(
-    {
-        "argv": ARGV,
-        "directory": Option("path"),
-        "format": Option(default=_JSON, choices=(_JSON, _JSON_LINES, _LINES)),
-        **BASENAME_OPTIONS,
-        "timeout": duration_option(30.0),
-        "verbatim": Option("bool"),
-    },
-    source=("argv", "node_basename"),
-    lists_full_names=lambda config: True,
-)
+from .options import JSON, JSON_LINES, LINES
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
@@ -51,8 +35,8 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
         raise DiscoveryError(f"{label} {done.failure}" + (f": {message}" if message else ""))
     entries = (
         _parse_json_list(label, done.stdout)
-        if config["format"] == _JSON
-        else _parse_lines(label, done.stdout, config["format"] == _JSON_LINES)
+        if config["format"] == JSON
+        else _parse_lines(label, done.stdout, config["format"] == JSON_LINES)
     )
     # A script that ignores the failure of one of its steps exits with 0, and only that step's message shows it.
     doubt = (
@@ -66,7 +50,7 @@ def _parse_json_list(label: str, output: bytes) -> list[tuple[str, Any]]:
     """Parse the command's output as a JSON list, and return each entry with its label for messages."""
     if not output.strip():
         raise DiscoveryError(f"{label} printed nothing. It must print a JSON list, which is [] if there are no nodes")
-    advice = f". If it prints one node per line, set config.format to {_LINES} or {_JSON_LINES}"
+    advice = f". If it prints one node per line, set config.format to {LINES} or {JSON_LINES}"
     entries = _parse_json(label, output, advice)
     if not isinstance(entries, list):
         raise DiscoveryError(f'{label} printed JSON that is not a list such as ["app@10.0.0.1"]{advice}')
@@ -82,7 +66,7 @@ def _parse_lines(label: str, output: bytes, is_json: bool) -> list[tuple[str, An
     if not any(lines):
         raise DiscoveryError(
             f"{label} printed nothing, which may mean that it failed. To report that there are no nodes, print [] and "
-            f"set config.format to {_JSON}"
+            f"set config.format to {JSON}"
         )
     # jq -r and aws --output text print these words for a value that is missing.
     names = [None if line in ("null", "None") else line for line in lines]

@@ -11,7 +11,6 @@ from typing import Any, Callable, Iterable, Mapping, Optional, Sequence
 from .._model.addresses import (
     IpAddress,
     Ipv6Prefix,
-    canonical_ip,
     embedded_ipv4,
     format_address,
     nat64_prefixes,
@@ -21,27 +20,7 @@ from .._model.addresses import (
 )
 from .._model.names import build_node_name
 from .._model.nodes import Discovery, Node
-from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions
-from .common.resolver import ADDRESS_TYPES, RESOLVER_OPTIONS, QueryResult, query_records
-
-
-def advise_on_address_family(config: Mapping[str, Any], node: Node, host: str) -> str:
-    """Return the setting that matches a node whose real name has a host name, or an address of the other family."""
-    if not canonical_ip(host):
-        return "use a strategy that lists host names, such as dns_srv or inventory"
-    if (":" in host) == (":" in (node.address or "")):
-        return ""
-    return f"set config.types: [{'AAAA' if ':' in host else 'A'}]"
-
-
-OPTIONS = StrategyOptions(
-    {"query": Option(required=True), **BASENAME_OPTIONS, "types": ADDRESS_TYPES, **RESOLVER_OPTIONS},
-    source=("query", "node_basename"),
-    samples=True,
-    has_ttl=True,
-    advise_on_host=advise_on_address_family,
-)
-
+from .common.resolver import QueryResult, query_records
 
 Prefixes = Callable[[], Sequence[Ipv6Prefix]]
 

@@ -12,17 +12,8 @@ from .._model.addresses import normalize_host, usable_addresses
 from .._model.errors import OptionError
 from .._model.names import build_node_name
 from .._model.nodes import ADDRESSES, Discovery, Node
-from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions
-from .common.resolver import RESOLVER_OPTIONS, QueryResult, RecordsAnswer, SrvRecord, query_records
+from .common.resolver import QueryResult, RecordsAnswer, SrvRecord, query_records
 from .common.service_names import not_headless_message, service_from_dns_name
-
-OPTIONS = StrategyOptions(
-    {"query": Option(required=True), **BASENAME_OPTIONS, **RESOLVER_OPTIONS},
-    source=("query", "node_basename"),
-    samples=True,
-    has_ttl=True,
-)
-
 
 _ROOT = "."
 # The SRV services of etcd's DNS discovery. The suffixes -ssl and a cluster name may follow.

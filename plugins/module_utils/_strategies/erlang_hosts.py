@@ -18,13 +18,8 @@ from .._model.addresses import normalize_host
 from .._model.errors import DiscoveryError, OptionError
 from .._model.names import check_node_name
 from .._model.nodes import Discovery, Node
-from .._model.options import Option, StrategyOptions, duration_option, port_option
 from .common.basename_patterns import EpmdAnswer, query_epmds
 from .local_epmd import nodes_from_epmd_entries
-
-OPTIONS = StrategyOptions(
-    {"hosts_file": Option("path"), "epmd_port": port_option(4369), "timeout": duration_option(5.0)}
-)
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:

@@ -11,34 +11,18 @@ from __future__ import annotations
 import re
 from typing import Any, Mapping, Sequence
 
-from .._model.addresses import canonical_ip
 from .._model.errors import DiscoveryError, OptionError
-from .._model.nodes import Discovery, Node
-from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions
+from .._model.nodes import Discovery
 from .common.nameservers import RESOLV_CONF, search_domains
-from .common.resolver import ADDRESS_TYPES, RESOLVER_OPTIONS, query_records
+from .common.resolver import query_records
 from .common.service_names import (
     explain_missing_service,
     not_headless_message,
     service_cluster_ip,
     service_from_dns_name,
 )
-from .dns import advise_on_address_family, discovery_from_records
+from .dns import discovery_from_records
 
-
-def _advise_on_host(config: Mapping[str, Any], node: Node, host: str) -> str:
-    if canonical_ip(host):
-        return advise_on_address_family(config, node, host)
-    return "use the strategy kubernetes or kubernetes_dns_srv, whose option node_host sets the form of the names"
-
-
-OPTIONS = StrategyOptions(
-    {"service": Option(required=True), **BASENAME_OPTIONS, "types": ADDRESS_TYPES, **RESOLVER_OPTIONS},
-    source=("service", "node_basename"),
-    lacks_not_ready=True,
-    has_ttl=True,
-    advise_on_host=_advise_on_host,
-)
 _SHORT_NAME = re.compile(r"[^.]+(?:\.[^.]+(?:\.svc)?)?", re.IGNORECASE)
 
 

@@ -13,45 +13,12 @@ from typing import Any, Mapping
 
 from .._model.errors import OptionError
 from .._model.findings import Code, Finding
-from .._model.host_templates import check_host_template, derive_host_template, parse_host_form
+from .._model.host_templates import parse_host_form
 from .._model.names import build_node_name
-from .._model.nodes import PARTIAL, Discovery, Node
-from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions
-from .common.resolver import RESOLVER_OPTIONS, query_records
+from .._model.nodes import PARTIAL, Discovery
+from .common.resolver import query_records
 from .common.service_names import explain_missing_service
 from .dns_srv import discovery_from_srv_result
-
-_FIELDS = ("hostname", "service", "namespace", "cluster_domain")
-
-
-def _check_node_host(option: str, text: str) -> None:
-    if "," in text:
-        raise OptionError(option, "must be one template. Only the strategy 'kubernetes' accepts two")
-    check_host_template(option, text, _FIELDS)
-
-
-def _advise_on_host(config: Mapping[str, Any], node: Node, host: str) -> str:
-    hostname = node.attributes.get("hostname") or node.name.rpartition("@")[2].partition(".")[0]
-    template = derive_host_template(host, {**config, "hostname": hostname, "ip": node.address})
-    if template == "<ip>":
-        return "use the strategy kubernetes_dns, which names nodes by IP address"
-    return f"set config.node_host: {template}" if template else ""
-
-
-OPTIONS = StrategyOptions(
-    {
-        "service": Option(required=True),
-        "namespace": Option(required=True),
-        "cluster_domain": Option(default="cluster.local"),
-        **BASENAME_OPTIONS,
-        "node_host": Option(check=_check_node_host),
-        **RESOLVER_OPTIONS,
-    },
-    source=("service", "namespace", "cluster_domain", "node_basename"),
-    lacks_not_ready=True,
-    has_ttl=True,
-    advise_on_host=_advise_on_host,
-)
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:

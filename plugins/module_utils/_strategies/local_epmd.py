@@ -14,19 +14,6 @@ from .._model.endpoints import parse_port
 from .._model.errors import DiscoveryError, OptionError, UnreachableError
 from .._model.names import check_node_name
 from .._model.nodes import Discovery, Node
-from .._model.options import Option, StrategyOptions, duration_option, port_option
-
-
-def _advise_on_host(config: Mapping[str, Any], node: Node, host: str) -> str:
-    return f"set config.node_host: {host}"
-
-
-OPTIONS = StrategyOptions(
-    {"node_host": Option(), "epmd_port": port_option(4369), "timeout": duration_option(5.0)},
-    source=("node_host",),
-    advise_on_host=_advise_on_host,
-)
-
 
 _ADDRESS = "127.0.0.1"
 

@@ -23,18 +23,6 @@ from .._model.endpoints import parse_port
 from .._model.errors import DiscoveryError, OptionError
 from .._model.names import build_node_name
 from .._model.nodes import NODE_STATES, NOT_READY, OTHER_ADDRESSES, READY, TERMINATING, Discovery, Node
-from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions, duration_option
-
-OPTIONS = StrategyOptions(
-    {
-        "host": Option(default="http://rancher-metadata"),
-        "include_not_ready": Option("bool", True),
-        **BASENAME_OPTIONS,
-        "timeout": duration_option(5.0),
-    },
-    source=("host", "node_basename"),
-)
-
 
 _PATH = "/latest/self/service"
 _MAX_BYTES = 32 * 1024 * 1024

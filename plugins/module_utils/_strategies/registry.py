@@ -3,56 +3,75 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The registry of discovery strategies, and the entry points that poll or watch a source.
 
-A strategy is a module with ``OPTIONS`` and ``discover``, and with ``watch`` if its options set ``watchable``. It
-imports third-party libraries inside its functions, so that only the chosen strategy needs them.
+Ansible compiles each imported file of a collection in every run, so a strategy's code is imported only when a topology
+uses it. The imports are statements, because Ansible reads those to decide which files a remote host gets.
 """
 
 from __future__ import annotations
 
-from typing import Any, Callable, Mapping, Protocol
+from typing import Any, Callable, Mapping
 
 from .._model.errors import DiscoveryError
 from .._model.names import is_basename_pattern
 from .._model.nodes import Discovery
 from .._model.options import Source, StrategyOptions
-from . import command, dns, dns_srv, erlang_hosts, kubernetes_dns, kubernetes_dns_srv, local_epmd, rancher, static
-from .common.basename_patterns import discover_with_pattern
-from .gossip import strategy as gossip
-from .inventory import strategy as inventory
-from .kubernetes import strategy as kubernetes
+from . import options
+from .gossip.options import GOSSIP
+from .inventory.options import INVENTORY
+from .kubernetes.options import KUBERNETES
 
-
-class Strategy(Protocol):
-    """The interface that the Python module of each discovery strategy must provide."""
-
-    OPTIONS: StrategyOptions
-
-    def discover(self, config: Mapping[str, Any], attempt: int) -> Discovery: ...
-
-
-_STRATEGIES: Mapping[str, Strategy] = {
-    "kubernetes": kubernetes,
-    "dns": dns,
-    "dns_srv": dns_srv,
-    "kubernetes_dns": kubernetes_dns,
-    "kubernetes_dns_srv": kubernetes_dns_srv,
-    "static": static,
-    "local_epmd": local_epmd,
-    "erlang_hosts": erlang_hosts,
-    "gossip": gossip,
-    "rancher": rancher,
-    "inventory": inventory,
-    "command": command,
+_OPTIONS: Mapping[str, StrategyOptions] = {
+    "kubernetes": KUBERNETES,
+    "dns": options.DNS,
+    "dns_srv": options.DNS_SRV,
+    "kubernetes_dns": options.KUBERNETES_DNS,
+    "kubernetes_dns_srv": options.KUBERNETES_DNS_SRV,
+    "static": options.STATIC,
+    "local_epmd": options.LOCAL_EPMD,
+    "erlang_hosts": options.ERLANG_HOSTS,
+    "gossip": GOSSIP,
+    "rancher": options.RANCHER,
+    "inventory": INVENTORY,
+    "command": options.COMMAND,
 }
-_WATCHES = {"kubernetes": kubernetes.watch}
-NAMES = tuple(_STRATEGIES)
+NAMES = tuple(_OPTIONS)
+
+
+def _load(strategy: str) -> Callable[[Mapping[str, Any], int], Discovery]:
+    if strategy == "kubernetes":
+        from .kubernetes.api_source import discover as poll
+    elif strategy == "dns":
+        from .dns import discover as poll
+    elif strategy == "dns_srv":
+        from .dns_srv import discover as poll
+    elif strategy == "kubernetes_dns":
+        from .kubernetes_dns import discover as poll
+    elif strategy == "kubernetes_dns_srv":
+        from .kubernetes_dns_srv import discover as poll
+    elif strategy == "static":
+        from .static import discover as poll
+    elif strategy == "local_epmd":
+        from .local_epmd import discover as poll
+    elif strategy == "erlang_hosts":
+        from .erlang_hosts import discover as poll
+    elif strategy == "gossip":
+        from .gossip.strategy import discover as poll
+    elif strategy == "rancher":
+        from .rancher import discover as poll
+    elif strategy == "inventory":
+        from .inventory.strategy import discover as poll
+    elif strategy == "command":
+        from .command import discover as poll
+    else:
+        raise ValueError(strategy)
+    return poll
 
 
 def get_declared_options(strategy: str) -> StrategyOptions:
     """Return the options and the capabilities of a strategy."""
-    if strategy not in _STRATEGIES:
+    if strategy not in _OPTIONS:
         raise ValueError(strategy)
-    return _STRATEGIES[strategy].OPTIONS
+    return _OPTIONS[strategy]
 
 
 def discover(source: Source, attempt: int = 0) -> Discovery:
@@ -63,11 +82,13 @@ def discover(source: Source, attempt: int = 0) -> Discovery:
     :raises MissingLibraryError: this Python lacks a library that the strategy needs.
     :raises OptionError: an option turns out to be wrong only when it is used.
     """
-    strategy = _STRATEGIES[source.strategy]
+    poll = _load(source.strategy)
     try:
         if is_basename_pattern(source.config.get("node_basename")):
-            return discover_with_pattern(source.config, lambda config: strategy.discover(config, attempt))
-        return strategy.discover(source.config, attempt)
+            from .common.basename_patterns import discover_with_pattern
+
+            return discover_with_pattern(source.config, lambda config: poll(config, attempt))
+        return poll(source.config, attempt)
     except DiscoveryError as error:
         return Discovery.failed([str(error)], source.authoritative)
 
@@ -83,4 +104,6 @@ async def watch(source: Source, changed: Callable[[], None], on_message: Callabl
     :raises OptionError: an option turns out to be wrong.
     :raises MissingLibraryError: this Python lacks a library that the strategy needs.
     """
-    await _WATCHES[source.strategy](source.config, changed, on_message)
+    from .kubernetes import api_source  # the only source that can be watched
+
+    await api_source.watch(source.config, changed, on_message)

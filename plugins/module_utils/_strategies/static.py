@@ -9,24 +9,7 @@ from typing import Any, Mapping
 
 from .._model.errors import OptionError
 from .._model.nodes import Discovery, Node
-from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions
 from .common.node_entries import name_comparison_key, parse_node
-
-
-def _advise_on_host(config: Mapping[str, Any], node: Node, host: str) -> str:
-    return f"give its entry in config.nodes that name and address: {node.address}"
-
-
-OPTIONS = StrategyOptions(
-    {
-        "nodes": Option("list", elements="raw", required=True, may_be_empty=True),
-        **BASENAME_OPTIONS,
-        "verbatim": Option("bool"),
-    },
-    # There is no ``source``: an edit of the list, or of how its names are written, keeps the state directory.
-    lists_full_names=lambda config: True,
-    advise_on_host=_advise_on_host,
-)
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:

@@ -12,7 +12,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from contextlib import suppress
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ...module_utils._config.topology import parse_fail_on, parse_topology
 from ...module_utils._config.values import parse_duration
@@ -24,7 +24,9 @@ from ...module_utils._reconcile.runs import check_max_rounds
 from ...module_utils._reconcile.timing import Backoff, LoopTiming, parse_loop_timing
 from ...module_utils._results.events import add_timestamp, build_event
 from ...module_utils._results.events_file import EventsFile
-from .._monitor.loop_reporter import LoopReporter
+
+if TYPE_CHECKING:
+    from .._monitor.loop_reporter import LoopReporter
 
 _POLL_SECONDS = 0.5
 _MIN_DURATION = 0.1

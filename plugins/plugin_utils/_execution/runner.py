@@ -19,7 +19,7 @@ from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager, nullcontext, redirect_stderr, redirect_stdout, suppress
 from functools import partial
 from multiprocessing import parent_process
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ansible import constants as C
 from ansible.utils.display import Display
@@ -27,11 +27,13 @@ from ansible.utils.display import Display
 from ...module_utils._io.sharing import share_instances
 from ...module_utils._module import Command, CommandRequest, CommandResult, execute_command
 from ...module_utils._reconcile.signals import cancel_threads_on_signal
-from .._monitor.loop_reporter import LoopReporter
 from .._monitor.monitor import monitor_loops
 from .child_process import ChildProcess, Send
 from .interruption import forward_interrupts_to_runner
 from .loop_supervisor import report_failure, report_warning, supervise_loop, total_loop_duration_seconds
+
+if TYPE_CHECKING:
+    from .._monitor.loop_reporter import LoopReporter
 
 _MAX_THREADS = 100
 """The maximum number of concurrent single runs. Loops are not limited, because they must all run at once."""

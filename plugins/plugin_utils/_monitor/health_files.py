@@ -30,8 +30,6 @@ from pathlib import Path
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.display import Sample
 from .._report.markup import truncate
-from .._report.metrics import topology_samples
-from .._report.topology_result import parse_result
 
 DIRECTORY_VARIABLE = "SELFHEAL_CLUSTER_HEALTH"
 HANG_VARIABLE = "SELFHEAL_CLUSTER_HANG_SECONDS"
@@ -99,6 +97,9 @@ class HealthFiles:
 
     def mark_loop_failed(self, topology: str, problem: str) -> None:
         """Record a failure that left no result, so nothing is known about the cluster."""
+        from .._report.metrics import topology_samples  # most runs are not in a pod
+        from .._report.topology_result import parse_result
+
         self.write_samples(topology, list(topology_samples(parse_result(topology, {}, problem))))
         self.mark_outcome(topology, problem)
 

@@ -15,9 +15,9 @@ from typing import TYPE_CHECKING
 
 from ...module_utils._module import CommandRequest
 from .health_files import HealthFiles, hang_seconds
-from .loop_reporter import LoopReporter
 
 if TYPE_CHECKING:
+    from .loop_reporter import LoopReporter
     from .pod_events import PodEvents
 
 METRICS_VARIABLE = "SELFHEAL_CLUSTER_METRICS"
@@ -60,6 +60,8 @@ def _open_pod_events(pod: str, log: Callable[[str], None]) -> PodEvents:
 
 class _Monitor:
     def __init__(self, files: HealthFiles, requests: Mapping[str, CommandRequest], log: Callable[[str], None]) -> None:
+        from .loop_reporter import LoopReporter  # most runs are not in a pod
+
         pod = os.environ.get(POD_VARIABLE)
         self._files = files
         self._events = _open_pod_events(pod, log) if pod else None

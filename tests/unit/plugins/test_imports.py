@@ -13,10 +13,21 @@ import sys
 _PLUGINS = "ansible_collections.selfheal.cluster.plugins"
 
 
-def test_plugins_load_no_driver_and_no_kubernetes_client_until_a_topology_needs_one():
-    plugins = ("action.membership", "action.playbook_step", "inventory.nodes")
+def _modules_loaded_by(*plugins):
     program = f"import sys, {', '.join(f'{_PLUGINS}.{one}' for one in plugins)}; print(*sys.modules)"
     environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
-    loaded = subprocess.check_output([sys.executable, "-c", program], env=environment, text=True).split()
+    return subprocess.check_output([sys.executable, "-c", program], env=environment, text=True).split()
+
+
+def test_plugins_load_no_strategy_driver_or_kubernetes_client_until_a_topology_needs_one():
+    loaded = _modules_loaded_by("action.membership", "action.playbook_step", "inventory.nodes")
+    assert not [
+        name for name in loaded if re.search(r"_strategies\.(dns|rancher|static|\w+\.strategy|\w+\.api_source)", name)
+    ]
     assert f"{_PLUGINS}.module_utils._drivers.registry" in loaded
     assert not [name for name in loaded if re.search(r"_drivers\.\w+\.driver$|_kubernetes\.(?!names)", name)]
+
+
+def test_module_task_loads_no_report():
+    loaded = _modules_loaded_by("action.membership")
+    assert [name.rpartition(".")[2] for name in loaded if "._report." in name] == ["markup"]

@@ -21,7 +21,6 @@ from typing import TYPE_CHECKING, Any, Mapping, NamedTuple, Optional, Sequence, 
 from ..._io.threads import start_daemon_thread
 from ..._model.errors import OptionError
 from ..._model.nodes import Discovery, DnsAnswerMetadata, Node
-from ..._model.options import Option, duration_option, port_option
 from .nameservers import Nameserver, NameserverError, choose_nameservers, query_nameserver, require_dnspython
 
 if TYPE_CHECKING:
@@ -29,13 +28,6 @@ if TYPE_CHECKING:
     from dns.name import Name
     from dns.rrset import RRset
 
-RESOLVER_OPTIONS: Mapping[str, Option] = {
-    "nameservers": Option("list", elements="str"),
-    "port": port_option(53),
-    "timeout": duration_option(5.0),
-    "tcp": Option("bool", False),
-}
-ADDRESS_TYPES = Option("list", ("A", "AAAA"), elements="str", choices=("A", "AAAA"))
 
 _EXTENDED_ERROR = 15
 _STALE_CODES = (3, 19)

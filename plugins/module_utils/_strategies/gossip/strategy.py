@@ -14,34 +14,11 @@ import socket
 import time
 from typing import Any, Mapping
 
-from ..._model.errors import DiscoveryError, OptionError
+from ..._model.errors import DiscoveryError
 from ..._model.nodes import Discovery
-from ..._model.options import Option, StrategyOptions, duration_option, port_option
 from .collector import HeartbeatCollector
 from .listener import dropped_packets, open_socket, parse_gossip_address
 from .packet import MAX_BYTES, build_packet_parser
-
-
-def _check_ttl(option: str, value: int) -> None:
-    if not 0 <= value <= 255:
-        raise OptionError(option, f"{value!r} is not between 0 and 255")
-
-
-OPTIONS = StrategyOptions(
-    {
-        "broadcast_only": Option("bool", False),
-        "if_addr": Option(default="0.0.0.0"),  # noqa: S104 - libcluster's own default
-        "listen": duration_option(6.0),
-        "multicast_addr": Option(default="233.252.1.32"),
-        "multicast_if": Option(),
-        # Only senders use this libcluster option, so it is accepted and ignored.
-        "multicast_ttl": Option("int", 1, check=_check_ttl),
-        "port": port_option(45892),
-        "secret": Option(no_log=True),
-    },
-    source=("multicast_addr", "port"),
-    authoritative=False,
-)
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:

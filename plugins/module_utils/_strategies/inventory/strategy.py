@@ -15,7 +15,7 @@ from typing import Any, Mapping, Optional, Union
 from ..._model.addresses import canonical_ip, normalize_address
 from ..._model.aliases import host_of, nested_strings
 from ..._model.endpoints import Endpoint, parse_endpoint, parse_port, try_parse_endpoint
-from ..._model.errors import DiscoveryError, OptionError
+from ..._model.errors import DiscoveryError
 from ..._model.nodes import (
     ADDRESS_CANDIDATES,
     MEMBER_NAME,
@@ -25,9 +25,14 @@ from ..._model.nodes import (
     Discovery,
     Node,
 )
-from ..._model.options import BASENAME_OPTIONS, Option, StrategyOptions, duration_option
 from ..common.listed_nodes import discovery_from_node_entries
 from .listing import list_hosts
+from .options import (
+    HOST_NAME,
+    SHORT_HOST_NAME,
+    TEMPLATE,
+    shorten_host,
+)
 
 _DEFAULT_ADDRESS = "ansible_host"
 _OLD_ADDRESS = "ansible_ssh_host"
@@ -38,57 +43,8 @@ _CLUSTER_ADDRESSES = (
 )
 """The variables in which common inventories keep the address that a host's services use, the likeliest first."""
 _MAX_CONCURRENT_LOOKUPS = 32
-_HOST_NAME = "inventory_hostname"
-_SHORT_HOST_NAME = "inventory_hostname_short"
-_TEMPLATE = re.compile(r"\{[{%#]")
 _HOST_NAME_VARIABLE = re.compile(r"^ansible_(?:ssh_)?host$|(?:dns_?name|host_?name|fqdn)$", re.IGNORECASE)
 _MAY_HAVE_IP = re.compile(r"\d\.\d+\.\d|:[0-9A-Fa-f]*:").search
-_VARIABLE_OPTIONS = ("name_variable", "address_variable", "port_variable", "state_variable")
-
-
-def _validate_host_pattern(option: str, pattern: str) -> None:
-    # Ansible would select all hosts for a pattern without a name, and read a file for one that starts with @.
-    if not pattern.strip(",:!& \t\n") or re.search(r"(?:^|[,:\s])@", pattern):
-        raise OptionError(option, f"{pattern!r} is not a host pattern such as 'chat' or 'chat:&prod'")
-
-
-def _validate_variable_name(option: str, name: str) -> None:
-    if _TEMPLATE.search(name) or name != name.strip():
-        raise OptionError(option, "must be the name of a host variable, such as private_ip_address or tags.Name")
-
-
-def _advise_on_host(config: Mapping[str, Any], node: Node, host: str) -> str:
-    """Return the setting that names the nodes after the host variable that has this value."""
-    known = {**node.attributes, **node.attributes.get(ADDRESS_CANDIDATES, {})}
-    known[_SHORT_HOST_NAME] = _shorten(known.get(_HOST_NAME, ""))
-    variable = next((key for key, value in known.items() if value == host and key != MEMBER_NAME), None)
-    if variable and config["node_basename"]:
-        return f"set config.name_variable: {variable}"
-    if config["name_variable"] and not config["node_basename"]:
-        return f"put that name into its host variable {config['name_variable']}"
-    return "put each node's name into a host variable, and set config.name_variable to that variable"
-
-
-def _shorten(host: str) -> str:
-    return host if canonical_ip(host) else host.partition(".")[0]
-
-
-OPTIONS = StrategyOptions(
-    {
-        "sources": Option("list", elements="str", required=True),
-        "hosts": Option(default="all", check=_validate_host_pattern),
-        **{option: Option(check=_validate_variable_name) for option in _VARIABLE_OPTIONS},
-        **BASENAME_OPTIONS,
-        "ansible_directory": Option("path"),
-        "directory": Option("path"),
-        "timeout": duration_option(60.0),
-        "vault_ids": Option("list", elements="str", may_be_empty=True),
-        "verbatim": Option("bool"),
-    },
-    source=("sources", "hosts", "name_variable", "address_variable", "node_basename"),
-    lists_full_names=lambda config: bool(config["name_variable"]),
-    advise_on_host=_advise_on_host,
-)
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
@@ -233,8 +189,8 @@ class _Host:
     def __init__(self, name: str, variables: Mapping[str, Any], is_alias: bool) -> None:
         self._is_alias = is_alias
         self._name = name
-        self._variables = {_SHORT_HOST_NAME: _shorten(name), **variables, _HOST_NAME: name}
-        self._attributes: dict[str, Any] = {} if "=" in name else {_HOST_NAME: name}
+        self._variables = {SHORT_HOST_NAME: shorten_host(name), **variables, HOST_NAME: name}
+        self._attributes: dict[str, Any] = {} if "=" in name else {HOST_NAME: name}
 
     def to_node_entry(self, config: Mapping[str, Any], any_has_address: bool) -> dict[str, Any]:
         """Convert the inventory host to a node entry as used by the strategy ``static``, leaving out the key ``state``.
@@ -248,7 +204,7 @@ class _Host:
         name = self._variable_as_text(config["name_variable"]) if config["name_variable"] else None
         if variable == _OLD_ADDRESS and not (name or config["address_variable"]):
             # The name must not depend on the resolver, whose failure would then make a member look unlisted.
-            name = self._name if config["verbatim"] else self._parse_endpoint(_HOST_NAME, port).host_and_port
+            name = self._name if config["verbatim"] else self._parse_endpoint(HOST_NAME, port).host_and_port
         if config["verbatim"]:
             return {"name": name or address, "address": address, "port": port, "attributes": self._attributes}
         endpoint = self._parse_endpoint(variable, port)
@@ -298,14 +254,14 @@ class _Host:
         if _DEFAULT_ADDRESS in self._variables:
             return _DEFAULT_ADDRESS
         if _OLD_ADDRESS in self._variables:
-            return _OLD_ADDRESS if self._is_alias else _HOST_NAME
+            return _OLD_ADDRESS if self._is_alias else HOST_NAME
         # Ansible ignores an error in ``compose``, which leaves a host such as i-0abc without its address.
         if any_has_address and not re.search(r"[.:]|^localhost$", self._name):
             raise ValueError(
                 f"the host's address is unknown: it has no {_DEFAULT_ADDRESS}, unlike other hosts, and its name has "
                 f"no domain. Set {_DEFAULT_ADDRESS} for this host"
             )
-        return _HOST_NAME
+        return HOST_NAME
 
     def _read_port(self, variable: Optional[str]) -> Optional[int]:
         port = parse_port(self._variable_as_text(variable)) if variable else None
@@ -334,7 +290,7 @@ class _Host:
             )
         if isinstance(value, bool) or not isinstance(value, (str, int)):
             raise ValueError(f"{variable} is not a string or a whole number")
-        if _TEMPLATE.search(str(value)):
+        if TEMPLATE.search(str(value)):
             raise ValueError(
                 f"{variable} is a template, which ansible-inventory does not resolve. Choose the variable that has the "
                 "value, or compute it with the inventory plugin ansible.builtin.constructed"

@@ -28,7 +28,7 @@ DECLARATIONS = [
 def _implementations(package: Any) -> set[str]:
     """Return the names of a package's modules and subpackages, except the shared ones."""
     place = Path(package.__path__[0])
-    files = {path.stem for path in place.glob("[!_]*.py")} - {"base", "registry"}
+    files = {path.stem for path in place.glob("[!_]*.py")} - {"options", "registry"}
     return files | {path.parent.name for path in place.glob("*/__init__.py")} - {"common"}
 
 

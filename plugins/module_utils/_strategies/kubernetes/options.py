@@ -1,16 +1,15 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Strategy ``kubernetes``: discovers nodes by listing EndpointSlices, Endpoints or pods on the API server."""
+"""The options of the strategy ``kubernetes``."""
 
 from __future__ import annotations
 
 import re
-from typing import Any, Callable, Mapping
+from typing import Any, Mapping
 
 from ..._model.errors import OptionError
 from ..._model.host_templates import MODES, check_host_template
-from ..._model.nodes import Discovery
 from ..._model.options import BASENAME_OPTIONS, Option, StrategyOptions, duration_option, positive_int_option
 from .naming_options import advise_on_host, resolve_naming_options
 
@@ -38,7 +37,7 @@ def _needs_cross_check_with_pods(config: Mapping[str, Any]) -> bool:
     return bool(config["lookup"] != _PODS)
 
 
-OPTIONS = StrategyOptions(
+KUBERNETES = StrategyOptions(
     {
         "api_key": Option(no_log=True),
         "ca_cert": Option("path"),
@@ -79,15 +78,3 @@ OPTIONS = StrategyOptions(
     uses_kubernetes_api=True,
     advise_on_host=advise_on_host,
 )
-
-
-def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
-    from . import api_source  # most runs need no Kubernetes client
-
-    return api_source.discover(config, attempt)
-
-
-async def watch(config: Mapping[str, Any], changed: Callable[[], None], on_message: Callable[[str], None]) -> None:
-    from . import api_source
-
-    await api_source.watch(config, changed, on_message)
