@@ -10,7 +10,12 @@ address_variable: {default: "``ansible_host``"}
 ansible_directory: {default: where Ansible was started}
 context: {default: the current context}
 directory: {default: the cluster file's directory}
-erlang_hosts.hosts_file: {default: "``.hosts.erlang``"}
+command.directory: &source_directory
+  text: The base for relative paths, and the working directory of the program that lists the nodes.
+inventory.directory: *source_directory
+erlang_hosts.hosts_file:
+  default: "``.hosts.erlang``"
+  text: "The file that lists the hosts. Each line has a host in single quotes, followed by a full stop."
 gossip.multicast_if: {default: chosen by the route}
 gossip.multicast_ttl: {text: "Accepted for compatibility with libcluster, and has no effect."}
 gossip.port: {text: The UDP port of the heartbeats.}
@@ -19,18 +24,22 @@ kubernetes.include_not_ready: {default: "``true`` only with ``lookup: pods``"}
 kubernetes.namespace: {default: from the credentials}
 kubernetes.node_host: {default: none, text: "A template for the host part of node names, in place of ``mode``."}
 kubernetes_dns_srv.node_host: {default: the SRV target, text: A template for the host part of node names.}
-kubeconfig: {default: "the pod's service account, or as in ``kubectl``"}
+kubeconfig: {default: "``$KUBECONFIG``, the pod's service account, or ``~/.kube/config``"}
 local_epmd.node_host: {default: the host's short name}
 mode: {default: "``ip``"}
-name_variable: {default: formed from the address}
+name_variable: {default: nodes are named after their addresses}
 nameservers: {default: the system's nameservers}
-port: {text: The port of each nameserver that is given without one.}
+node_basename_label:
+  text: The Kubernetes label that supplies the part of each node's name before the ``@``, in place of ``node_basename``.
+port: {text: The DNS port for nameservers that are listed without a port.}
 rancher.host: {text: The URL of the metadata service.}
 service_name: {default: every matching Service}
 state_variable: {default: all nodes are ready}
 validate_certs: {default: "from the kubeconfig, or ``true``"}
 vault_ids: {default: the run's Vault IDs}
-verbatim: {default: "``true`` only with ``exec`` and task files"}
+verbatim:
+  default: "``true`` if the driver is ``exec`` or your own task files, otherwise ``false``"
+  text: Whether to keep each node's name and address exactly as written, instead of splitting off a port.
 
 # Drivers
 client_port: {default: "the node's port, or ``2379``"}
