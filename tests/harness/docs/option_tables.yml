@@ -42,21 +42,36 @@ verbatim:
   text: Whether to keep each node's name and address exactly as written, instead of splitting off a port.
 
 # Drivers
+accept_eviction:
+  text: Whether the driver may give slots to a node, or promote it, even if the node would then have to evict keys.
 client_port: {default: "the node's port, or ``2379``"}
 cookie: {default: "from ``~/.erlang.cookie``"}
+ejabberd.parallel: &parallel_members {text: The maximum number of members to contact at the same time.}
 ejabberd.port: &distribution_port {default: "the node's port, or from epmd", text: The distribution port of all members.}
 ejabberd.timeout: &connection_timeout {text: "The timeout for connecting to a member, and for each call."}
+erlang.parallel: *parallel_members
 erlang.port: *distribution_port
 erlang.timeout: *connection_timeout
+etcd.lost:
+  text: >-
+    The IDs of dead members that have lost their data. The driver removes these members even if the source still lists
+    their servers. ``status`` shows the IDs.
 etcd.timeout: *connection_timeout
 exec.path: {text: "A JMESPath expression that selects the member names. Required with ``format: json``."}
 exec.timeout: {text: The timeout for each command.}
 external.port: {default: none, text: The port that the program gets for a node that has no port of its own.}
 external.timeout: {text: The timeout for each ``read``.}
-node_name: {default: assigned by each member}
-peer_addresses: {default: the node's address}
+mesh_only:
+  text: >-
+    Whether to connect and disconnect nodes even if they share a Mnesia database, which has its own member list. Never
+    set it for RabbitMQ.
+node_name: {default: a dynamic name from each member}
+peer_addresses:
+  default: the node's address
+  text: A map from a node's name in the source to the address at which the other members reach that node.
 peer_port: {default: "the node's peer port, or ``2380``"}
 preset: {text: "``preset: ejabberd`` is another way to write ``driver: ejabberd``."}
+rabbitmq.parallel: *parallel_members
 rabbitmq.port: *distribution_port
 rabbitmq.timeout: *connection_timeout
 redis_cluster.port: {default: "``6379``", text: The client port of the nodes that have no port of their own.}
@@ -65,4 +80,6 @@ replicas: {default: the most that any primary has}
 tls:
   default: no TLS
   text: "The TLS settings: ``ca_cert``, ``client_cert``, ``client_key``, ``check_hostname`` and ``validate_certs``."
+transport:
+  text: "``direct`` connects to each member's address. ``port_forward`` connects through the Kubernetes API server."
 update_peer_urls: {text: Whether to update the peer URL of a voting member that has moved to another address.}
