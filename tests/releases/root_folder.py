@@ -88,7 +88,8 @@ class RootFolder:
         self._source = debian_mirror() or ""
         if self._stamped_mirror() != self._source:
             self._bootstrap()
-        shutil.copyfile("/etc/resolv.conf", self._root / "etc/resolv.conf")
+        for file in ("etc/hosts", "etc/resolv.conf"):
+            shutil.copyfile(f"/{file}", self._root / file)
         self._apt("update", "--error-on=any", *(["-o", "Acquire::Check-Valid-Until=false"] if self._expired else []))
         self._stamp.unlink(missing_ok=True)
         self._apt("dist-upgrade")

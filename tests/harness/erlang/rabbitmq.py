@@ -347,7 +347,8 @@ class Rabbit(Beam):
 
     def missing_functions(self, script: str) -> set[str]:
         """Return the functions that a generated script would call here, and that this release does not have."""
-        checker = Path(__file__).with_name("missing_functions.erl")
+        # A broker in a chroot cannot read the checkout.
+        checker = shutil.copy(Path(__file__).with_name("missing_functions.erl"), self.home)
         compiled = f'{{ok, Module, Code}} = compile:file("{checker}", [binary, warnings_as_errors])'
         load = f'begin {compiled}, code:load_binary(Module, "", Code) end'
         self.eval(f"erlang:module_loaded(missing_functions) orelse {load}")
