@@ -56,6 +56,8 @@ etcd.lost:
   text: >-
     The IDs of dead members that have lost their data. The driver removes these members even if the source still lists
     their servers. ``status`` shows the IDs.
+external.lost: {text: "The IDs of members that have lost their data. ``status`` shows the IDs."}
+external.secrets: {text: "A dictionary of secret strings, which the program gets on standard input with each request."}
 etcd.timeout: *connection_timeout
 exec.path: {text: "A JMESPath expression that selects the member names. Required with ``format: json``."}
 exec.timeout: {text: The timeout for each command.}
