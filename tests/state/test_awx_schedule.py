@@ -219,7 +219,6 @@ def test_example_sets_up_the_state_and_reports_each_way_to_fail(site):
     assert site.awx.all("notification_templates") == [site.people]
 
 
-@pytest.mark.extended
 @pytest.mark.timeout(1200)
 def test_state_set_up_is_predicted_renewed_and_spares_other_objects(site):
     site.run_role()

@@ -147,7 +147,7 @@ def _check_objects(controller: Awx) -> None:
     assert due["rrule"] == "DTSTART:20260101T000000Z RRULE:FREQ=MINUTELY;INTERVAL=1"
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_schedule_role_changes_only_objects_that_it_created(schedule: Scheduler, controller: Awx) -> None:
     default = controller.add("organizations", {"name": "Default", "description": "The default one"})
     schedule.options |= {"schedule_awx_organization": "Default", "schedule_secrets": {}}

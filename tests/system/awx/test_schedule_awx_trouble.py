@@ -56,7 +56,7 @@ def test_schedule_role_reports_awx_project_and_inventory_errors(schedule: Schedu
     assert sorted(host["name"] for host in controller.all("hosts")) == ["chat", "web"]
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_awx_objects_in_another_organization_or_in_use_are_not_removed(schedule: Scheduler, controller: Awx) -> None:
     galaxy = controller.one("credentials", name="Ansible Galaxy")["id"]
     controller.add("organizations", {"name": "Ops", "description": "theirs", "galaxy_credentials": [galaxy]})

@@ -103,7 +103,7 @@ def test_task_with_invalid_arguments_falls_back_to_normal_module_execution(both:
     assert [times_packed(run) for run in both] == [len(REJECTED_BY_THE_MODULE), len(CASES)]
 
 
-@pytest.mark.extended
+@pytest.mark.long
 @pytest.mark.parametrize(
     "keywords",
     [

@@ -36,7 +36,7 @@ BROKEN = {
 
 Open = Callable[..., Page]
 
-pytestmark = pytest.mark.extended
+pytestmark = pytest.mark.long
 
 
 @pytest.fixture(scope="module")

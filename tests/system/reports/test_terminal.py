@@ -101,7 +101,7 @@ def test_summary_callback_shows_failures_of_other_tasks(ansible: Ansible) -> Non
 
 @pytest.mark.parametrize(
     ("callback", "columns"),
-    [("default", 80), ("default", 200), ("minimal", 80), ("oneline", 200), ("stats_json", 80)],
+    [("default", 80), ("default", 500), ("minimal", 80), ("oneline", 500), ("stats_json", 80)],
 )
 def test_status_table_is_coloured_and_fits_the_terminal_width(
     ansible: Ansible, tmp_path: Path, callback: str, columns: int

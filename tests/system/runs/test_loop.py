@@ -237,7 +237,7 @@ def test_invalid_loop_option_is_rejected_before_the_loop_starts(
     assert f"topology 'chat': {problem}" in run_.text
 
 
-@pytest.mark.extended
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("number", "packed"),
     [

@@ -85,7 +85,7 @@ def test_loops_run_concurrently_or_fail_if_there_are_too_few_forks(ansible: Ansi
         assert is_whole(one)
 
 
-@pytest.mark.extended
+@pytest.mark.long
 @pytest.mark.parametrize("playbook", [CONVERGE, STATUS, "selfheal.cluster.check"])
 def test_each_topology_runs_its_own_task_files(ansible: Ansible, tmp_path: Path, playbook: str) -> None:
     """ansible-core 2.19 runs one host's ``tasks_from`` for all hosts, unless ``include_role`` has a loop."""
@@ -161,7 +161,7 @@ def test_invalid_topology_fails_the_playbook(ansible: Ansible, tmp_path: Path) -
         assert "chat: drivr: is not an option" in run.text
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_misspelt_variables_from_any_source_are_reported(ansible: Ansible, tmp_path: Path) -> None:
     """Each variable gets one line, and no value is resolved."""
     touched = tmp_path / "touched"

@@ -143,7 +143,7 @@ def test_runner_resolves_variables_as_an_ordinary_task_would(ansible: Ansible, t
     assert COOKIE not in run.output
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_runner_respects_earlier_plays_and_import_playbook_vars(ansible: Ansible, tmp_path: Path) -> None:
     """Earlier results and failed hosts carry over, and the ``vars`` of ``import_playbook`` reach all topologies."""
     with beams(2) as one, beams(2, basename="web") as other:
@@ -234,7 +234,7 @@ def test_loop_stops_when_its_parent_is_killed(ansible: Ansible, tmp_path: Path, 
         assert is_whole(nodes)
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_playbook_writes_the_events_of_a_loop_to_its_events_file(ansible: Ansible, tmp_path: Path) -> None:
     """Two topologies share a file beside the cluster file, and each event is still printed once."""
     events = tmp_path / "events.jsonl"
@@ -289,7 +289,7 @@ def test_loop_that_cannot_start_is_reported_at_once(ansible: Ansible, tmp_path: 
         assert lines["misspelt"] == lines["starting"] == lines["undefined"] == "run failed", output
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_when_condition_and_hook_errors_are_evaluated_per_topology(ansible: Ansible, tmp_path: Path) -> None:
     """Ansible evaluates the condition of a ``run_once`` task only for the first host, so the runner must do it."""
     with beams(2) as one, beams(2, basename="web") as other:

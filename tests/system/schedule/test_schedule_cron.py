@@ -96,7 +96,7 @@ def test_cron_runs_do_not_overlap_and_are_stopped_at_the_deadline(schedule: Sche
         wait_until(lambda: schedule.host.run("sh", "-c", lock).returncode == 0, TIMEOUT, "all processes to end")
 
 
-@pytest.mark.extended
+@pytest.mark.long
 def test_changing_the_cron_user_or_removing_the_schedule_waits_for_the_current_run(schedule: Scheduler) -> None:
     host, before = schedule.host, schedule.host.written()
     with faulty_nameserver(silence) as server:

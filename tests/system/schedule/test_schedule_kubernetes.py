@@ -180,7 +180,7 @@ FOREIGN_OBJECTS: dict[str, dict[str, Any]] = {
 }
 
 
-@pytest.mark.extended
+@pytest.mark.long
 @pytest.mark.timeout(1800)
 def test_schedule_role_changes_only_objects_that_it_created(
     schedule: Schedule, api: KubeApi, control: Control | RealControl
