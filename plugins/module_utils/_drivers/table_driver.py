@@ -55,6 +55,10 @@ _LISTED_TWICE = (
     "the node has the same member id or address as {}: list each server once (with strategy dns, set config.types to "
     "A or AAAA)"
 )
+_MOVED = (
+    "the node does not respond, and member {} is registered under the same address but responds at another. If the "
+    "member has moved, put its new address into the source. Otherwise list each server once"
+)
 
 
 class MembershipChange(NamedTuple):
@@ -420,7 +424,8 @@ class TableDriver(BaseTableDriver[R]):
         for name, other in snapshot.member_names_by_alias.items():
             why = unreachable.get(name)
             if not why or why.code != Code.WRONG_PORT:
-                why = Unreachable(_LISTED_TWICE.format(other), Code.WRONG_IDENTITY)
+                has_moved = why and other in members and other not in reports
+                why = Unreachable((_MOVED if has_moved else _LISTED_TWICE).format(other), Code.WRONG_IDENTITY)
             unreachable[name] = Unreachable.from_finding(why, answers_as=other)
         return ClusterReading(Observation({}, unreachable, table), main.members, {**blank, **members})
 

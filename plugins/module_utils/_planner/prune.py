@@ -218,7 +218,8 @@ def _refuse_if_cluster_state_forbids_prune(
             name,
             Reason.OTHER_NAME,
             "a node that the source lists under another name reports this member's name as its own, so they are "
-            "probably the same node. Check config.node_basename and config.mode",
+            "probably the same node. Check the node's name and address in the source, and any config.node_basename or "
+            "config.mode",
         )
     misspelt = _find_alternate_spelling(observation.member_aliases(name), unmatched)
     if misspelt:

@@ -218,6 +218,8 @@ class RunRecord:
     def record_check_mode_prediction(self, plan: Plan, preparation: str = "") -> None:
         """Record what a real run would do. ``preparation`` is what the driver does before its first change."""
         self._predicted = without_impossible_connects(plan, self.observation)
+        for action in plan.prunes:
+            self._report_accepted_loss(action.node, "would give")
         if preparation and plan.stages:
             self.add_finding(Finding(f"before its first change, a real run would {preparation}", Code.PREPARATION))
 
@@ -251,8 +253,17 @@ class RunRecord:
             return
         self._pruned.append(action)
         self._pruned_in.setdefault(action.node, self.observation)
+        self._report_accepted_loss(action.node, "gave")
         if self._rules and self._rules.comes_back:
             self.add_finding(Finding(f"{action.node} was pruned: {action.detail}", Code.NODE_RETURNS))
+
+    def _report_accepted_loss(self, member: str, verb: str) -> None:
+        table = self.observation.member_table
+        entry = table.by_name.get(member) if table else None
+        if entry and entry.sole_replicas:
+            lost = abbreviate_names(entry.sole_replicas)
+            text = f"the removal of {member} {verb} up {lost}, as policy.accept_loss allows"
+            self.add_finding(Finding(text, Code.LOSS_ACCEPTED, nodes=(member,)))
 
     @property
     def baseline_for_next_run(self) -> PreviousRunEndState:

@@ -147,8 +147,12 @@ def test_stale_peer_url_is_reported_and_updated_only_on_request() -> None:
         moved = next(member for member in members if not member.leads())
         number, registered = moved.id, peer_urls(members[0])
         moved.kill()
+        outdated = [dict(member.node) for member in members]
         moved.move()
         start_at_unregistered_peer_url(moved, members)
+        result = heal(members, config={"nodes": outdated})
+        assert (result["changed"], "put its new address into the source" in warnings(result)) == (False, True)
+
         result = heal([*members, members.newcomer()])
         assert (result["changed"], result["verdict"]) == (False, "not_whole")
         assert refusals(result) == {moved.name: "peer_url", "kv4": "changing"}

@@ -77,6 +77,18 @@ def test_member_that_never_started_is_removed_after_its_id_is_declared_lost(is_l
         assert (result["verdict"], number in hex_ids(members[0])) == ("whole", False), warnings(result)
 
 
+def test_member_that_was_added_with_its_client_port_is_explained_and_added_again() -> None:
+    with etcds(1) as members:
+        newcomer = members.newcomer()
+        members[0].wait_for_changes()
+        added = members[0].call("cluster/member/add", peerURLs=[f"http://{newcomer.address}:2379"], isLearner=True)
+        number = f"{int(added['member']['ID']):x}"
+        advice = warnings(heal([*members, newcomer]))
+        assert (f"add {number} to driver_config.lost" in advice, "--listen-peer-urls" in advice) == (True, False)
+        result = heal([*members, newcomer], driver_config={"lost": [number]})
+        assert f"--listen-peer-urls {newcomer.peer_url}" in warnings(result)
+
+
 def test_run_waits_only_once_for_a_lagging_learner_to_catch_up(monkeypatch: pytest.MonkeyPatch) -> None:
     """A real learner with little data is never behind for long, so its promotion is refused here."""
     waits: list[float] = []

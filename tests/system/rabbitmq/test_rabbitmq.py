@@ -119,6 +119,7 @@ def test_member_with_the_last_replica_of_a_queue_is_removed_only_with_accept_los
         assert refusals(result) == {dead.name: "last_copy"}, result["warnings"]
         assert "queue://eu/notes" in " ".join(result["warnings"])
         result = heal(staying, tmp_path, policy={**AT_ONCE, "accept_loss": ["queue://eu/notes"]})
+        assert "gave up queue://eu/notes" in " ".join(result["warnings"])
         assert [link["node"] for link in result["pruned"]] == [dead.name], result["warnings"]
         with client(staying[0].address) as shop:
             assert shop.take("orders") == b"1"

@@ -66,8 +66,10 @@ def test_slots_without_a_replica_are_given_up_only_if_accept_loss_names_them() -
             assert "slots:0-5460" in messages(result)
             assert old in cluster[1].lines()
 
-        result = cluster.heal(cluster, {**AT_ONCE, "accept_loss": ["slots:0-5460"]})
-        assert result["verdict"] == "whole", messages(result)
+        accepting = {**AT_ONCE, "accept_loss": ["slots:0-5460"]}
+        assert "would give up slots:0-5460" in messages(cluster.check(cluster, accepting))
+        result = cluster.heal(cluster, accepting)
+        assert (result["verdict"], "gave up slots:0-5460" in messages(result)) == ("whole", True), messages(result)
         wait_healthy(cluster)
         assert (len(lost.slots), len(cluster.missing())) == (5461, held)
 

@@ -97,7 +97,12 @@ def _add_member_advice(
         options = layout.startup_environment(member, snapshot.main.members, entry.name, node)
         todo = layout.format_start_advice(member, options)
         given = {one.host for one in node_peer_addresses(node, layout.config)} if node else set()
-        if given - set(member.hosts):
+        if _listeners(options["ETCD_LISTEN_CLIENT_URLS"]) & _listeners(options["ETCD_LISTEN_PEER_URLS"]):
+            todo = (
+                f"member {member.id} cannot start, because it was added with its client port in its peer URL, "
+                f"{','.join(member.peers)}. To have it removed and added again, add {member.id} to driver_config.lost"
+            )
+        elif given - set(member.hosts):
             todo += f". To add the member again with its configured peer address, add {member.id} to driver_config.lost"
         return entry._replace(start_instructions=todo, start=tuple(options.items()))
     if entry.peer_problem:
@@ -105,6 +110,10 @@ def _add_member_advice(
         link = next((one for one in snapshot.broken_links if one.nodes == (entry.name,)), None)
         return entry._replace(peer_problem=_describe_peer_problem(member, move, link))
     return entry
+
+
+def _listeners(urls: str) -> set[str]:
+    return {url.partition("://")[2] for url in urls.split(",")}
 
 
 def _describe_peer_problem(member: Member, move: GuessedPeerUrls, link: Optional[Finding]) -> str:
@@ -191,7 +200,10 @@ def _warn_about_stale_options(snapshot: Snapshot, layout: MemberUrlGuesser, node
     """Yield a note for each entry of the options ``lost`` and ``peer_addresses`` that is unused or dangerous."""
     unknown = sorted(snapshot.lost - snapshot.main.member_ids)
     if unknown:
-        yield f"driver_config.lost: no member has the id {', '.join(unknown)}, so remove it from the option"
+        yield (
+            f"driver_config.lost: no member has the id {', '.join(unknown)}, as is normal once that member has been "
+            "removed. Delete the id from the option"
+        )
     for member_id in sorted(snapshot.lost & snapshot.responding_reports.keys()):
         yield (
             f"driver_config.lost: {snapshot.member_names_by_id[member_id]} is running, so remove {member_id} "

@@ -104,10 +104,8 @@ def describe_faults(layout: Layout, entries: Sequence[MemberEntry], replicas: Op
 def _describe_shard_faults(layout: Layout, name: str, replicas: int) -> Iterator[str]:
     server, count = layout.servers[name], len(layout.replicas_of_primary(name))
     if count < replicas:
-        yield (
-            f"primary {name} has {count} replicas, and driver_config.replicas is {replicas}. Add another empty node "
-            "to the discovery source"
-        )
+        advice = "" if layout.newcomers else ". Add another empty node to the discovery source"
+        yield f"primary {name} has {count} replicas, and driver_config.replicas is {replicas}{advice}"
     if server.disk_problem:
         yield f"primary {name} refuses writes: {server.disk_problem}"
     if server.number("min_slaves_good_slaves") < server.min_replicas:
