@@ -279,7 +279,8 @@ class Soak:
             time.sleep(lease.DURATION + 2)
             runs.insert(0, self._start_run(Step("wait")))
         results = [run.result(timeout) for run in runs]
-        if self._api.is_down and any(result and result["changed"] for result in results):
+        # A connect in a mesh stores nothing on any node, and is allowed without the state.
+        if self._api.is_down and any(one and one["changed" if one["keeps_table"] else "pruned"] for one in results):
             raise Violation("a run changed the cluster although it could not read its state")
         for result in results:
             self._record(result)
