@@ -219,8 +219,9 @@ def test_example_sets_up_the_state_and_reports_each_way_to_fail(site):
     assert site.awx.all("notification_templates") == [site.people]
 
 
+@pytest.mark.extended
 @pytest.mark.timeout(1200)
-def test_state_set_up_is_predicted_renewed_and_spares_other_objects(site):
+def test_state_set_up_is_predicted_and_renewed(site):
     site.run_role()
     assert (
         "would create the execution environment, credential, credential for the state" in site.run_role("--check").text
@@ -248,12 +249,17 @@ def test_state_set_up_is_predicted_renewed_and_spares_other_objects(site):
     refused = site.run_role(state="absent", **account)
     assert (refused.code, "The role needs to manage" in refused.text) == (2, True), refused.output
     assert site.awx.all("schedules")
+    advice = site.run_role("--check", state="absent", awx_state_namespace="").ok().text
+    assert f"kubectl -n {site.namespace} delete serviceaccount,role,rolebinding {ACCOUNT}" in advice
 
+
+@pytest.mark.timeout(1200)
+def test_state_objects_of_another_awx_are_neither_changed_nor_removed(site):
+    assert "Commit and push" in site.run_role().text
+    site.run_role().ok()
     another = {"metadata": {"annotations": {"selfheal.cluster/awx": "https://other.example.net"}}}
     for plural in PLURALS:
         site.api.request("PATCH", site.path(plural), another)
     assert "which this role did not create" in site.run_role().text
-    advice = site.run_role("--check", state="absent", awx_state_namespace="").ok().text
-    assert f"kubectl -n {site.namespace} delete serviceaccount,role,rolebinding {ACCOUNT}" in advice
     site.run_role(state="absent").ok()
     assert site.existing() == list(PLURALS)
