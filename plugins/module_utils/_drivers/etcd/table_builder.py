@@ -99,8 +99,9 @@ def _add_member_advice(
         given = {one.host for one in node_peer_addresses(node, layout.config)} if node else set()
         if _listeners(options["ETCD_LISTEN_CLIENT_URLS"]) & _listeners(options["ETCD_LISTEN_PEER_URLS"]):
             todo = (
-                f"member {member.id} cannot start, because it was added with its client port in its peer URL, "
-                f"{','.join(member.peers)}. To have it removed and added again, add {member.id} to driver_config.lost"
+                f"member {member.id} cannot start, because its peer URL, {','.join(member.peers)}, has the same port "
+                "as its client URL. If the source gives the peer port, give the client port instead. If the peer URL "
+                f"is wrong, add {member.id} to driver_config.lost, so that the member is removed and added again"
             )
         elif given - set(member.hosts):
             todo += f". To add the member again with its configured peer address, add {member.id} to driver_config.lost"
