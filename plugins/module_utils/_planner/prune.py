@@ -112,6 +112,8 @@ def undesired_members(discovery: Discovery, observation: Observation) -> frozens
     if not discovery.nodes:
         return observation.members
     lists, others = observation.peer_lists.items(), observation.members - discovery.names
+    if not others:
+        return others
     listed = frozenset().union(*(peers & others for name, peers in lists if name in discovery.names))
     return listed.union(name for name, peers in lists if name in others and not peers.isdisjoint(discovery.names))
 
@@ -310,8 +312,10 @@ def _refuse_until_absent_long_enough(
             "the source lists all nodes, set policy.absent_for: 0"
         )
         return _refuse_prune(name, Reason.NOT_YET, detail)
+    entry = observation.member_table.by_name.get(name) if observation.member_table else None
+    state = "lost" if entry and entry.lost else "missing"  # the source may still list the node of a lost member
     since = (
-        f"missing since {absence.clock(absence.elapsed[listed_as])}" if listed_as in absence.elapsed else "not listed"
+        f"{state} since {absence.clock(absence.elapsed[listed_as])}" if listed_as in absence.elapsed else "not listed"
     )
     return _refuse_prune(
         name, Reason.NOT_YET, f"{since}, can be pruned at {absence.clock(missing - needed)} at the earliest: {counted}"

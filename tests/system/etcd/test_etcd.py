@@ -343,6 +343,7 @@ def test_wiped_member_is_added_again_after_its_id_is_declared_lost() -> None:
         for _run in range(3):
             result = heal(members, driver_config=lost, policy={}, clock=clock)
             assert refusals(result)[f"{broken.name} ({number})"] == "not_yet"
+            assert "lost since" in warnings(result)
             clock.advance(200)
         result = heal(members, driver_config=lost, policy={}, clock=clock)
         assert ([link["node"] for link in result["pruned"]], refusals(result)) == (

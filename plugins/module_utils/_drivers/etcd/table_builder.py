@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import shlex
 from dataclasses import replace
 from itertools import permutations
 from typing import Iterator, Mapping, Optional
@@ -74,10 +75,20 @@ def annotate_table(
     )
 
 
+def _format_etcdctl(snapshot: Snapshot, *arguments: str, about: str = "") -> str:
+    """Return an ``etcdctl`` command for this cluster. Without an endpoint, it would go to any etcd on localhost.
+
+    :param about: the id of the member that the command changes, which is not asked to make the change.
+    """
+    voters = (one for one in snapshot.main.members if one.voter and one.id in snapshot.responding_reports)
+    url = min((one.clients[0] for one in voters if one.clients and one.id != about), default="")
+    return shlex.join(["etcdctl", *arguments, *([f"--endpoints={url}"] if url else [])])
+
+
 def _add_member_advice(
     entry: MemberEntry, member: Member, snapshot: Snapshot, layout: MemberUrlGuesser, node: Optional[Node]
 ) -> MemberEntry:
-    command = f"run: etcdctl member remove {member.id}"
+    command = "run: " + _format_etcdctl(snapshot, "member", "remove", member.id, about=member.id)
     if member.id in snapshot.responding_reports:
         entry = entry._replace(to_remove=f"To remove the member by hand, {command}")
     else:
@@ -109,7 +120,7 @@ def _add_member_advice(
     if entry.peer_problem:
         move = layout.guess_new_peer_urls(node, member) if node else GuessedPeerUrls()
         link = next((one for one in snapshot.broken_links if one.nodes == (entry.name,)), None)
-        return entry._replace(peer_problem=_describe_peer_problem(member, move, link))
+        return entry._replace(peer_problem=_describe_peer_problem(member, snapshot, move, link))
     return entry
 
 
@@ -117,7 +128,7 @@ def _listeners(urls: str) -> set[str]:
     return {url.partition("://")[2] for url in urls.split(",")}
 
 
-def _describe_peer_problem(member: Member, move: GuessedPeerUrls, link: Optional[Finding]) -> str:
+def _describe_peer_problem(member: Member, snapshot: Snapshot, move: GuessedPeerUrls, link: Optional[Finding]) -> str:
     """Explain why the other members cannot reach a member that responds, and how to fix it."""
     role = "member" if member.voter else "learner"
     problem = f"{role} {member.id} is running, but its peers cannot reach it at {','.join(member.peers)}"
@@ -130,7 +141,8 @@ def _describe_peer_problem(member: Member, move: GuessedPeerUrls, link: Optional
             f"{problem}, so the learner is not promoted: {check}. If its address has changed, stop it and add "
             f"{member.id} to driver_config.lost"
         )
-    command = f"etcdctl member update {member.id} --peer-urls={','.join(move.urls) or 'URL'}"
+    urls = f"--peer-urls={','.join(move.urls) or 'URL'}"
+    command = _format_etcdctl(snapshot, "member", "update", member.id, urls, about=member.id)
     if move.is_certain:
         return (
             f"{problem}. The member's address has changed: set driver_config.update_peer_urls: true, or run: {command}"
@@ -172,7 +184,7 @@ def _why_changes_are_blocked(table: MemberTable, snapshot: Snapshot) -> str:
     if damaged:
         return (
             f"the data of {damaged} differs from the other members' data (CORRUPT). No member is added or removed "
-            "until the data is repaired and you have run: etcdctl alarm disarm"
+            f"until the data is repaired and you have run: {_format_etcdctl(snapshot, 'alarm', 'disarm')}"
         )
     diverged = sorted(
         f"{snapshot.member_names_by_id[one.id]} has revision {one.revision}"
@@ -217,7 +229,7 @@ def _warn_about_stale_options(snapshot: Snapshot, layout: MemberUrlGuesser, node
 
 def _describe_full_database(snapshot: Snapshot) -> str:
     full = _members_with_alarm("NOSPACE", snapshot)
-    remedy = f"{FREE_SPACE}, and then run: etcdctl alarm disarm"
+    remedy = f"{FREE_SPACE}, and then run: {_format_etcdctl(snapshot, 'alarm', 'disarm')}"
     problem = f"etcd refuses all writes, because the database of {full} has reached its quota (NOSPACE)"
     return f"{problem}: {remedy}" if full else ""
 

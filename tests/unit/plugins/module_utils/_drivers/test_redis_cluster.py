@@ -112,6 +112,13 @@ def empty():
     return Fake(knows=set())
 
 
+@pytest.mark.parametrize(("listed", "is_advised"), [([1, 2, 3, 4, 5], True), ([1, 2, 3, 4, 5, 6], False)])
+def test_another_empty_node_is_advised_only_if_the_source_lists_none(listed, is_advised):
+    nodes = {**healthy(), 6: empty()}
+    (fault,) = observed(nodes, listed, {}, {"replicas": 1})[3].member_table.faults
+    assert ("has 0 replicas" in fault, "Add another empty node" in fault) == (True, is_advised)
+
+
 def test_no_change_is_planned_for_a_healthy_cluster():
     assert planned(healthy(), range(1, 7), replicas=1, rebalance=True, create=True) == []
 
