@@ -28,6 +28,7 @@ _COLUMNS = ("Operation", "Size", "Result", "Baseline", "Baseline result", "Ratio
 _WIDTHS = (26, 7, 9, 22, 9, 12, 11)
 _BASELINES = {
     "Read the views of all members": "epmd + TCP connect",
+    "Only authenticate with all members": "epmd + TCP connect",
     "Read the views through Ansible": "one erl_call task per member",
     "Read and plan simulated members": "TCP connect",
     "Connect isolated nodes, default": "lists:foreach on one node",

@@ -41,7 +41,7 @@ def findings(quick: bool) -> Iterator[Finding]:
 
         count = 2 if quick else 100
         values = seconds(15, {"converge": command(count), _DEBUG: command(count, debug)})
-        yield Finding("Converge a fleet", count, values, goals={_DEBUG: 2})
+        yield Finding("Converge a fleet", count, values, goals={_DEBUG: 1.5})
 
         ways = {"converge": command(10 * count), _TENTH: command(count)}
         yield Finding("Converge a large fleet", 10 * count, seconds(2, ways), goals={_TENTH: 10})

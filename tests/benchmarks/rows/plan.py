@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import gc
 import subprocess
 import sys
 import time
@@ -70,6 +71,7 @@ def measured(case: str, count: int) -> tuple[float, float, float]:
 def _planned(case: str, count: int) -> tuple[float, float, float]:
     desired, views = CASES[case](count)
     discovery, observation = Discovery.complete([Node(name) for name in desired]), Observation(views)
+    gc.collect()  # or the planner's first allocations would pay for scanning the generated views
     size, _peak = tracemalloc.get_traced_memory()
     tracemalloc.reset_peak()
     start = time.perf_counter()

@@ -45,6 +45,8 @@ def findings(quick: bool) -> Iterator[Finding]:
                 "membership_info": partial(whole, port, count),
                 "TCP connect": partial(_connect, port, count),
             }
-            yield Finding("Read and plan simulated members", count, time_alternately(rivals, 1 if quick else 7))
+            seconds = time_alternately(rivals, 1 if quick else 21)
+            goals = {"TCP connect": 4.0} if count == 1000 else {}
+            yield Finding("Read and plan simulated members", count, seconds, goals=goals)
             peak = {"membership_info": [_peak(port, count) for _run in range(1 if quick else 3)]}
             yield Finding("Read and plan simulated members: peak memory", count, peak, unit="MB")

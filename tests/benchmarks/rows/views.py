@@ -16,6 +16,8 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.driver import ErlangDriver
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.epmd import list_registered_nodes
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 
@@ -25,6 +27,8 @@ from tests.harness.erlang.beam import COOKIE, Beam, epmd, wait_whole, write_cook
 from tests.harness.erlang.clusters import topology
 from tests.harness.waiting import wait_until
 
+_CONNECT = "epmd + TCP connect"
+_HANDSHAKE = "the handshake alone"
 _ERL_CALLS = 16
 DRIVER_TIMEOUT = 60
 """The driver's timeout in seconds. It is long because a new node loads code on its first query."""
@@ -75,6 +79,20 @@ async def connect_only(alive: Sequence[str], epmd_port: int) -> None:
     await asyncio.gather(*(one(name) for name in alive))
 
 
+async def handshake_only(names: Sequence[str], epmd_port: int) -> None:
+    """Authenticate with each node, 64 at a time, and ask nothing. No query can be faster than this."""
+    slots = asyncio.Semaphore(64)
+    ports = dict(await list_registered_nodes("127.0.0.1", epmd_port, DRIVER_TIMEOUT))
+
+    async def one(name: str) -> NodeConnection:
+        port = ports[name.split("@")[0]]
+        async with slots:
+            return await NodeConnection.open(name, cookie=COOKIE, port=port, timeout=DRIVER_TIMEOUT)
+
+    for connection in await asyncio.gather(*map(one, names)):
+        connection.close()
+
+
 async def observed(names: Sequence[str], epmd_port: int) -> Observation:
     driver = ErlangDriver(topology(names, None, driver_config={"epmd_port": epmd_port, "timeout": DRIVER_TIMEOUT}))
     try:
@@ -120,14 +138,16 @@ def findings(quick: bool) -> Iterator[Finding]:
             environment = {**os.environ, "HOME": str(home), "ERL_EPMD_PORT": str(epmd_port)}
             rivals = {
                 "driver erlang": partial(_run, read, names, epmd_port),
-                "epmd + TCP connect": partial(_run, connect_only, [name.split("@")[0] for name in names], epmd_port),
+                _CONNECT: partial(_run, connect_only, [name.split("@")[0] for name in names], epmd_port),
+                _HANDSHAKE: partial(_run, handshake_only, names, epmd_port),
                 "erl_call, 16 at once": partial(erl_calls, nodes, environment),
                 "hidden BEAM, erpc:multicall": partial(multicall, nodes, environment),
             }
-            goals = {"hidden BEAM, erpc:multicall": 1.0}
-            yield Finding(
-                "Read the views of all members", count, time_alternately(rivals, 1 if quick else 15), goals=goals
-            )
+            goals = {"hidden BEAM, erpc:multicall": 1.0, **({_CONNECT: 1.5} if count == 200 else {})}
+            seconds = time_alternately(rivals, 1 if quick else 15)
+            floor = {_HANDSHAKE: seconds.pop(_HANDSHAKE), _CONNECT: seconds[_CONNECT]}
+            yield Finding("Read the views of all members", count, seconds, goals=goals)
+            yield Finding("Only authenticate with all members", count, floor)
 
 
 def _run(work: Callable[..., Coroutine[object, object, None]], *arguments: object) -> None:

@@ -112,7 +112,8 @@ def _answer_to(frame: bytes, name: str) -> bytes:
 
 async def _serve() -> None:
     loop = asyncio.get_running_loop()
-    listening = socket.socket()
+    # asyncio sets TCP_NODELAY, as Erlang does, only if the socket names its protocol.
+    listening = socket.socket(proto=socket.IPPROTO_TCP)
     listening.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, b"lo")
     listening.bind(("0.0.0.0", 0))  # noqa: S104
     server = await loop.create_server(_Member, sock=listening, backlog=_BACKLOG)
