@@ -11,7 +11,8 @@ PARALLEL = --numprocesses $$((3 * $$(nproc))) --dist loadfile --no-loadscope-reo
 # The slowest files start first, so that all workers finish at about the same time.
 RABBITMQ = tests/system/rabbitmq/test_rabbitmq.py tests/system/rabbitmq/test_rabbitmq_doubt.py tests/system/rabbitmq/test_rabbitmq_deployments.py
 SLOWEST = $(RABBITMQ) tests/system/rolling/test_rolling.py tests/system/runs/test_runner.py tests/system/reports/test_terminal.py \
-	tests/system/schedule/test_schedule_kubernetes.py tests/system/schedule/test_schedule_systemd.py tests/faults/test_members.py tests/system/awx/test_schedule_awx.py tests/system/runs/test_role_tasks.py
+	tests/system/schedule/test_schedule_kubernetes.py tests/system/schedule/test_schedule_systemd.py tests/faults/test_members.py tests/system/awx/test_schedule_awx.py tests/system/runs/test_role_tasks.py \
+	tests/system/awx/test_schedule_awx_operations.py tests/system/schedule/test_schedule_cron.py tests/system/schedule/test_schedule_project.py
 SYSTEM = $(SLOWEST) $(filter-out $(SLOWEST),$(wildcard tests/faults/test_*.py tests/system/*/test_*.py))
 MAIN = not long and not extended and not booted
 OLDEST = 2.19
