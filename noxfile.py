@@ -143,11 +143,11 @@ def add_ansible_test_sessions(core: str) -> None:
 
     @nox.session(name=f"units-{core}", python=python_for(core))
     def units(session: nox.Session) -> None:
-        """Run the unit tests through ansible-test."""
+        """Run the unit tests through ansible-test. Arguments select files."""
         test_tools = ("mock", "pytest", "pytest-mock", "pytest-xdist")  # ansible-test would install these with pip
         session.install(ansible_core(core), *test_tools, "-r", "tests/unit/requirements.txt")
         with collection(session):
-            print(ansible_test(session, core, "units", "--python", python_version(session)), end="")
+            print(ansible_test(session, core, "units", "--python", python_version(session), *session.posargs), end="")
 
     @nox.session(name=f"integration-{core}", python=python_for(core), default=False)
     def integration(session: nox.Session) -> None:

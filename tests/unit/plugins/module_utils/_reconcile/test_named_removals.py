@@ -8,12 +8,6 @@ from __future__ import annotations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.run_variables import (
-    assign_names,
-    describe_dropped_safeguards,
-    names_to_remove,
-    parse_survey_answer,
-)
 
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Runs, pruned, refusals
@@ -64,34 +58,6 @@ def test_empty_list_removes_nothing(tmp_path):
     assert refusals(Runs(tmp_path, Cluster(FIVE), remove=[]).converge(names(1, 2, 3, 4))) == {name(5): "not_named"}
 
 
-@pytest.mark.parametrize(("earlier", "expected"), [({}, []), ({"msg": "remove: etcd3 stays"}, ["etcd3"])])
-def test_run_after_a_start_hook_repeats_only_removals_that_failed(earlier, expected):
-    variables = {"__converge_follows_hook": True, "__converge_earlier": earlier}
-    assert names_to_remove("kv", variables, ["etcd3"]) == expected
-
-
-def test_name_that_two_topologies_know_is_not_assigned():
-    results = {"a": {"unknown_names": ["y"]}, "b": {"unknown_names": [], "members": ["x", "y"]}}
-    assert assign_names(["y"], results) == {"b": ["y"]}
-    with pytest.raises(ValueError, match="'x' is known in a.*b"):
-        assign_names(["x"], results)
-    with pytest.raises(ValueError, match="may belong to down"):
-        assign_names(["y"], {**results, "down": {}})
-
-
-@pytest.mark.parametrize(
-    ("text", "parsed"),
-    [
-        ("['a@b', 'c']", ["a@b", "c"]),
-        ("prune: true\nmax_prune: 2", {"prune": True, "max_prune": 2}),
-        ("[fd00::1]:7000,1234", "[fd00::1]:7000,1234"),
-        ("redis:7000", "redis:7000"),
-    ],
-)
-def test_text_from_a_survey_is_parsed(text, parsed):
-    assert parse_survey_answer(text) == parsed
-
-
 def test_run_fails_if_the_source_is_empty(tmp_path):
     with pytest.raises(RoundAborted, match="nothing was removed"):
         Runs(tmp_path, Cluster(FIVE), remove=[name(5)]).converge([])
@@ -104,12 +70,3 @@ def test_override_keeps_the_other_keys_and_the_state(tmp_path):
     assert set(pruned(runs.converge(TWO))) == names(3, 4)
     with pytest.raises(OptionError, match="policy_override: .*max_prune"):
         Runs(tmp_path, cluster, policy_override={"max_prun": 3})
-
-
-@pytest.mark.parametrize(
-    ("used", "dropped"),
-    [({"max_prune": 3}, ["protect: a, b", "prune: false"]), ({"protect": "b", "prune": "no"}, ["protect: a"])],
-)
-def test_safeguards_that_a_replaced_policy_drops_are_named(used, dropped):
-    variables = {"topology_file_policy": {"protect": ["a", "b"], "prune": False}, "topology_policy": used}
-    assert list(describe_dropped_safeguards(variables, variables.get)) == dropped

@@ -1,0 +1,51 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The variables that name removals or replace the policy for one run."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.run_variables import (
+    assign_names,
+    describe_dropped_safeguards,
+    names_to_remove,
+    parse_survey_answer,
+)
+
+
+@pytest.mark.parametrize(("earlier", "expected"), [({}, []), ({"msg": "remove: etcd3 stays"}, ["etcd3"])])
+def test_run_after_a_start_hook_repeats_only_removals_that_failed(earlier, expected):
+    variables = {"__converge_follows_hook": True, "__converge_earlier": earlier}
+    assert names_to_remove("kv", variables, ["etcd3"]) == expected
+
+
+def test_name_that_two_topologies_know_is_not_assigned():
+    results = {"a": {"unknown_names": ["y"]}, "b": {"unknown_names": [], "members": ["x", "y"]}}
+    assert assign_names(["y"], results) == {"b": ["y"]}
+    with pytest.raises(ValueError, match="'x' is known in a.*b"):
+        assign_names(["x"], results)
+    with pytest.raises(ValueError, match="may belong to down"):
+        assign_names(["y"], {**results, "down": {}})
+
+
+@pytest.mark.parametrize(
+    ("text", "parsed"),
+    [
+        ("['a@b', 'c']", ["a@b", "c"]),
+        ("prune: true\nmax_prune: 2", {"prune": True, "max_prune": 2}),
+        ("[fd00::1]:7000,1234", "[fd00::1]:7000,1234"),
+        ("redis:7000", "redis:7000"),
+    ],
+)
+def test_text_from_a_survey_is_parsed(text, parsed):
+    assert parse_survey_answer(text) == parsed
+
+
+@pytest.mark.parametrize(
+    ("used", "dropped"),
+    [({"max_prune": 3}, ["protect: a, b", "prune: false"]), ({"protect": "b", "prune": "no"}, ["protect: a"])],
+)
+def test_safeguards_that_a_replaced_policy_drops_are_named(used, dropped):
+    variables = {"topology_file_policy": {"protect": ["a", "b"], "prune": False}, "topology_policy": used}
+    assert list(describe_dropped_safeguards(variables, variables.get)) == dropped
