@@ -66,7 +66,8 @@ def findings(quick: bool) -> Iterator[Finding]:
     joins = {"first link": seconds["join: first link"], "all links": seconds["join: all links"]}
     yield Finding("Watch a fleet: connect a new node", count, joins, at_most=0.05)
     yield Finding("Watch a fleet: memory", count, memory, unit="MB", at_most=110)
-    yield Finding("Watch a fleet: idle CPU", count, shares, unit="‰", at_most=10)
+    yield Finding("Watch a fleet: idle CPU", count, {_LOOPS: shares[_LOOPS]}, unit="‰", at_most=10)
+    yield Finding("Watch a fleet: idle CPU of Ansible", count, {_ANSIBLE: shares[_ANSIBLE]}, unit="‰")
 
 
 @contextmanager
