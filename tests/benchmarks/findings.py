@@ -102,13 +102,15 @@ def powers(findings: Sequence[Finding]) -> list[float]:
     return [(y - before) / (x - smaller) for (smaller, before), (x, y) in zip(points, points[1:])]
 
 
-def time_alternately(rivals: Mapping[str, Callable[[], object]], runs: int) -> dict[str, list[float]]:
+def time_alternately(
+    rivals: Mapping[str, Callable[[], object]], runs: int, warm_up: bool = True
+) -> dict[str, list[float]]:
     """Time each contestant ``runs`` times. They alternate, so that drift in the machine's speed affects all alike.
 
-    The first round warms up and does not count.
+    :param warm_up: whether to start with a round that does not count.
     """
     seconds: dict[str, list[float]] = {name: [] for name in rivals}
-    for run in range(runs + 1):
+    for run in range(0 if warm_up else 1, runs + 1):
         for name, work in rivals.items():
             start = time.perf_counter()
             work()

@@ -31,19 +31,18 @@ def findings(quick: bool) -> Iterator[Finding]:
             file = {"plugin": "selfheal.cluster.nodes", "discover": False, "topologies": topologies}
             return "ansible-playbook", "-i", commands.write(f"of{count}.cluster.yml", file), playbook
 
-        def seconds(runs: int, ways: dict[str, tuple[str | Path, ...]]) -> dict[str, list[float]]:
-            return time_alternately(
-                {name: partial(commands.run, *way) for name, way in ways.items()}, 1 if quick else runs
-            )
+        def seconds(runs: int, ways: dict[str, tuple[str | Path, ...]], warm_up: bool = True) -> dict[str, list[float]]:
+            rivals = {name: partial(commands.run, *way) for name, way in ways.items()}
+            return time_alternately(rivals, 1 if quick else runs, warm_up)
 
         values = seconds(9, {"converge": command(1), "ping": command(1, ping)})
         yield Finding("Converge one topology", 1, values, goals={"ping": 1.3})
 
         count = 2 if quick else 100
-        values = seconds(15, {"converge": command(count), _DEBUG: command(count, debug)})
+        values = seconds(7, {"converge": command(count), _DEBUG: command(count, debug)})
         yield Finding("Converge a fleet", count, values, goals={_DEBUG: 1.5})
 
         ways = {"converge": command(10 * count), _TENTH: command(count)}
-        yield Finding("Converge a large fleet", 10 * count, seconds(2, ways), goals={_TENTH: 10})
+        yield Finding("Converge a large fleet", 10 * count, seconds(1, ways, warm_up=False), goals={_TENTH: 10})
         peaks = {name: [commands.peak(*way)] for name, way in ways.items()}
         yield Finding("Converge a large fleet: peak memory", 10 * count, peaks, unit="MB", goals={_TENTH: 10})

@@ -39,5 +39,6 @@ def findings(quick: bool) -> Iterator[Finding]:
         assert len(api.write("GET", "configmaps", api.namespace)["items"]) >= count
         yield Finding("Converge a fleet, state in Kubernetes", count, values, goals={_DIRECTORY: 1.25})
 
-        values = time_alternately({"converge": converge(10 * count, f"kubernetes://{other}"), _TENTH: in_api}, 1)
+        ways = {"converge": converge(10 * count, f"kubernetes://{other}"), _TENTH: in_api}
+        values = time_alternately(ways, 1, warm_up=False)
         yield Finding("Converge a large fleet, state in Kubernetes", 10 * count, values, goals={_TENTH: 10})

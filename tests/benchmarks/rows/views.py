@@ -23,7 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 
 from tests.benchmarks import wait_until_idle
 from tests.benchmarks.findings import Finding, time_alternately
-from tests.harness.erlang.beam import COOKIE, Beam, epmd, wait_whole, write_cookie
+from tests.harness.erlang.beam import COOKIE, Beam, epmd, freeze_before_killing, wait_whole, write_cookie
 from tests.harness.erlang.clusters import topology
 from tests.harness.waiting import wait_until
 
@@ -51,6 +51,7 @@ def members(count: int) -> Iterator[tuple[list[Beam], int, Path]]:
             node = Beam(f"app{number}@127.0.0.1", "127.0.0.1", home, port=None, epmd_port=epmd_port)
             stack.callback(node.kill)
             nodes.append(node)
+        stack.callback(freeze_before_killing, nodes)
         for node in nodes:
             node.wait_ready(120)
         nodes[0].eval(f"[net_kernel:connect_node(N) || N <- [{quoted(nodes)}]]", 120)

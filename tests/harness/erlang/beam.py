@@ -266,9 +266,17 @@ def running(start: Callable[[Path], Iterable[Beam]], cookie: str = COOKIE) -> It
         for node in start(home):
             stack.callback(node.kill)
             nodes.append(node)
+        stack.callback(freeze_before_killing, tuple(nodes))
         for node in nodes:
             node.wait_ready()
         yield nodes
+
+
+def freeze_before_killing(nodes: Iterable[Beam]) -> None:
+    """Stop all nodes. Otherwise a large mesh spends minutes on reacting to the death of each one."""
+    for node in nodes:
+        if node.process.poll() is None:
+            os.killpg(node.process.pid, signal.SIGSTOP)
 
 
 @contextmanager
