@@ -115,7 +115,7 @@ releases: ## Test other server versions from conda-forge and (as root) Debian 13
 	@scripts/setup test
 	@scripts/releases $(SUITES)
 
-bench: ## Run the benchmarks and update the docs (an hour, on an idle machine); BENCHMARKS selects some
+bench: ## Run the benchmarks and update the docs (two hours, on an idle machine); BENCHMARKS selects some
 	@scripts/setup test
 	@PYTHONPATH=.:.build/collections .venv/ansible-$(NEWEST)/bin/python -m tests.benchmarks $(BENCHMARKS); missed=$$?; \
 	PYTHONPATH=. .venv/ansible-$(NEWEST)/bin/python -m tests.benchmarks.page && exit $$missed
