@@ -63,7 +63,7 @@ class Handshake:
     MAX_FRAME = 4096
 
     def __init__(self, peer: str, where: str, cookie: str, own_name: Optional[str], length_bytes: int = 2) -> None:
-        if any(character > "\xff" for character in cookie):
+        if not cookie.isascii() and max(cookie) > "\xff":
             raise CookieRejected(
                 evidence=f"the cookie for {where} has characters outside Latin-1", remedy="check driver_config.cookie"
             )

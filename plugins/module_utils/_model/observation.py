@@ -123,7 +123,9 @@ class Observation:
     @cached_property
     def members(self) -> frozenset[str]:
         """All nodes that responded, and all peers that they list."""
-        return frozenset(self.peer_lists).union(*self.peer_lists.values())
+        responding = frozenset(self.peer_lists)
+        # Most peers have responded, and subtracting them is faster than merging them again from every list.
+        return responding.union(*(peers - responding for peers in self.peer_lists.values()))
 
     def lists_all_others(self, name: str) -> bool:
         """Return True if a node that responded lists exactly the other members."""

@@ -287,6 +287,8 @@ class StopRules:
         The mesh stays connected as long as one of these nodes keeps running.
         """
         views, serving = self._observation.views, self._serving_nodes
+        if self._observation.is_full_mesh:
+            return serving
         return frozenset(name for name in serving if len(serving - views[name].connected_peers) <= 1)
 
     def _count_connected_groups_without(self, names: AbstractSet[str]) -> int:

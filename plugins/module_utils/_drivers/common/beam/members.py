@@ -65,20 +65,17 @@ class BeamMembers:
             self._unreachable = {}
             self.clear_cache()
         names = self.set_desired_nodes(desired)
-        views = await self.read_views(desired, names)
-        listed = frozenset().union(*(view.peers for view in views.values())) - names
-        undesired = sorted(name for name in listed if in_scope(name))
-        limit = max_undesired_members_to_query(len(desired))
-        self._unreachable.update((name, NOT_QUERIED) for name in undesired[limit:])
-        views.update(await self.read_views([Node(name) for name in undesired[:limit]], names))
+        observation = self._build_observation(await self.read_views(desired, names), names)
+        undesired = sorted(filter(in_scope, observation.members - names))
         relevant = names.union(undesired)
+        if undesired:
+            limit = max_undesired_members_to_query(len(desired))
+            self._unreachable.update((name, NOT_QUERIED) for name in undesired[limit:])
+            views = await self.read_views([Node(name) for name in undesired[:limit]], names)
+            observation = self._build_observation({**observation.views, **views}, relevant)
         if retry_unreachable:
             self.close_connections_except(relevant)
-        return Observation(
-            views,
-            {name: why for name, why in self._unreachable.items() if name in relevant},
-            incarnations={name: str(one.creation) for name, one in self._connections.items() if name in views},
-        )
+        return observation
 
     async def read_views(self, nodes: Sequence[Node], desired: frozenset[str]) -> dict[str, View]:
         """Query the nodes, and return the peer list of each node that responds."""
@@ -168,6 +165,13 @@ class BeamMembers:
             connection.close()
         self._connections.clear()
         await self._opener.transport.close()
+
+    def _build_observation(self, views: Mapping[str, View], relevant: AbstractSet[str]) -> Observation:
+        return Observation(
+            views,
+            {name: why for name, why in self._unreachable.items() if name in relevant},
+            incarnations={name: str(one.creation) for name, one in self._connections.items() if name in views},
+        )
 
     async def _read_peer_list_or_mark_unreachable(self, node: Node) -> Optional[View]:
         try:
