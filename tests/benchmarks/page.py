@@ -29,6 +29,7 @@ _WIDTHS = (26, 7, 9, 22, 9, 12, 11)
 _BASELINES = {
     "Read the views of all members": "epmd + TCP connect",
     "Only authenticate with all members": "epmd + TCP connect",
+    "Only read the links of all members": "epmd + TCP connect",
     "Read the views through Ansible": "one erl_call task per member",
     "Read and plan simulated members": "TCP connect",
     "Connect isolated nodes, default": "lists:foreach on one node",

@@ -15,9 +15,17 @@ from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import (
+    erlang_call,
+    erlang_operator,
+    erlang_variable,
+    eval_call,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.driver import ErlangDriver
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.epmd import list_registered_nodes
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 
@@ -29,6 +37,7 @@ from tests.harness.waiting import wait_until
 
 _CONNECT = "epmd + TCP connect"
 _HANDSHAKE = "the handshake alone"
+_LINKS = "the links alone"
 _ERL_CALLS = 16
 DRIVER_TIMEOUT = 60
 """The driver's timeout in seconds. It is long because a new node loads code on its first query."""
@@ -80,18 +89,26 @@ async def connect_only(alive: Sequence[str], epmd_port: int) -> None:
     await asyncio.gather(*(one(name) for name in alive))
 
 
-async def handshake_only(names: Sequence[str], epmd_port: int) -> None:
-    """Authenticate with each node, 64 at a time, and ask nothing. No query can be faster than this."""
+async def bare_calls(names: Sequence[str], epmd_port: int, *calls: RemoteCall) -> None:
+    """Authenticate with each node, 64 at a time, and make these calls without the driver."""
     slots = asyncio.Semaphore(64)
     ports = dict(await list_registered_nodes("127.0.0.1", epmd_port, DRIVER_TIMEOUT))
 
     async def one(name: str) -> NodeConnection:
         port = ports[name.split("@")[0]]
         async with slots:
-            return await NodeConnection.open(name, cookie=COOKIE, port=port, timeout=DRIVER_TIMEOUT)
+            connection = await NodeConnection.open(name, cookie=COOKIE, port=port, first=calls, timeout=DRIVER_TIMEOUT)
+        assert await connection.results_of_calls_sent_with_handshake(DRIVER_TIMEOUT) == [[name]] * len(calls)
+        return connection
 
     for connection in await asyncio.gather(*map(one, names)):
         connection.close()
+
+
+def missing_links_call(names: Sequence[str]) -> RemoteCall:
+    """Return the call that asks only which links a node lacks. A plain ``nodes()`` is slower, for its long reply."""
+    missing = erlang_operator("--", erlang_variable("Desired"), erlang_call("erlang", "nodes"))
+    return eval_call(missing, {"Desired": list(map(Atom, names))})
 
 
 async def observed(names: Sequence[str], epmd_port: int) -> Observation:
@@ -140,15 +157,17 @@ def findings(quick: bool) -> Iterator[Finding]:
             rivals = {
                 "driver erlang": partial(_run, read, names, epmd_port),
                 _CONNECT: partial(_run, connect_only, [name.split("@")[0] for name in names], epmd_port),
-                _HANDSHAKE: partial(_run, handshake_only, names, epmd_port),
+                _HANDSHAKE: partial(_run, bare_calls, names, epmd_port),
+                _LINKS: partial(_run, bare_calls, names, epmd_port, missing_links_call(names)),
                 "erl_call, 16 at once": partial(erl_calls, nodes, environment),
                 "hidden BEAM, erpc:multicall": partial(multicall, nodes, environment),
             }
             goals = {"hidden BEAM, erpc:multicall": 1.0, **({_CONNECT: 1.5} if count == 200 else {})}
             seconds = time_alternately(rivals, 1 if quick else 15)
-            floor = {_HANDSHAKE: seconds.pop(_HANDSHAKE), _CONNECT: seconds[_CONNECT]}
+            handshake, links = ({part: seconds.pop(part), _CONNECT: seconds[_CONNECT]} for part in (_HANDSHAKE, _LINKS))
             yield Finding("Read the views of all members", count, seconds, goals=goals)
-            yield Finding("Only authenticate with all members", count, floor)
+            yield Finding("Only authenticate with all members", count, handshake)
+            yield Finding("Only read the links of all members", count, links)
 
 
 def _run(work: Callable[..., Coroutine[object, object, None]], *arguments: object) -> None:
