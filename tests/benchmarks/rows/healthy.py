@@ -22,6 +22,8 @@ _AS_A_MODULE = f"{_WORK}, as a module"
 """The variant that runs as a separate module process, as with ``become`` or on another host."""
 _KEYWORDS: dict[str, Mapping[str, Any]] = {_WORK: {}, _AS_A_MODULE: AS_MODULE}
 _GOALS = {(_WORK, 20): 1.05, (_AS_A_MODULE, 20): None, (_WORK, 200): 1.2}
+_PAIRS_FOR_A_GOAL = 41
+"""Single runs differ by more than the goals allow, so the median needs many pairs."""
 
 
 def findings(quick: bool) -> Iterator[Finding]:
@@ -45,5 +47,5 @@ def findings(quick: bool) -> Iterator[Finding]:
             rivals = {
                 name: partial(commands.run, "ansible-playbook", "-i", inventory, play) for name, play in plays.items()
             }
-            seconds = time_alternately(rivals, 1 if quick else 9)
+            seconds = time_alternately(rivals, _PAIRS_FOR_A_GOAL if goal else 1 if quick else 9)
             yield Finding(work, count, seconds, goals={"ping": goal} if goal else {})
