@@ -4,3 +4,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 minor_changes:
   - A run loads only the strategy and the driver that its topologies use, which shortens its start.
+  - Reading and planning a large Erlang mesh takes less time.
