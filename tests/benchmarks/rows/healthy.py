@@ -47,5 +47,6 @@ def findings(quick: bool) -> Iterator[Finding]:
             rivals = {
                 name: partial(commands.run, "ansible-playbook", "-i", inventory, play) for name, play in plays.items()
             }
-            seconds = time_alternately(rivals, _PAIRS_FOR_A_GOAL if goal else 1 if quick else 9)
+            pairs = _PAIRS_FOR_A_GOAL if goal else 9
+            seconds = time_alternately(rivals, 1 if quick else pairs)
             yield Finding(work, count, seconds, goals={"ping": goal} if goal else {})

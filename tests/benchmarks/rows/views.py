@@ -90,7 +90,7 @@ async def connect_only(alive: Sequence[str], epmd_port: int) -> None:
 
 
 async def bare_calls(names: Sequence[str], epmd_port: int, *calls: RemoteCall) -> None:
-    """Authenticate with each node, 64 at a time, and make these calls without the driver."""
+    """Authenticate with each node, 64 at a time, and make these calls. Each must return just the node's name."""
     slots = asyncio.Semaphore(64)
     ports = dict(await list_registered_nodes("127.0.0.1", epmd_port, DRIVER_TIMEOUT))
 
@@ -106,7 +106,7 @@ async def bare_calls(names: Sequence[str], epmd_port: int, *calls: RemoteCall) -
 
 
 def missing_links_call(names: Sequence[str]) -> RemoteCall:
-    """Return the call that asks only which links a node lacks. A plain ``nodes()`` is slower, for its long reply."""
+    """Return the call that asks only which links a node lacks. ``nodes()`` is slower: its reply is long."""
     missing = erlang_operator("--", erlang_variable("Desired"), erlang_call("erlang", "nodes"))
     return eval_call(missing, {"Desired": list(map(Atom, names))})
 
