@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Inject seeded random faults into real clusters. ``soak.py`` lists what is checked, and ``steps.py`` the faults.
 
+With --ordinary, the steps are the events of ordinary life: see ``ordinary/life.py`` and ``ordinary/events.py``.
+
 Each seed runs in network, mount and PID namespaces of its own. When its first process ends, for whatever reason, the
 kernel ends its servers and removes their networks and disks. Only the logs in .build/soak stay.
 """
@@ -20,13 +22,21 @@ import subprocess
 import sys
 import time
 import traceback
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import Any
 
 from tests.harness.ansible.background import stat_of
 from tests.harness.paths import ROOT
+from tests.soak.ordinary.events import generate_events, parse_events
+from tests.soak.ordinary.mesh_life import MeshLife
+from tests.soak.ordinary.settings import CONTROLLERS, NUMBERS, SOURCES, Settings, choose_settings, parse_setting
+from tests.soak.ordinary.sources import KUBERNETES_PACKAGE
+from tests.soak.ordinary.table_life import TableLife
 from tests.soak.soak import Soak, Violation
 from tests.soak.steps import format_steps, generate_steps, parse_steps
+from tests.soak.systems.base import System
 from tests.soak.systems.erlang import Erlang
 from tests.soak.systems.etcd import Etcd
 from tests.soak.systems.rabbitmq import RabbitMQ
@@ -43,21 +53,34 @@ def main() -> int:
     parser.add_argument("systems", nargs="+", choices=SYSTEMS)
     parser.add_argument("--seeds", nargs="+", type=int, default=[1], help="each chooses settings and steps")
     parser.add_argument("--steps", type=int, default=25, help="for each seed (default: %(default)s)")
-    parser.add_argument("--replay", type=parse_steps, help="perform these steps in place of random ones")
+    parser.add_argument("--replay", help="perform these steps in place of random ones")
     parser.add_argument("--api", action="store_true", help="keep the state in kube-apiserver, which must be on PATH")
     parser.add_argument("--jobs", type=int, default=4, help="seeds that run side by side (default: %(default)s)")
     parser.add_argument("--timeout", type=int, default=1800, help="seconds after which a seed fails (%(default)s)")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
+    ordinary = parser.add_argument_group("ordinary life", "The seed chooses each setting that is not given.")
+    ordinary.add_argument("--ordinary", action="store_true", help="perform only events that need no person")
+    ordinary.add_argument("--controller", choices=CONTROLLERS)
+    ordinary.add_argument("--source", choices=SOURCES)
+    names = ", ".join(NUMBERS)
+    ordinary.add_argument("--set", nargs="+", type=parse_setting, default=[], metavar="NAME=NUMBER", help=names)
     arguments = parser.parse_args()
+    if arguments.api if arguments.ordinary else arguments.controller or arguments.source or arguments.set:
+        parser.error("--controller, --source and --set need --ordinary, and --api cannot be combined with it")
+    try:
+        for system in arguments.systems:
+            _parse_replay(system, arguments)
+    except ValueError as error:
+        parser.error(f"--replay: {error}")
     if not 1 <= arguments.steps <= _MOST_STEPS:
         parser.error(f"--steps must be between 1 and {_MOST_STEPS}")
     if arguments.inside:
         return _run_seed(arguments)
 
     signal.signal(signal.SIGINT, signal.SIG_DFL)  # the seeds end with this process
-    for system in arguments.systems:
-        subprocess.run([*_with_package(system), "true"], check=True)  # installs it once, before the seeds start
     seeds = [(system, seed) for seed in arguments.seeds for system in arguments.systems]
+    for prefix in {tuple(_with_packages(*one, arguments)) for one in seeds}:
+        subprocess.run([*prefix, "true"], check=True)  # installs them once, before the seeds start
     with ThreadPoolExecutor(arguments.jobs) as threads:
         codes = list(threads.map(lambda one: _run_in_namespaces(*one, arguments), seeds))
     failed = [f"{system} {seed}" for (system, seed), code in zip(seeds, codes) if code]
@@ -65,10 +88,21 @@ def main() -> int:
     return bool(failed)
 
 
-def _with_package(system: str) -> list[str]:
-    """Return the prefix that runs a command with the system's servers on the PATH."""
-    package = SYSTEMS[system].package
-    return [str(ROOT / "scripts" / "with-conda"), package] if package else []
+def _parse_replay(system: str, arguments: argparse.Namespace) -> list[Any]:
+    text = arguments.replay or ""
+    return parse_events(text, system) if arguments.ordinary else parse_steps(text)
+
+
+def _ordinary_settings(system: str, seed: int, arguments: argparse.Namespace) -> Settings | None:
+    given = {"controller": arguments.controller, "source": arguments.source, **dict(arguments.set)}
+    return choose_settings(system, seed, given) if arguments.ordinary else None
+
+
+def _with_packages(system: str, seed: int, arguments: argparse.Namespace) -> list[str]:
+    """Return the prefix that runs a command with the seed's servers on the PATH."""
+    settings = _ordinary_settings(system, seed, arguments)
+    packages = SYSTEMS[system].package, KUBERNETES_PACKAGE if settings and settings.source == "kubernetes" else ""
+    return [word for package in packages if package for word in (str(ROOT / "scripts" / "with-conda"), package)]
 
 
 def _processor_time() -> float:
@@ -80,11 +114,27 @@ def _processor_time() -> float:
 def _run_in_namespaces(system: str, seed: int, arguments: argparse.Namespace) -> int:
     unshare = ["setpriv", "--pdeathsig", "KILL", "unshare", *(["--map-root-user"] if os.getuid() else []), *_NAMESPACES]
     options = [f"--seeds={seed}", f"--steps={arguments.steps}", f"--timeout={arguments.timeout}"]
-    options += [f"--replay={format_steps(arguments.replay)}"] if arguments.replay else []
+    options += [f"--replay={arguments.replay}"] if arguments.replay else []
     options += ["--api"] if arguments.api else []
-    command = [*_with_package(system), *unshare, sys.executable, "-m", "tests.soak", system, "--inside", *options]
+    options += settings.arguments if (settings := _ordinary_settings(system, seed, arguments)) else []
+    prefix = [*_with_packages(system, seed, arguments), *unshare]
+    command = [*prefix, sys.executable, "-m", "tests.soak", system, "--inside", *options]
     environment = {key: value for key, value in os.environ.items() if not key.lower().endswith("_proxy")}
     return subprocess.run(command, env=environment, check=False, start_new_session=True).returncode
+
+
+def _create_soak(
+    system: System, settings: Settings | None, uses_api: bool, logs: Path, log: Callable[[str], None]
+) -> Soak | MeshLife | TableLife:
+    disks = Path("/run")
+    if settings and isinstance(system, Erlang):
+        return MeshLife(settings, disks, logs, log)
+    if settings:
+        return TableLife(system, settings, disks, logs, log)
+    soak = Soak(system, disks, logs, log)
+    if uses_api:
+        soak.keep_state_in_kubernetes()
+    return soak
 
 
 def _run_seed(arguments: argparse.Namespace) -> int:
@@ -94,8 +144,13 @@ def _run_seed(arguments: argparse.Namespace) -> int:
     (name,), (seed,) = arguments.systems, arguments.seeds
     system = SYSTEMS[name](seed)
     sizes = system.most_servers, system.fewest_servers
-    steps = arguments.replay or generate_steps(seed, arguments.steps, *sizes, arguments.api, system.rebalances)
-    logs = ROOT / ".build" / "soak" / f"{name}-{seed}"
+    settings = _ordinary_settings(name, seed, arguments)
+    steps = _parse_replay(name, arguments) or (
+        generate_events(name, seed, arguments.steps, settings)
+        if settings
+        else generate_steps(seed, arguments.steps, *sizes, arguments.api, system.rebalances)
+    )
+    logs = ROOT / ".build" / "soak" / f"{name}-{'ordinary-' if settings else ''}{seed}"
     shutil.rmtree(logs, ignore_errors=True)
     logs.mkdir(parents=True)
     logging.basicConfig(filename=logs / "client.log")
@@ -114,23 +169,24 @@ def _run_seed(arguments: argparse.Namespace) -> int:
     signal.alarm(arguments.timeout)
     start, begun, code = time.monotonic(), 0, 0
     try:
-        log(f"settings: {system.settings}")
-        soak = Soak(system, Path("/run"), logs, log)
-        if arguments.api:
-            soak.keep_state_in_kubernetes()
+        log(f"settings: {system.settings} {settings or ''}")
+        soak = _create_soak(system, settings, arguments.api, logs, log)
         soak.start()
         for begun, step in enumerate(steps, start=1):
             log(f"step {begun}: {step}")
             soak.perform(step)
-        counts = ", ".join(f"{count} {what}" for what, count in sorted(soak.counts.items()))
+        if not isinstance(soak, Soak):
+            soak.finish()
+        mode = f" ({settings.controller}, {settings.source})" if settings else ""
         seconds = f"{time.monotonic() - start:.0f} s ({_processor_time():.0f} s of CPU)"
-        print(f"{name} seed {seed} passed in {seconds}: {counts}", flush=True)
+        print(f"{name} seed {seed}{mode} passed in {seconds}: {soak.summary()}", flush=True)
     except (Exception, SystemExit) as error:
         code = 1
         problem = str(error) if isinstance(error, (Violation, SystemExit)) else traceback.format_exc()
         history = (logs / "steps.log").read_text().splitlines()[-30:] if (logs / "steps.log").exists() else []
         replay = f"scripts/soak {name} --seeds {seed} --replay {shlex.quote(format_steps(steps[: max(begun, 1)]))}"
         replay += " --api" if arguments.api else ""
+        replay += f" {shlex.join(settings.arguments)}" if settings else ""
         headline = f"{name} seed {seed} FAILED in step {begun}: {problem}"
         details = f"Settings: {system.settings}", f"Logs: {logs}", f"Replay: {replay}"
         print(*history, headline, *details, sep="\n", flush=True)

@@ -41,17 +41,17 @@ class Network:
 
     def __init__(self) -> None:
         self.blocked: set[tuple[str, str]] = set()
-        _ip(["link set lo up", "link add name br0 type bridge", *_bring_up("br0", BRIDGE_ADDRESS)])
+        run_ip(["link set lo up", "link add name br0 type bridge", *_bring_up("br0", BRIDGE_ADDRESS)])
         self.add_host(CONTROLLER)
 
     def add_host(self, host: str) -> None:
         veth = f"link add name v-{host} type veth peer name eth0 netns {host}"
-        _ip([f"netns add {host}", veth, f"link set v-{host} master br0 up"])
-        _ip(["link set lo up", *_bring_up("eth0", address_of(host))], command_on(host))
+        run_ip([f"netns add {host}", veth, f"link set v-{host} master br0 up"])
+        run_ip(["link set lo up", *_bring_up("eth0", address_of(host))], command_on(host))
 
     def unplug(self, host: str) -> None:
         """Disconnect a host for good, like a deleted virtual machine."""
-        _ip([f"link delete v-{host}"])
+        run_ip([f"link delete v-{host}"])
 
     def cut(self, one: str, other: str) -> None:
         """Drop all packets between two hosts."""
@@ -80,7 +80,7 @@ def _bring_up(device: str, address: str) -> list[str]:
     return [f"address add {address}/16 dev {device}", f"link set {device} up"]
 
 
-def _ip(commands: Iterable[str], prefix: Iterable[str] = ()) -> None:
+def run_ip(commands: Iterable[str], prefix: Iterable[str] = ()) -> None:
     subprocess.run([*prefix, "ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
 
 

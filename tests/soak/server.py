@@ -55,6 +55,11 @@ class Server:
             self._process.wait()
         self.is_frozen = False
 
+    def terminate(self) -> None:
+        """Send SIGTERM, and do not wait for the process to end."""
+        if self._process:
+            self._process.terminate()
+
     def freeze(self) -> None:
         if self._process and self.is_up:
             self._process.send_signal(signal.SIGSTOP)

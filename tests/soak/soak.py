@@ -121,6 +121,9 @@ class Soak:
             self._system.unbalance(step.unbalance, self._listed)
         self.counts["steps"] += 1
 
+    def summary(self) -> str:
+        return ", ".join(f"{count} {what}" for what, count in sorted(self.counts.items()))
+
     def _check_again(self) -> None:
         """Repeat the checks of the last run, well after the last change and before the next fault."""
         if self._last_change is not None:

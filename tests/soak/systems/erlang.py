@@ -22,10 +22,10 @@ from tests.soak.network import Network
 from tests.soak.server import Server
 from tests.soak.systems.base import Options, Result, System, VotingGroups
 
-_COOKIE = "soak-cookie"
-_FLAGS = (
+COOKIE = "soak-cookie"
+NODE_FLAGS = (
     "-noinput +S 1:1 +SDcpu 1:1 +A 1 +sbwt none +sbwtdcpu none +sbwtdio none "
-    f"-setcookie {_COOKIE} -kernel inet_dist_listen_min 9100 inet_dist_listen_max 9100 -s soak_member"
+    f"-setcookie {COOKIE} -kernel inet_dist_listen_min 9100 inet_dist_listen_max 9100"
 )
 _REPORT_PORT = 9200
 _REST = 1.0
@@ -58,7 +58,7 @@ class Erlang(System):
         self._changed_at = 0.0
 
     def options(self) -> Options:
-        return {"config": {"node_basename": "app"}, "driver_config": {"cookie": _COOKIE, "timeout": 3}}
+        return {"config": {"node_basename": "app"}, "driver_config": {"cookie": COOKIE, "timeout": 3}}
 
     def start_first(self, servers: Sequence[Server]) -> None:
         source = Path(__file__).with_name("soak_member.erl")
@@ -67,7 +67,8 @@ class Erlang(System):
             self.boot(server)
 
     def boot(self, server: Server) -> None:
-        server.start(["erl", "-name", _node(server), "-pa", str(server.disk.parent), *_FLAGS.split()], {})
+        flags = [*NODE_FLAGS.split(), "-s", "soak_member"]
+        server.start(["erl", "-name", _node(server), "-pa", str(server.disk.parent), *flags], {})
         wait_until(lambda: _is_listening(server), _PATIENCE, f"the boot of {server.name}")
 
     def after_run(self, result: Result, listed: Sequence[Server]) -> None:

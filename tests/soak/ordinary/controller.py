@@ -1,0 +1,147 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The controller of an ordinary soak: a loop or a series of scheduled runs, in the controller's network namespace."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import multiprocessing
+import os
+import signal
+import time
+import traceback
+from collections.abc import Mapping
+from contextlib import suppress
+from multiprocessing import forkserver
+from multiprocessing.process import BaseProcess
+from pathlib import Path
+from typing import Any
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import run_loop
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop_observer import (
+    LoopObserver,
+    current_observer,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import parse_loop_timing
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.jobs import SCHEDULE_VARIABLE
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import format_metrics
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
+
+from tests.soak.network import CONTROLLER, enter
+from tests.soak.ordinary.journal import Journal
+from tests.soak.ordinary.settings import Settings
+
+TOPOLOGY = "soak"
+RUN_GAP = 3.0
+"""Seconds between two scheduled runs, in place of a minute."""
+_MAX_ROUNDS, _LOCK_TIMEOUT = 5, 30.0
+"""The defaults of the module ``membership``."""
+_GRACE_PERIOD = 30.0
+"""Seconds between SIGTERM and SIGKILL, as in Kubernetes."""
+
+
+class Controller:
+    def __init__(self, settings: Settings, journal: Journal, memory: Path, log: Path) -> None:
+        self._journal = journal
+        self._arguments = settings, journal, str(memory), log
+        self._process: BaseProcess | None = None
+        # The libraries are loaded once, while the nodes boot, and not in every run.
+        library = "kubernetes" if settings.source == "kubernetes" else "dns.resolver"
+        forkserver.set_forkserver_preload([__name__, library])
+        forkserver.ensure_running()
+
+    @property
+    def has_crashed(self) -> bool:
+        return self._process is not None and not self._process.is_alive()
+
+    def start(self, options: Mapping[str, Any]) -> None:
+        self._process = multiprocessing.get_context("forkserver").Process(target=_run, args=(options, *self._arguments))
+        self._process.start()
+
+    async def stop(self, kill: bool = False) -> None:
+        process, self._process = self._process, None
+        assert process
+        assert process.pid
+        self._journal.write("controller", running=False)
+        deadline = time.monotonic() + (0 if kill else _GRACE_PERIOD)
+        with suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGKILL if kill else signal.SIGTERM)
+            while process.is_alive() and time.monotonic() < deadline:
+                await asyncio.sleep(0.1)
+            os.killpg(process.pid, signal.SIGKILL)
+        process.kill()  # it may not have made its process group yet
+        process.join()
+        self._journal.write("controller", running=False)  # it may have started in the meantime
+
+
+class _Recorder(LoopObserver):
+    """Writes rounds and events to the journal."""
+
+    def __init__(self, journal: Journal) -> None:
+        self._journal = journal
+        self._began: float | None = None
+
+    def record_progress(self) -> None:
+        self._began = self._began or time.time()
+
+    def record_event(self, event: Mapping[str, Any]) -> None:
+        self._journal.write("event", event=event)
+
+    def record_round(self, result: Mapping[str, Any], problem: str | None) -> None:
+        metrics = format_metrics([parse_result(TOPOLOGY, {**result, "failed": bool(problem), "msg": problem or ""})])
+        began, self._began = self._began or time.time(), None
+        self._journal.write("round", began=began, result=result, problem=problem, metrics=metrics)
+
+
+def _run(options: Mapping[str, Any], settings: Settings, journal: Journal, memory: str, log: Path) -> None:
+    os.setpgid(0, 0)
+    enter(CONTROLLER)
+    os.environ[SCHEDULE_VARIABLE] = "1"
+    logging.basicConfig(filename=log, level=logging.DEBUG, format="%(asctime)s %(process)d %(message)s")
+    topology, recorder = parse_topology(options), _Recorder(journal)
+    journal.write("controller", running=True)
+    if settings.controller == "scheduled":
+        _run_on_schedule(topology, memory, recorder)
+        return
+    timing = parse_loop_timing(topology.source, {"duration": "1d", "interval": str(settings.interval), "watch": "auto"})
+    current_observer.set(recorder)
+    state = open_state(topology, memory, _LOCK_TIMEOUT, converges=True, loops=True)
+    try:
+        run_loop(topology, _MAX_ROUNDS, False, timing, lambda _event: None, state)
+    except RoundError:
+        logging.exception("the loop ended")
+
+
+def _run_on_schedule(topology: Topology, memory: str, recorder: _Recorder) -> None:
+    """Fork a process for each run, so that the runs share only the state directory."""
+    signals: list[int] = []
+    signal.signal(signal.SIGTERM, lambda number, _frame: signals.append(number))
+    while not signals:
+        if not (child := os.fork()):
+            signal.signal(signal.SIGTERM, signal.SIG_DFL)
+            try:
+                _run_once(topology, memory, recorder)
+            except BaseException:
+                traceback.print_exc()
+                os._exit(1)
+            os._exit(0)
+        if os.waitpid(child, 0)[1] or signals:
+            return
+        time.sleep(RUN_GAP)
+
+
+def _run_once(topology: Topology, memory: str, recorder: _Recorder) -> None:
+    recorder.record_progress()
+    state = open_state(topology, memory, _LOCK_TIMEOUT, converges=True)
+    try:
+        values, warnings = converge(topology, False, _MAX_ROUNDS, False, state)
+        recorder.record_round({**values, "warnings": list(warnings)}, None)
+    except RoundError as error:
+        recorder.record_round({**error.result, "warnings": list(error.warnings)}, str(error))

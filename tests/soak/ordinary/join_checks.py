@@ -1,0 +1,113 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The checks that healthy Erlang nodes are meshed in time, and that a loop reports each join when it happens."""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+
+from tests.soak.ordinary.controller import RUN_GAP
+from tests.soak.ordinary.journal import STARTING, Entry
+from tests.soak.ordinary.mesh import Mesh
+from tests.soak.ordinary.round_checks import Problem
+
+OUT = "healthy node kept out"
+LONGEST_OUT = 30.0
+_LATEST_EVENT = 12.0
+"""Seconds from a complete join to the event ``joined``. It allows for a busy machine."""
+_RECORDED_WITHIN = 2.0
+"""Seconds within which a node writes a change to the journal, on a busy machine."""
+
+
+@dataclass
+class _Join:
+    """The first join of a node since its start.
+
+    ``members``: the nodes that were fully meshed when it started. ``linked``: when it was first linked to each peer.
+    ``is_new``: False if the name was in use recently, so that the controller may see no change.
+    """
+
+    members: list[str]
+    is_new: bool
+    linked: dict[str, float] = field(default_factory=dict)
+    meshed_at: float = math.inf
+    reported_at: float = math.inf
+    is_checked: bool = False
+
+
+class JoinChecks:
+    """``delays``: the seconds that each node took from listed and up to linked to all healthy nodes."""
+
+    def __init__(self, mesh: Mesh, is_loop: bool) -> None:
+        self.delays: list[float] = []
+        self._mesh, self._history, self._is_loop = mesh, mesh.history, is_loop
+        self._joins: dict[str, _Join] = {}
+
+    def record(self, entry: Entry) -> None:
+        node, time = entry.get("node", ""), entry["time"]
+        if entry.get("state") == STARTING:
+            members = [one for one in self._history.healthy_nodes if self._joins[one].meshed_at < time]
+            is_new = not self._history.healthy[node].touches(time - 120, time)
+            self._joins[node] = _Join(members, is_new)
+        elif entry["kind"] == "up":
+            self._joins[node].linked.setdefault(entry["peer"], time)
+        elif entry["kind"] == "event" and entry["event"]["event"] == "joined":
+            join = self._joins[entry["event"]["node"]]
+            join.reported_at = min(join.reported_at, time)
+        for name, join in self._joins.items():
+            if join.meshed_at == math.inf and self._mesh.meshed[name] and len(self._history.healthy_nodes) > 1:
+                join.meshed_at = time
+                self.delays.append(self._delay_of(name))
+
+    def check(self, now: float) -> Iterator[Problem]:
+        yield from self._check_missing_links(now)
+        for node, join in self._joins.items():
+            if self._is_loop and not join.is_checked:
+                yield from self._check_event(node, join, now)
+
+    def _delay_of(self, node: str) -> float:
+        since = {one: self._history.healthy[one].since for one in self._history.healthy_nodes}
+        views = self._mesh.views[node]
+        return max(0.0, *(views[peer] - max(since[node], since[peer]) for peer in since if peer != node))
+
+    def _check_missing_links(self, now: float) -> Iterator[Problem]:
+        late = [pair for pair, since in self._mesh.missing.items() if self._is_overdue(since, now)]
+        if late:
+            ((node, _count),) = Counter(node for pair in late for node in pair).most_common(1)
+            peers = [peer for pair in late if node in pair for peer in pair if peer != node]
+            unsynced = [peer for peer in peers if self._mesh.is_linked(node, peer)]
+            limit = f"{LONGEST_OUT:g} s" if self._is_loop else "two complete runs"
+            note = f" (linked, but global is not synchronised, with {', '.join(unsynced)})" if unsynced else ""
+            yield OUT, f"after {limit}, {node} is not meshed with {', '.join(peers)}{note}"
+
+    def _is_overdue(self, since: float, now: float) -> bool:
+        """The time counts from the end of the last silence, and in a loop from the start of the controller."""
+        since = max(since, self._mesh.silence.last_true(now))
+        if self._is_loop:
+            return now > max(since, self._history.running.since) + LONGEST_OUT
+        ends = [one["time"] for one in self._history.rounds if one["began"] > since]
+        return len(ends) >= 2 and now > ends[1] + RUN_GAP
+
+    def _check_event(self, node: str, join: _Join, now: float) -> Iterator[Problem]:
+        due = min(join.reported_at, join.meshed_at + _LATEST_EVENT)
+        if now < due + _RECORDED_WITHIN:
+            return
+        join.is_checked = True
+        started = self._mesh.started[node]
+        members = [one for one in join.members if self._history.healthy[one].covers(started, due)]
+        if due == join.reported_at:
+            # A member that has lost a link since then may be out itself.
+            views = self._mesh.views
+            inside = [one for one in members if any(views[one].get(peer, now) < started for peer in members)]
+            if lacking := [one for one in inside if join.linked.get(one, math.inf) > due + _RECORDED_WITHIN / 2]:
+                yield "early joined", f"{node} was reported as joined before it was linked to {', '.join(lacking)}"
+            return
+        is_undisturbed = self._history.running.covers(started - _LATEST_EVENT / 2, due) and (
+            self._history.healthy[node].covers(join.meshed_at, due) and not self._mesh.silence.touches(started, due)
+        )
+        if join.is_new and len(members) > 2 and is_undisturbed:
+            yield "late joined", f"{node} was fully meshed, and {_LATEST_EVENT:g} s later there was no event joined"

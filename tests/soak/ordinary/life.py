@@ -1,0 +1,230 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A soak of ordinary life: events that need no person, while a controller with default settings runs all the time.
+
+It fails on any of these:
+
+1. A run or round fails although a listed node answers, a step is held, or a message blames a wrong cause.
+2. A shipped alert would fire. After the events that are not ordinary, it fails if no alert would fire.
+3. The cluster is not complete again in time. For Erlang, see ``join_checks.py`` and ``link_checks.py``.
+
+Alerts need minutes, so an event can stretch a moment on the alert clock. It chooses a moment whose state would last in
+real life, such as the drain of a node, and first waits for a round that has seen this state.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from abc import ABC, abstractmethod
+from collections import Counter
+from collections.abc import Callable, Iterable
+from pathlib import Path
+from typing import Any, NoReturn
+
+from tests.soak.ordinary.alerts import find_firing_alerts
+from tests.soak.ordinary.controller import TOPOLOGY, Controller
+from tests.soak.ordinary.events import Event, Overlap
+from tests.soak.ordinary.history import History
+from tests.soak.ordinary.journal import Entry, Journal
+from tests.soak.ordinary.network import PodNetwork
+from tests.soak.ordinary.round_checks import Problem, check_report
+from tests.soak.ordinary.settings import Settings
+from tests.soak.ordinary.sources import DnsListing, Listing, PodListing
+from tests.soak.soak import Violation
+
+LONG = 900.0
+"""Seconds on the alert clock for a deploy, and for a state that lasts."""
+PATIENCE = 240.0
+"""Seconds for a condition that has no limit of its own."""
+_POLL_INTERVAL = 0.25
+_SETTLES_WITHIN = 3.0
+"""Seconds after a change from which a round sees its final effect."""
+
+
+class Life(ABC):
+    """``counts``: what has happened so far, for the summary. ``options``: the topology that the controller runs."""
+
+    def __init__(self, settings: Settings, disks: Path, logs: Path, log: Callable[[str], None]) -> None:
+        self.counts: Counter[str] = Counter()
+        self.settings, self.disks, self.logs, self.log = settings, disks, logs, log
+        self.network = PodNetwork()
+        self.journal, self.history = Journal(logs / "journal.jsonl"), History()
+        self.listing: Listing = (
+            DnsListing() if settings.source == "dns" else PodListing(disks / "kubernetes", logs / "kube-apiserver.log")
+        )
+        self.options: dict[str, Any] = {"topology": TOPOLOGY, "strategy": settings.source}
+        self._controller = Controller(settings, self.journal, disks / "state", logs / "controller.log")
+        self.problems: dict[str, str] = {}  # the first failure of each check
+        self._stretches: dict[float, float] = {}
+        self._must_alert = False
+        self._began = time.time()
+
+    @abstractmethod
+    async def start_cluster(self) -> None:
+        """Complete ``options``, and start the first nodes and the controller."""
+
+    @abstractmethod
+    async def settle(self) -> None:
+        """Wait until the cluster is complete, or report that it is not."""
+
+    @abstractmethod
+    def record(self, entry: Entry) -> None:
+        """Process a journal entry, which the history has recorded already."""
+
+    def check(self, now: float) -> Iterable[Problem]:
+        """Return what the checks of this system have found."""
+        return ()
+
+    def start(self) -> None:
+        self._run(self.start_cluster)
+        self.counts.clear()
+
+    def perform(self, step: Overlap) -> None:
+        """Perform the events of one step.
+
+        :raises Violation: a check has failed. The step is finished first, so that the message has all failures.
+        """
+
+        async def perform_all() -> None:
+            began, self._stretches, self._must_alert = time.time(), {}, False
+            await asyncio.gather(*map(self._perform_event, step))
+            await self.settle()
+            if self._stretches:
+                self._check_alerts(began)
+
+        self._run(perform_all)
+        self.counts["events"] += len(step)
+
+    def finish(self) -> None:
+        """Check the alerts over the whole soak in real time, since a condition can last for many steps."""
+
+        async def check_all() -> None:
+            self._stretches, self._must_alert = {}, False
+            await asyncio.sleep(_SETTLES_WITHIN)
+            self._check_alerts(self._began)
+
+        self._run(check_all)
+
+    def summary(self) -> str:
+        return ", ".join(f"{count} {what}" for what, count in sorted(self.counts.items()))
+
+    def start_controller(self) -> None:
+        self._controller.start(self.options)
+
+    async def restart_controller(self, seconds: int, kill: int) -> None:
+        await self._controller.stop(bool(kill))
+        await asyncio.sleep(seconds)
+        self.start_controller()
+
+    async def set_allow_empty(self, value: bool) -> None:
+        """Restart the controller if its policy differs, and let it see the cluster."""
+        if self.options["policy"].get("allow_empty", False) != value:
+            self.options["policy"]["allow_empty"] = value
+            await self.restart_controller(0, 0)
+            await self.next_round()
+
+    async def next_round(self) -> None:
+        now = time.time()
+        await self.require(lambda: any(one["began"] > now for one in self.history.rounds[-1:]), "a round")
+
+    async def stretch(self, seconds: float, listed: Iterable[str], since: float, must_alert: bool = False) -> None:
+        """Let the state that has lasted from ``since`` count for ``seconds`` on the alert clock.
+
+        A round during the change counts only if it has the expected verdict. Any other verdict may be transient, so
+        a later round decides.
+
+        :param listed: the nodes that the source lists. If there are none, they run only with ``must_alert``.
+        """
+        names = set(listed)
+
+        def is_seen() -> bool:
+            last = self.history.rounds[-1]
+            result = last["result"]
+            if names:
+                is_current = last["time"] > since and names <= set(result["desired"]) and not must_alert
+                is_final = is_current and result["verdict"] in ("whole", "changing")
+            else:
+                is_final = result["verdict"] == "empty" and (must_alert or not result["members"])
+            return (is_final and not last["problem"]) or last["began"] > since + _SETTLES_WITHIN
+
+        await self.require(is_seen, "a round")
+        self.log(f"  the verdict {self.history.rounds[-1]['result']['verdict']} counts for {seconds:.0f} s")
+        self._stretches[self.history.rounds[-1]["time"]] = seconds
+        self._must_alert |= must_alert
+
+    async def wait_for(self, condition: Callable[[], object], timeout: float) -> bool:
+        deadline = time.monotonic() + timeout
+        self._read_journal()
+        while not condition():
+            if time.monotonic() > deadline:
+                return False
+            await asyncio.sleep(_POLL_INTERVAL / 2)
+        return True
+
+    async def require(self, condition: Callable[[], object], what: str) -> None:
+        if not await self.wait_for(condition, PATIENCE):
+            self.fail("no progress", f"waited {PATIENCE:g} s for {what}")
+
+    def fail(self, check: str, text: str) -> NoReturn:
+        """Report a problem after which the step cannot go on."""
+        self.report(check, text)
+        raise self._violation()
+
+    def report(self, check: str, text: str) -> None:
+        if check not in self.problems:
+            self.problems[check] = text
+            self.log(f"  PROBLEM {check}: {text}")
+
+    def _run(self, work: Callable[[], Any]) -> None:
+        async def run_and_watch() -> None:
+            task = asyncio.ensure_future(work())
+            while not task.done():
+                await asyncio.wait([task], timeout=_POLL_INTERVAL)
+                self._read_journal()
+                if self._controller.has_crashed:
+                    self.fail("controller ended", "see its traceback above, or the end of controller.log")
+            task.result()
+
+        asyncio.run(run_and_watch())
+        if self.problems:
+            raise self._violation()
+
+    def _violation(self) -> Violation:
+        return Violation("".join(f"\n- {check}: {text}" for check, text in self.problems.items()))
+
+    async def _perform_event(self, event: Event) -> None:
+        await asyncio.sleep(event.after)
+        await getattr(self, event.name.replace("-", "_"))(**event.arguments)
+
+    def _read_journal(self) -> None:
+        now = time.time()
+        for entry in self.journal.read_new():
+            self.history.record(entry)
+            self.record(entry)
+            if entry["kind"] == "round":
+                self._log_round(entry)
+            if entry["kind"] in ("round", "event"):
+                for problem in check_report(entry, self.history):
+                    self.report(*problem)
+        for problem in self.check(now):
+            self.report(*problem)
+
+    def _log_round(self, entry: Entry) -> None:
+        self.counts["rounds"] += 1
+        result = entry["result"]
+        steps = [f"{step['operation'] or step['verb']} {step['node']} {step['state']}" for step in result["steps"]]
+        refusals = [f"{refusal['node']} refused: {refusal['reason']}" for refusal in result["refused"]]
+        parts = [str(result["verdict"]), *steps, *refusals, *(["FAILED"] if entry["problem"] else [])]
+        self.log(f"  round of {entry['time'] - entry['began']:.1f} s: {'; '.join(parts)}")
+
+    def _check_alerts(self, since: float) -> None:
+        firing = find_firing_alerts(self.history.rounds, since, time.time(), self._stretches, self.logs / "alerts.json")
+        self.log(f"  alerts: {', '.join(firing) or 'none'}")
+        if firing and not self._must_alert:
+            self.report("alert", f"{', '.join(firing)} would fire")
+        elif self._must_alert and not firing:
+            self.report("no alert", f"the event is not ordinary, and lasted for {LONG:g} s, but no alert would fire")
+        elif firing:
+            self.counts["expected alerts"] += 1

@@ -1,0 +1,273 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The ordinary events of an Erlang mesh. ``events.py`` explains their arguments."""
+
+from __future__ import annotations
+
+import asyncio
+import statistics
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy_options import POLICY_SPEC
+
+from tests.soak.ordinary.join_checks import LONGEST_OUT, OUT, JoinChecks
+from tests.soak.ordinary.journal import STOPPED, Entry
+from tests.soak.ordinary.life import LONG, Life
+from tests.soak.ordinary.link_checks import JUDGED_AFTER, LinkChecks
+from tests.soak.ordinary.mesh import Mesh
+from tests.soak.ordinary.pods import Pod, Pods
+from tests.soak.ordinary.round_checks import Problem
+from tests.soak.ordinary.settings import Settings
+from tests.soak.ordinary.sources import ABSENT, NOT_READY, READY, TERMINATING
+from tests.soak.systems.erlang import COOKIE
+
+_FEWEST, _MOST = 5, 8
+
+
+class MeshLife(Life):
+    def __init__(self, settings: Settings, disks: Path, logs: Path, log: Callable[[str], None]) -> None:
+        super().__init__(settings, disks, logs, log)
+        self._pods, self._mesh = Pods(self), Mesh(self.history)
+        self._joins, self._links = JoinChecks(self._mesh, settings.controller == "loop"), LinkChecks(self._mesh)
+        self._size = _FEWEST
+
+    async def start_cluster(self) -> None:
+        policy: dict[str, object] = {"allow_empty": True} if self.settings.allow_empty else {}
+        if self.settings.handover and "handover_for" in POLICY_SPEC:
+            policy["handover_for"] = "30m"
+        config = {**self.listing.config, "node_basename": "app"}
+        self.options.update(driver="erlang", config=config, driver_config={"cookie": COOKIE}, policy=policy)
+        await self._add(self._size)
+        self.start_controller()
+        await self.next_round()
+        await self.settle()
+        self._joins.delays.clear()
+
+    def record(self, entry: Entry) -> None:
+        self._links.record(entry)
+        self._mesh.record(entry)
+        self._joins.record(entry)
+
+    def check(self, now: float) -> Iterator[Problem]:
+        self._mesh.update(now)
+        yield from self._joins.check(now)
+        yield from self._links.check(now)
+
+    async def settle(self) -> None:
+        while True:
+            await self._until_meshed()
+            if OUT in self.problems or not await self.wait_for(lambda: self._mesh.missing, JUDGED_AFTER):
+                break
+        for pod in self._pods.all:
+            pod.is_taken = False
+
+    def summary(self) -> str:
+        delays = sorted(self._joins.delays)
+        parts = [super().summary(), f"{len(delays)} joins"]
+        if delays:
+            parts[1] += f" (median {statistics.median(delays):.1f} s, p95 {delays[int(0.95 * len(delays))]:.1f} s)"
+        losses = [f"{count} {what}" for what, count in sorted(self._links.counts.items())]
+        return ", ".join([*parts, *(losses or ["0 links lost"])])
+
+    async def rolling(self, count: int, lag: int) -> None:
+        """Replace the oldest nodes one by one, so slowly that some old node is draining for 15 minutes."""
+        old = self._take(0, count)
+        for previous, pod in zip([None, *old], old):
+            self._pods.publish({pod: TERMINATING})
+            if previous:
+                await self._remove(previous)
+            await self._add(1, lag)
+            await self._stretch_once_meshed(LONG / len(old))
+        await self._remove(old[-1])
+
+    async def fast_rolling(self, surge: int, drain: int, lag: int) -> None:
+        """Replace all nodes, ``surge`` at a time. Like Kubernetes, it waits for ready pods and not for the mesh."""
+        removals = []
+        for left in range(self._size, 0, -surge):
+            if old := [pod for pod in self._pods.all if not pod.is_taken][: min(surge, left)]:
+                for pod in old:
+                    pod.is_taken = True
+                await self._add(len(old), lag)
+                removals += [asyncio.ensure_future(self._retire(pod, drain, lag)) for pod in old]
+                await asyncio.sleep(1)
+        await asyncio.gather(*removals)
+
+    async def recreate(self, seconds: int, lag: int) -> None:
+        await asyncio.gather(*(self._retire(pod, 0, lag) for pod in self._take(0, self._size)))
+        await asyncio.sleep(seconds)
+        await self._add(self._size, lag)
+
+    async def blue_green(self, drain: int) -> None:
+        """Start a second set of nodes, and switch the source to it. The old side drains for 15 minutes."""
+        old, new = self._take(0, self._size), [self._pods.create() for _number in range(self._size)]
+        await asyncio.gather(*map(self._pods.boot, new))
+        switched = time.time()
+        self._pods.publish({**dict.fromkeys(old, ABSENT), **dict.fromkeys(new, READY)})
+        await self._until_meshed()
+        await self._check_old_side(old, new, switched)
+        await self._stretch_once_meshed(LONG, switched)
+        await asyncio.sleep(drain)
+        await asyncio.gather(*map(self._remove, old))
+
+    async def scale_up(self, count: int, lag: int) -> None:
+        count = min(count, _MOST - self._size)
+        if not count:
+            await self.scale_down(1, 0, lag)
+            count = 1
+        self._size += count
+        await self._add(count, lag)
+
+    async def scale_down(self, count: int, drain: int, lag: int) -> None:
+        """Remove the oldest nodes. A cluster that has its smallest size grows again afterwards."""
+        old = self._take(0, min(count, max(1, self._size - _FEWEST)))
+        replaced = max(0, _FEWEST - (self._size - len(old)))
+        self._size += replaced - len(old)
+        await asyncio.gather(*(self._retire(pod, drain, lag) for pod in old))
+        await self._add(replaced, lag)
+
+    async def zero(self, drain: int) -> None:
+        """Scale to zero for 15 minutes, with ``policy.allow_empty``, and back."""
+        await self.set_allow_empty(True)
+        old = self._take(0, self._size)
+        self._pods.publish(dict.fromkeys(old, TERMINATING))
+        await asyncio.sleep(drain)
+        await asyncio.gather(*map(self._remove, old))
+        await self.stretch(LONG, (), time.time())
+        await self._add(self._size)
+
+    async def crash_loop(self, node: int, times: int, seconds: int) -> None:
+        """Kill a node several times. It stays listed after the first crash, and is not ready after the others."""
+        for pod in self._take(node):
+            for number in range(times):
+                self._pods.crash(pod)
+                self._pods.publish({pod: NOT_READY if number else READY})
+                await asyncio.sleep(seconds)
+                await self._pods.boot(pod)
+                self._pods.publish({pod: READY})
+                await asyncio.sleep(seconds if number < times - 1 else 0)
+
+    async def freeze(self, node: int, seconds: float) -> None:
+        for pod in self._take(node):
+            await self._pods.freeze(pod, seconds)
+
+    async def long_freeze(self, node: int) -> None:
+        """Freeze a node until the members have dropped it."""
+        await self.freeze(node, 1.25 * self.settings.ticktime + 2)
+
+    async def blip(self, node: int, seconds: int) -> None:
+        for pod in self._take(node):
+            await self._pods.cut_off(pod, seconds)
+
+    async def lost_host(self, node: int, lag: int, reuse: int) -> None:
+        """Let a host die without closing its connections. With ``reuse``, its replacement gets the same address."""
+        for pod in self._take(node):
+            self._pods.lose_host(pod)
+            await asyncio.sleep(lag)
+            self._pods.forget(pod)
+            await self._add(1, host=pod.server.name if reuse else "")
+
+    async def reuse(self, node: int, seconds: int) -> None:
+        """Replace a pod with another one at the same address."""
+        for pod in self._take(node):
+            await self._retire(pod, 0, 0)
+            await asyncio.sleep(seconds)
+            await self._add(1, host=pod.server.name)
+
+    async def dead_address(self, node: int, seconds: int) -> None:
+        """Replace a pod whose address stays listed."""
+        for pod in self._take(node):
+            await self._pods.shut_down(pod)
+            await asyncio.gather(self._add(1), asyncio.sleep(seconds))
+            self._pods.forget(pod)
+
+    async def unlucky_join(self) -> None:
+        """Add a node. The member through which it is connected ends before the mesh forms, and so does the next."""
+        members, new = self._take(0, self._size), self._pods.create()
+        await self._pods.boot(new)
+        self._pods.set_traps(members, new)
+        self._pods.publish({new: READY})
+
+        def ended() -> list[Pod]:
+            return [pod for pod in members if pod in self._pods.all and self.history.states[pod.name] == STOPPED]
+
+        for _number in range(2):
+            await self.require(lambda: ended() or OUT in self.problems, f"a connect of {new.name}")
+            for pod in ended()[:1]:
+                pod.state = STOPPED
+                await self.require(lambda one=pod: not one.server.is_started, f"the end of {pod.name}")
+                await self._remove(pod)
+        self._pods.clear_traps()
+        await self._until_meshed()
+        await self._add(self._size - len(self._pods.all))
+
+    async def stays_down(self, node: int) -> None:
+        for pod in self._take(node):
+            self._pods.crash(pod)
+            await self.stretch(LONG, [one.name for one in self._pods.all], time.time(), must_alert=True)
+            await self._pods.boot(pod)
+
+    async def stays_empty(self) -> None:
+        await self.set_allow_empty(False)
+        self._pods.publish(dict.fromkeys(self._pods.all, ABSENT))
+        await self.stretch(LONG, (), time.time(), must_alert=True)
+        self._pods.publish(dict.fromkeys(self._pods.all, READY))
+
+    def _take(self, first: int, count: int = 1) -> list[Pod]:
+        """Reserve pods for an event until the end of the step."""
+        free = [pod for pod in self._pods.all if not pod.is_taken]
+        taken = free[first % len(free) :][:count] if free else []
+        for pod in taken:
+            pod.is_taken = True
+        return taken
+
+    async def _add(self, count: int, lag: int = 0, host: str = "") -> None:
+        async def add(pod: Pod) -> None:
+            self._pods.publish({pod: NOT_READY})
+            await self._pods.boot(pod)
+            await asyncio.sleep(lag)
+            self._pods.publish({pod: READY})
+
+        await asyncio.gather(*(add(self._pods.create(host)) for _number in range(count)))
+
+    async def _retire(self, pod: Pod, drain: int, lag: int) -> None:
+        """Stop a pod after ``drain`` seconds. The source reports that after ``lag`` seconds, which can be later."""
+
+        async def unlist() -> None:
+            await asyncio.sleep(lag)
+            self._pods.publish({pod: TERMINATING})
+
+        async def stop() -> None:
+            await asyncio.sleep(drain)
+            await self._pods.shut_down(pod)
+
+        await asyncio.gather(unlist(), stop())
+        self._pods.forget(pod)
+
+    async def _remove(self, pod: Pod) -> None:
+        await self._pods.shut_down(pod)
+        self._pods.forget(pod)
+
+    async def _until_meshed(self) -> None:
+        await self.require(lambda: OUT in self.problems or not (self._mesh.missing or self._mesh.silence), "the mesh")
+
+    async def _stretch_once_meshed(self, seconds: float, since: float = 0.0) -> None:
+        await self._until_meshed()
+        listed = self.history.healthy_nodes
+        await self.stretch(seconds, listed, since or max(self.history.healthy[node].since for node in listed))
+
+    async def _check_old_side(self, old: list[Pod], new: list[Pod], switched: float) -> None:
+        """Check that the old side is linked to the new side with ``handover_for``, and is otherwise reported."""
+
+        def is_handled() -> bool:
+            results = [one["result"] for one in self.history.rounds if one["time"] > switched]
+            removed = {pair["node"] for result in results for pair in result["pruned"]}
+            apart = [pod for pod in old if pod.name not in removed and not self._mesh.is_linked(pod.name, new[0].name)]
+            is_reported = any(one["code"] == "former_members" for result in results for one in result["findings"])
+            return not apart or (is_reported and "handover_for" not in self.options["policy"])
+
+        if not await self.wait_for(is_handled, LONGEST_OUT):
+            lacks = "is not linked" if "handover_for" in self.options["policy"] else "has no finding former_members"
+            self.report("old side", f"after {LONGEST_OUT:g} s, the old side of the deploy runs apart and {lacks}")

@@ -1,0 +1,58 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The settings of an ordinary soak, which the seed chooses and the command line can override."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Mapping
+from typing import NamedTuple
+
+CONTROLLERS = ("loop", "scheduled")
+SOURCES = ("dns", "kubernetes")
+NUMBERS = ("interval", "ticktime", "handover", "allow_empty")
+"""The settings of the option ``--set``."""
+
+
+class Settings(NamedTuple):
+    """``interval``: the loop's option, in seconds. ``ticktime``: the ``net_ticktime`` of the Erlang nodes.
+    ``handover``: 1 sets ``policy.handover_for``. ``allow_empty``: 1 sets ``policy.allow_empty`` at the start."""
+
+    controller: str
+    source: str
+    interval: int
+    ticktime: int
+    handover: int
+    allow_empty: int
+
+    @property
+    def arguments(self) -> list[str]:
+        """The arguments of ``scripts/soak`` that select these settings with any seed."""
+        numbers = [f"{name}={getattr(self, name)}" for name in NUMBERS]
+        return ["--ordinary", "--controller", self.controller, "--source", self.source, "--set", *numbers]
+
+
+def choose_settings(system: str, seed: int, given: Mapping[str, str | int | None]) -> Settings:
+    """Choose the settings that are not given. Few seeds get Kubernetes, because an API server needs much CPU time."""
+    rng, is_mesh = random.Random(f"ordinary settings {seed}"), system == "erlang"
+    chosen = Settings(
+        controller=rng.choice(("loop", "loop", "scheduled")),
+        source="kubernetes" if is_mesh and seed % 4 == 0 else "dns",
+        interval=60,
+        ticktime=rng.choice((12, 12, 20, 20, 60)),
+        handover=int(rng.random() < 0.4 and is_mesh),
+        allow_empty=int(rng.random() < 0.5 and is_mesh),
+    )
+    return chosen._replace(**{name: value for name, value in given.items() if value is not None})
+
+
+def parse_setting(text: str) -> tuple[str, int]:
+    """Parse ``name=number``.
+
+    :raises ValueError: the name is unknown, or the value is not a number.
+    """
+    name, _sign, value = text.partition("=")
+    if name not in NUMBERS:
+        raise ValueError(name)
+    return name, int(value)
