@@ -40,10 +40,12 @@ options:
         C(host), C(include_not_ready), C(kubeconfig), C(lookup), C(mode), C(namespace), C(namespaces), C(node_basename),
         C(node_basename_label), C(node_host), C(page_size), C(port_name), C(selector), C(service_name), C(timeout) and
         C(validate_certs).
-      - V(dns) takes C(epmd_port), C(nameservers), C(node_basename), C(port), C(query), C(tcp), C(timeout) and C(types).
-      - V(dns_srv) takes C(epmd_port), C(nameservers), C(node_basename), C(port), C(query), C(tcp) and C(timeout).
-      - V(kubernetes_dns) takes C(epmd_port), C(nameservers), C(node_basename), C(port), C(service), C(tcp),
-        C(timeout) and C(types).
+      - V(dns) takes C(epmd_port), C(nameservers), C(node_basename), C(node_host), C(port), C(query), C(tcp), C(timeout)
+        and C(types).
+      - V(dns_srv) takes C(epmd_port), C(nameservers), C(node_basename), C(node_host), C(port), C(query), C(tcp) and
+        C(timeout).
+      - V(kubernetes_dns) takes C(epmd_port), C(nameservers), C(node_basename), C(node_host), C(port), C(service),
+        C(tcp), C(timeout) and C(types).
       - V(kubernetes_dns_srv) takes C(cluster_domain), C(epmd_port), C(nameservers), C(namespace), C(node_basename),
         C(node_host), C(port), C(service), C(tcp) and C(timeout).
       - V(static) takes C(epmd_port), C(node_basename), C(nodes) and C(verbatim).
@@ -256,13 +258,20 @@ options:
         type: str
       node_host:
         description:
-          - For V(kubernetes), V(kubernetes_dns_srv) and V(local_epmd). The host part of the node names, after the C(@).
+          - For V(kubernetes), V(dns), V(dns_srv), V(kubernetes_dns), V(kubernetes_dns_srv) and V(local_epmd). The
+            host part of the node names, after the C(@).
           - With V(kubernetes), it is a template that replaces O(config.mode), such as
             V(<hostname>.<service>.<namespace>). The placeholders are C(<hostname>), C(<pod>), C(<ip>), C(<dashed_ip>),
             C(<service>), C(<namespace>) and C(<cluster_domain>). With O(config.lookup=pods), a second template after a
             comma names the pods that have no host name.
-          - With V(kubernetes_dns_srv), it is a template with C(<hostname>), C(<service>), C(<namespace>) and
-            C(<cluster_domain>). By default, the host part is the target of the SRV record.
+          - With V(dns) and V(kubernetes_dns), it is a template with C(<ip>) or C(<dashed_ip>), such as
+            V(<dashed_ip>.prod.pod.cluster.local). By default, the host part is the address in the record.
+          - With V(dns_srv) and V(kubernetes_dns_srv), the template can also use C(<hostname>), the first label of the
+            SRV target. V(kubernetes_dns_srv) adds C(<service>), C(<namespace>) and C(<cluster_domain>). By default, the
+            host part is the target. The discovery is partial if two targets get the same name, or if the template needs
+            an address that the SRV answer lacks.
+          - With the DNS strategies, the template changes only the names. The driver still connects to the address from
+            DNS.
           - With V(local_epmd), it is a host name, which epmd does not report. Set it for nodes that were started with
             C(-name). It does not change which epmd is queried, which is always the local one. By default, it is the
             short name of the host on which the module runs, as with C(erl -sname).

@@ -18,8 +18,10 @@ from .._model.addresses import (
     possible_embedded_ipv4,
     why_address_is_unusable,
 )
+from .._model.host_templates import ADDRESS_FIELDS
 from .._model.names import build_node_name
 from .._model.nodes import Discovery, Node
+from .common.dns_node_hosts import apply_node_host
 from .common.resolver import QueryResult, query_records
 
 Prefixes = Callable[[], Sequence[Ipv6Prefix]]
@@ -42,7 +44,7 @@ def discovery_from_records(config: Mapping[str, Any], result: QueryResult) -> Di
     """Turn the A and AAAA records of a query into a discovery."""
     addresses = [address for answer in result.answers.values() for address in answer.records]
     nodes, left_out = nodes_from_addresses(config["node_basename"], addresses, partial(_nat64_prefixes, config, result))
-    return result.build_discovery(nodes, left_out)
+    return apply_node_host(ADDRESS_FIELDS, config, result.build_discovery(nodes, left_out))
 
 
 def nodes_from_addresses(

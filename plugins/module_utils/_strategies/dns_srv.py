@@ -10,8 +10,10 @@ from typing import Any, Mapping, Optional, Sequence
 
 from .._model.addresses import normalize_host, usable_addresses
 from .._model.errors import OptionError
+from .._model.host_templates import SRV_FIELDS
 from .._model.names import build_node_name
 from .._model.nodes import ADDRESSES, Discovery, Node
+from .common.dns_node_hosts import apply_node_host
 from .common.resolver import QueryResult, RecordsAnswer, SrvRecord, query_records
 from .common.service_names import not_headless_message, service_from_dns_name
 
@@ -28,7 +30,8 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises MissingLibraryError: dnspython is missing.
     """
     result = query_records(config, attempt, "config.query", config["query"], ["SRV"])
-    return discovery_from_srv_result(config, result, "config.query", config["query"])
+    found = discovery_from_srv_result(config, result, "config.query", config["query"])
+    return apply_node_host(SRV_FIELDS, config, found)
 
 
 def discovery_from_srv_result(config: Mapping[str, Any], result: QueryResult, option: str, query: str) -> Discovery:

@@ -5,12 +5,23 @@
 
 from __future__ import annotations
 
-from typing import Any, Mapping
+from functools import partial
+from typing import Any, Collection, Mapping
 
 from .._io.programs import ARGV
-from .._model.addresses import canonical_ip
 from .._model.errors import OptionError
-from .._model.host_templates import check_host_template, derive_host_template
+from .._model.host_templates import (
+    ADDRESS_FIELDS,
+    MODES,
+    SERVICE_SRV_FIELDS,
+    SRV_FIELDS,
+    check_host_template,
+    derive_host_template,
+    dns_placeholder_values,
+    dns_record_host,
+    find_ip_in_host,
+    ip_placeholder_values,
+)
 from .._model.nodes import Node
 from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions, duration_option, port_option
 
@@ -23,6 +34,7 @@ _RESOLVER_OPTIONS: Mapping[str, Option] = {
     "tcp": Option("bool", False),
 }
 _ADDRESS_TYPES = Option("list", ("A", "AAAA"), elements="str", choices=("A", "AAAA"))
+_REMOVE_NODE_HOST = "remove config.node_host"
 
 COMMAND = StrategyOptions(
     {
@@ -38,61 +50,83 @@ COMMAND = StrategyOptions(
 )
 
 
-def _advise_on_address_family(config: Mapping[str, Any], node: Node, host: str) -> str:
-    """Return the setting that matches a node whose real name has a host name, or an address of the other family."""
-    if not canonical_ip(host):
-        return "use a strategy that lists host names, such as dns_srv or inventory"
-    if (":" in host) == (":" in (node.address or "")):
+def _check_dns_node_host(fields: Collection[str], option: str, text: str) -> None:
+    """Raise :class:`OptionError` unless the text is one valid template with only these placeholders."""
+    if "," in text:
+        raise OptionError(option, "must be one template. Only the strategy 'kubernetes' accepts two")
+    check_host_template(option, text, fields)
+
+
+def _advise_on_dns_host(fields: Collection[str], config: Mapping[str, Any], node: Node, host: str) -> str:
+    """Return the setting that gives a node exactly this host in its name, or "" if the host may be another node's."""
+    if host == dns_record_host(fields, node):
+        return _REMOVE_NODE_HOST
+    try:
+        values = dns_placeholder_values(fields, config, node)
+    except OptionError:
         return ""
-    return f"set config.types: [{'AAAA' if ':' in host else 'A'}]"
+    if values.get("hostname") == values.get("dashed_ip"):
+        values.pop("hostname", None)  # only some DNS servers name a pod without a host name after its address
+    template = derive_host_template(host, values)
+    if template:
+        return f"set config.node_host: {template}"
+    return "" if "hostname" in fields else _advise_on_other_records(config, values["ip"], host)
+
+
+def _advise_on_other_records(config: Mapping[str, Any], address: str, host: str) -> str:
+    """Return the advice for a host that cannot be built from the address in the node's A or AAAA record."""
+    ip = find_ip_in_host(host)
+    if not ip:
+        return f"use a source that lists the host name {host}, which config.node_host cannot build from an address"
+    template = derive_host_template(host, ip_placeholder_values(ip))
+    if not template or (":" in ip) == (":" in address):
+        return ""
+    changes = [f"set config.types: [{'AAAA' if ':' in ip else 'A'}]"]
+    if template != (config.get("node_host") or MODES["ip"]):
+        changes.append(_REMOVE_NODE_HOST if template == MODES["ip"] else f"set config.node_host: {template}")
+    return f"{' and '.join(changes)} (DNS must list {ip})"
 
 
 DNS = StrategyOptions(
-    {"query": Option(required=True), **BASENAME_OPTIONS, "types": _ADDRESS_TYPES, **_RESOLVER_OPTIONS},
+    {
+        "query": Option(required=True),
+        **BASENAME_OPTIONS,
+        "node_host": Option(check=partial(_check_dns_node_host, ADDRESS_FIELDS)),
+        "types": _ADDRESS_TYPES,
+        **_RESOLVER_OPTIONS,
+    },
     source=("query", "node_basename"),
     samples=True,
     has_ttl=True,
-    advise_on_host=_advise_on_address_family,
+    advise_on_host=partial(_advise_on_dns_host, ADDRESS_FIELDS),
 )
 
 DNS_SRV = StrategyOptions(
-    {"query": Option(required=True), **BASENAME_OPTIONS, **_RESOLVER_OPTIONS},
+    {
+        "query": Option(required=True),
+        **BASENAME_OPTIONS,
+        "node_host": Option(check=partial(_check_dns_node_host, SRV_FIELDS)),
+        **_RESOLVER_OPTIONS,
+    },
     source=("query", "node_basename"),
     samples=True,
     has_ttl=True,
+    advise_on_host=partial(_advise_on_dns_host, SRV_FIELDS),
 )
 
-
-def _advise_on_kubernetes_dns_host(config: Mapping[str, Any], node: Node, host: str) -> str:
-    if canonical_ip(host):
-        return _advise_on_address_family(config, node, host)
-    return "use the strategy kubernetes or kubernetes_dns_srv, whose option node_host sets the form of the names"
-
-
 KUBERNETES_DNS = StrategyOptions(
-    {"service": Option(required=True), **BASENAME_OPTIONS, "types": _ADDRESS_TYPES, **_RESOLVER_OPTIONS},
+    {
+        "service": Option(required=True),
+        **BASENAME_OPTIONS,
+        "node_host": Option(check=partial(_check_dns_node_host, ADDRESS_FIELDS)),
+        "types": _ADDRESS_TYPES,
+        **_RESOLVER_OPTIONS,
+    },
     source=("service", "node_basename"),
     lacks_not_ready=True,
     has_ttl=True,
-    advise_on_host=_advise_on_kubernetes_dns_host,
+    advise_on_host=partial(_advise_on_dns_host, ADDRESS_FIELDS),
 )
-
-_SRV_HOST_FIELDS = ("hostname", "service", "namespace", "cluster_domain")
-
-
-def _check_node_host(option: str, text: str) -> None:
-    if "," in text:
-        raise OptionError(option, "must be one template. Only the strategy 'kubernetes' accepts two")
-    check_host_template(option, text, _SRV_HOST_FIELDS)
-
-
-def _advise_on_kubernetes_dns_srv_host(config: Mapping[str, Any], node: Node, host: str) -> str:
-    hostname = node.attributes.get("hostname") or node.name.rpartition("@")[2].partition(".")[0]
-    template = derive_host_template(host, {**config, "hostname": hostname, "ip": node.address})
-    if template == "<ip>":
-        return "use the strategy kubernetes_dns, which names nodes by IP address"
-    return f"set config.node_host: {template}" if template else ""
-
 
 KUBERNETES_DNS_SRV = StrategyOptions(
     {
@@ -100,13 +134,13 @@ KUBERNETES_DNS_SRV = StrategyOptions(
         "namespace": Option(required=True),
         "cluster_domain": Option(default="cluster.local"),
         **BASENAME_OPTIONS,
-        "node_host": Option(check=_check_node_host),
+        "node_host": Option(check=partial(_check_dns_node_host, SERVICE_SRV_FIELDS)),
         **_RESOLVER_OPTIONS,
     },
     source=("service", "namespace", "cluster_domain", "node_basename"),
     lacks_not_ready=True,
     has_ttl=True,
-    advise_on_host=_advise_on_kubernetes_dns_srv_host,
+    advise_on_host=partial(_advise_on_dns_host, SERVICE_SRV_FIELDS),
 )
 
 

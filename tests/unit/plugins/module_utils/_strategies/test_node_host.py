@@ -72,7 +72,9 @@ def test_advised_setting_lists_the_node_under_its_real_name_and_finds_its_pod(
     assert hints.pod_name == "mq-0" or hints.ip == IP
 
 
-@pytest.mark.parametrize("real", ["app@mq-1.mq-nodes.prod", "app@10.1.0.8", "app@mq-0.{{ x }}", "mq-0", ""])
+@pytest.mark.parametrize(
+    "real", ["app@mq-1.mq-nodes.prod", "app@10.1.0.8", "app@mq-0.{{ x }}", "app@mq-0.%", "mq-0", ""]
+)
 def test_no_setting_is_advised_for_another_pod_or_an_invalid_name(real: str) -> None:
     (node,), _problems = listed(SLICES)
     assert source().advise_on_name(node, real) == ""
@@ -85,7 +87,7 @@ def test_no_setting_is_advised_for_another_pod_or_an_invalid_name(real: str) -> 
         ({"node_host": "<pod>"}, "app@mq-0", f"app@{IP}", "set config.mode: ip instead of config.node_host"),
         ({"strategy": "static", "nodes": []}, f"app@{IP}", "app@web1", f"that name and address: {IP}"),
         ({"strategy": "dns", "query": "q"}, f"app@{IP}", "app@fd00::7", "set config.types: [AAAA]"),
-        ({"strategy": "kubernetes_dns", "service": "q"}, f"app@{IP}", "app@mq-0.mq", "kubernetes_dns_srv"),
+        ({"strategy": "kubernetes_dns", "service": "q"}, f"app@{IP}", "app@mq-0.mq", "lists the host name mq-0.mq"),
         (
             {"strategy": "kubernetes_dns_srv", "service": "mq", "namespace": "prod"},
             "app@mq-0.mq.prod.svc.cluster.local",
