@@ -9,7 +9,7 @@ import re
 from typing import Any, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
 
 from .addresses import canonical_ip
-from .host_templates import ip_from_dashed
+from .host_templates import find_ip_in_host
 from .names import has_port, spelling_insensitive_key
 from .nodes import Node
 
@@ -58,7 +58,7 @@ class AliasIndex:
         """Return an alias that matches one of a member's names or hosts, with or without the host's domain."""
         for name in names:
             own = host_of(name)
-            for host in filter(None, (own, ip_from_dashed(_short_host(own)))):
+            for host in filter(None, (own, find_ip_in_host(own))):
                 for alias in self._by_short_host.get(_short_host(host), ()):
                     shorter, longer = sorted((host, host_of(alias.text)), key=len)
                     if f"{longer}.".startswith(f"{shorter}.") and not _is_neighbour(alias, names):

@@ -85,3 +85,6 @@ tls:
 transport:
   text: "``direct`` connects to each member's address. ``port_forward`` connects through the Kubernetes API server."
 update_peer_urls: {text: Whether to update the peer URL of a voting member that has moved to another address.}
+dns.node_host: {default: the address, text: A template for the host part of node names.}
+kubernetes_dns.node_host: {default: the address, text: A template for the host part of node names.}
+dns_srv.node_host: {default: the SRV target, text: A template for the host part of node names.}

@@ -118,7 +118,14 @@ def test_advised_template_works_with_a_basename_pattern() -> None:
             assert list(result["members"]) == list(names)
 
 
-@pytest.mark.parametrize(("strategy", "old"), [(strategy, "<dashed_ip>.old.test") for strategy in SOURCES])
+@pytest.mark.parametrize(
+    ("strategy", "old"),
+    [
+        *((strategy, "<dashed_ip>.old.test") for strategy in SOURCES),
+        ("dns", "ip-<dashed_ip>.old.test"),
+        ("dns", "<ip>.old.test"),
+    ],
+)
 def test_wrong_or_changed_template_removes_no_member(strategy: str, old: str) -> None:
     hosts = [*map(pod_name, ADDRESSES[:2]), old.replace("<dashed_ip>", "127-0-8-3").replace("<ip>", ADDRESSES[2])]
     with nameserver() as ns, pods({f"app@{host}": at for host, at in zip(hosts, ADDRESSES)}, pop=False) as nodes:
