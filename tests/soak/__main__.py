@@ -30,6 +30,7 @@ from typing import Any
 from tests.harness.ansible.background import stat_of
 from tests.harness.paths import ROOT
 from tests.soak.ordinary.events import generate_events, parse_events
+from tests.soak.ordinary.life import FailedStep
 from tests.soak.ordinary.mesh_life import MeshLife
 from tests.soak.ordinary.settings import CONTROLLERS, NUMBERS, SOURCES, Settings, choose_settings, parse_setting
 from tests.soak.ordinary.sources import KUBERNETES_PACKAGE
@@ -62,6 +63,7 @@ def main() -> int:
     ordinary.add_argument("--ordinary", action="store_true", help="perform only events that need no person")
     ordinary.add_argument("--controller", choices=CONTROLLERS)
     ordinary.add_argument("--source", choices=SOURCES)
+    ordinary.add_argument("--keep-going", action="store_true", help="report a failed step, and perform the next")
     names = ", ".join(NUMBERS)
     ordinary.add_argument("--set", nargs="+", type=parse_setting, default=[], metavar="NAME=NUMBER", help=names)
     arguments = parser.parse_args()
@@ -116,6 +118,7 @@ def _run_in_namespaces(system: str, seed: int, arguments: argparse.Namespace) ->
     options = [f"--seeds={seed}", f"--steps={arguments.steps}", f"--timeout={arguments.timeout}"]
     options += [f"--replay={arguments.replay}"] if arguments.replay else []
     options += ["--api"] if arguments.api else []
+    options += ["--keep-going"] if arguments.keep_going else []
     options += settings.arguments if (settings := _ordinary_settings(system, seed, arguments)) else []
     prefix = [*_with_packages(system, seed, arguments), *unshare]
     command = [*prefix, sys.executable, "-m", "tests.soak", system, "--inside", *options]
@@ -165,6 +168,14 @@ def _run_seed(arguments: argparse.Namespace) -> int:
     def time_out(*_signal: object) -> None:
         raise SystemExit(f"the seed took more than {arguments.timeout} s")
 
+    def report_failure(problem: str, *history: str) -> None:
+        replay = f"scripts/soak {name} --seeds {seed} --replay {shlex.quote(format_steps(steps[: max(begun, 1)]))}"
+        replay += " --api" if arguments.api else ""
+        replay += f" {shlex.join(settings.arguments)}" if settings else ""
+        headline = f"{name} seed {seed} FAILED in step {begun}: {problem}"
+        details = f"Settings: {system.settings}", f"Logs: {logs}", f"Replay: {replay}"
+        print("\n".join([*history, headline, *details]), flush=True)
+
     signal.signal(signal.SIGALRM, time_out)
     signal.alarm(arguments.timeout)
     start, begun, code = time.monotonic(), 0, 0
@@ -174,22 +185,23 @@ def _run_seed(arguments: argparse.Namespace) -> int:
         soak.start()
         for begun, step in enumerate(steps, start=1):
             log(f"step {begun}: {step}")
-            soak.perform(step)
+            try:
+                soak.perform(step)
+            except FailedStep as failure:
+                if not arguments.keep_going:
+                    raise
+                code = 1
+                report_failure(str(failure))
         if not isinstance(soak, Soak):
             soak.finish()
         mode = f" ({settings.controller}, {settings.source})" if settings else ""
         seconds = f"{time.monotonic() - start:.0f} s ({_processor_time():.0f} s of CPU)"
-        print(f"{name} seed {seed}{mode} passed in {seconds}: {soak.summary()}", flush=True)
+        print(f"{name} seed {seed}{mode} {'ended' if code else 'passed'} in {seconds}: {soak.summary()}", flush=True)
     except (Exception, SystemExit) as error:
         code = 1
         problem = str(error) if isinstance(error, (Violation, SystemExit)) else traceback.format_exc()
         history = (logs / "steps.log").read_text().splitlines()[-30:] if (logs / "steps.log").exists() else []
-        replay = f"scripts/soak {name} --seeds {seed} --replay {shlex.quote(format_steps(steps[: max(begun, 1)]))}"
-        replay += " --api" if arguments.api else ""
-        replay += f" {shlex.join(settings.arguments)}" if settings else ""
-        headline = f"{name} seed {seed} FAILED in step {begun}: {problem}"
-        details = f"Settings: {system.settings}", f"Logs: {logs}", f"Replay: {replay}"
-        print(*history, headline, *details, sep="\n", flush=True)
+        report_failure(problem, *history)
     os._exit(code)  # without waiting for the threads of the client and the source
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The events of an ordinary soak, and its checks on journals that are written by hand."""
+"""The events of an ordinary soak, and its checks on journals that the tests construct."""
 
 from __future__ import annotations
 
@@ -114,6 +114,14 @@ def test_link_that_is_lost_after_a_step_fails_the_soak(function: str) -> None:
     checks = Checks()
     checks.record(100, "call", node="a", function=function)
     checks.unlink(100.1, "a", "b")
+    assert checks.failed(103) == {LOST_BY_STEP}
+
+
+def test_new_node_without_links_does_not_excuse_the_disconnect_of_a_member() -> None:
+    checks = Checks()
+    checks.start(95, "e")
+    checks.record(100, "call", node="a", function="global:disconnect")
+    checks.unlink(100.1, "a", "bcd")
     assert checks.failed(103) == {LOST_BY_STEP}
 
 

@@ -16,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model import err
 
 from tests.soak.ordinary.journal import Entry
 
-RULES = Path(errors.__file__).parents[3] / "docs" / "examples" / "prometheus" / "selfheal.rules.yml"
+RULES = Path(errors.__file__).resolve().parents[3] / "docs" / "examples" / "prometheus" / "selfheal.rules.yml"
 """The rules of the collection under test."""
 _SCRAPE_INTERVAL = 15
 

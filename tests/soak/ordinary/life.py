@@ -43,6 +43,10 @@ _SETTLES_WITHIN = 3.0
 """Seconds after a change from which a round sees its final effect."""
 
 
+class FailedStep(Violation):
+    """A check has failed, but the step was finished, so that another step can follow."""
+
+
 class Life(ABC):
     """``counts``: what has happened so far, for the summary. ``options``: the topology that the controller runs."""
 
@@ -94,8 +98,8 @@ class Life(ABC):
             if self._stretches:
                 self._check_alerts(began)
 
-        self._run(perform_all)
         self.counts["events"] += len(step)
+        self._run(perform_all)
 
     def finish(self) -> None:
         """Check the alerts over the whole soak in real time, since a condition can last for many steps."""
@@ -170,7 +174,7 @@ class Life(ABC):
     def fail(self, check: str, text: str) -> NoReturn:
         """Report a problem after which the step cannot go on."""
         self.report(check, text)
-        raise self._violation()
+        raise Violation(self._describe_problems())
 
     def report(self, check: str, text: str) -> None:
         if check not in self.problems:
@@ -188,11 +192,12 @@ class Life(ABC):
             task.result()
 
         asyncio.run(run_and_watch())
-        if self.problems:
-            raise self._violation()
+        if text := self._describe_problems():
+            self.problems.clear()
+            raise FailedStep(text)
 
-    def _violation(self) -> Violation:
-        return Violation("".join(f"\n- {check}: {text}" for check, text in self.problems.items()))
+    def _describe_problems(self) -> str:
+        return "".join(f"\n- {check}: {text}" for check, text in self.problems.items())
 
     async def _perform_event(self, event: Event) -> None:
         await asyncio.sleep(event.after)

@@ -6,8 +6,8 @@
 With ``prevent_overlapping_partitions``, one lost link makes nodes drop others, so a fault alone can cost any link.
 The nodes record each connect and disconnect that the controller makes them perform. A loss is attributed as follows:
 
-1. The controller disconnected one of the two nodes. That fails the soak if the node was fully meshed. Otherwise it is
-   a rejoin, and no loss.
+1. The controller disconnected one of the two nodes. That fails the soak if the node was fully meshed within its
+   island. Otherwise it is a rejoin, and no loss.
 2. Only a step came shortly before the loss. That fails the soak.
 3. Only a fault came shortly before it, or both did, or neither. The summary counts these three cases separately.
 """
@@ -25,6 +25,8 @@ JUDGED_AFTER = 2.0
 """Seconds after a loss by which all nodes have written their entries about it."""
 _AT_ONCE = 3.0
 """Seconds within which a disconnect or a closed connection has its effect."""
+_DECIDED_WITHIN = 1.0
+"""Seconds between the controller's last view of a node and its step."""
 _AFTER_SETUP = 10.0
 """Seconds within which a connection attempt has its effect. It ends after net_setuptime, which is 7 s."""
 
@@ -72,7 +74,7 @@ class LinkChecks:
     def _attribute(self, time: float, ends: tuple[str, str]) -> Iterator[Problem]:
         steps = [call for call in self._calls if 0 <= time - call["time"] <= _reach_of(call)]
         direct = [call for call in steps if call["function"] == "global:disconnect" and call["node"] in ends]
-        if any(not self._mesh.meshed[one["node"]].covers(one["time"] - _AT_ONCE, one["time"]) for one in direct):
+        if any(not self._mesh.intact[one["node"]].covers(one["time"] - _DECIDED_WITHIN, one["time"]) for one in direct):
             self.counts["links dropped for a rejoin"] += 1
             return
         is_after_fault = self._mesh.silence.touches(time - _AFTER_SETUP, time) or any(

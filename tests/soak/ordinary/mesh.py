@@ -19,6 +19,7 @@ class Mesh:
     """``started``: when each node last started. ``views``: the peers of each node, and when each came up.
     ``missing``: since when each pair of healthy nodes lacks a link over which ``global`` is synchronised.
     ``meshed``: when each node was healthy and lacked no such link.
+    ``intact``: when each node was healthy and lacked no such link within its own island.
     ``silence``: when a running node was linked to a node that is frozen, cut off or dead."""
 
     def __init__(self, history: History) -> None:
@@ -27,6 +28,7 @@ class Mesh:
         self.views: defaultdict[str, dict[str, float]] = defaultdict(dict)
         self.missing: dict[tuple[str, str], float] = {}
         self.meshed: defaultdict[str, Periods] = defaultdict(Periods)
+        self.intact: defaultdict[str, Periods] = defaultdict(Periods)
         self.silence = Periods()
         self._unsynced: defaultdict[str, set[str]] = defaultdict(set)
         self._stopped: dict[str, float] = {}
@@ -53,13 +55,24 @@ class Mesh:
         pairs = [pair for pair in itertools.combinations(healthy, 2) if not self._is_synced(*pair)]
         self.missing = {pair: self.missing.get(pair, now) for pair in pairs}
         complete = set(healthy).difference(*pairs)
+        islands = self._find_islands(healthy)
+        intact = set(healthy).difference(*(pair for pair in pairs if pair[1] in islands[pair[0]]))
         for node in self.started:
             self.meshed[node].set(node in complete, now)
+            self.intact[node].set(node in intact, now)
         running = [node for node, state in self.history.states.items() if state == UP]
         self.silence.set(any(self._is_silent(peer, node, now) for node in running for peer in self.views[node]), now)
 
     def is_linked(self, one: str, other: str) -> bool:
         return self._lists(one, other) and self._lists(other, one)
+
+    def _find_islands(self, nodes: list[str]) -> dict[str, set[str]]:
+        islands = {node: {node} for node in nodes}
+        for one, other in itertools.combinations(nodes, 2):
+            if other not in islands[one] and self.is_linked(one, other):
+                merged = islands[one] | islands[other]
+                islands.update(dict.fromkeys(merged, merged))
+        return islands
 
     def _lists(self, node: str, peer: str) -> bool:
         """A link to an earlier node of the same name does not count."""
