@@ -117,6 +117,7 @@ releases: ## Test other server versions from conda-forge and (as root) Debian 13
 
 bench: ## Run the benchmarks and update the docs (two hours, on an idle machine); BENCHMARKS selects some
 	@scripts/setup test
+	@[ -x /usr/sbin/unbound ] || scripts/install-packages unbound
 	@PYTHONPATH=.:.build/collections .venv/ansible-$(NEWEST)/bin/python -m tests.benchmarks $(BENCHMARKS); missed=$$?; \
 	PYTHONPATH=. .venv/ansible-$(NEWEST)/bin/python -m tests.benchmarks.page && exit $$missed
 

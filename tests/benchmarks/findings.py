@@ -33,6 +33,7 @@ ROWS = (
     "fleet",
     "fleet_status",
     "fleet_loop",
+    "dns_loop",
     "state",
     "etcd",
     "external",

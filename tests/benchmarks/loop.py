@@ -81,7 +81,7 @@ def heal(count: int, tries: int) -> None:
 def reactions(api: KubeDouble, nodes: list[Beam], tries: int) -> dict[str, list[float]]:
     """Add the last node to the slice ``chat-1`` and remove it, ``tries`` times. Return the reaction times."""
     *staying, other = nodes
-    other.eval(" ".join(_CLOCK.split()))
+    record_link_events(other)
     found: dict[str, list[float]] = {}
     for _try in range(tries):
         for change, kind, members, done in (
@@ -98,15 +98,19 @@ def reactions(api: KubeDouble, nodes: list[Beam], tries: int) -> dict[str, list[
 def _measure_change(
     api: KubeDouble, members: list[Beam], other: Beam, kind: str, done: Callable[[], bool]
 ) -> tuple[float, float]:
-    _link_event_times(other, kind)
+    link_event_times(other, kind)
     before = time.time()
     api.set_slice("chat-1", _endpoints(api, members))
     wait_until(done, 120, f"the {kind} of {other.name}")
-    times = _link_event_times(other, kind)
+    times = link_event_times(other, kind)
     return times[0] - before, times[-1] - before
 
 
-def _link_event_times(node: Beam, kind: str) -> list[float]:
+def record_link_events(node: Beam) -> None:
+    node.eval(" ".join(_CLOCK.split()))
+
+
+def link_event_times(node: Beam, kind: str) -> list[float]:
     """Return the times at which the node's links went up or down since the last call."""
     return [int(text) / 1e6 for text in node.eval(" ".join((_TAKE % kind).split())).split()]
 

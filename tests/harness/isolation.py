@@ -8,10 +8,24 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
+from collections.abc import Sequence
+from typing import Any
 
 import pytest
 
 _INSIDE = "TEST_IS_ISOLATED"
+
+
+def is_isolated() -> bool:
+    return _INSIDE in os.environ
+
+
+def run_isolated(command: Sequence[str], **options: Any) -> subprocess.CompletedProcess[str]:
+    """Run a command in a new network namespace. ``options`` are passed to ``subprocess.run``."""
+    unshare = ["unshare", "--net", *(["--map-root-user"] if os.geteuid() else [])]
+    with_loopback = ["sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
+    environment = {**os.environ, _INSIDE: "1"}
+    return subprocess.run([*unshare, *with_loopback, *command], env=environment, text=True, check=False, **options)
 
 
 def assert_isolated() -> None:
@@ -24,16 +38,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     """Run a marked test in a pytest process of its own, inside a new namespace."""
     if not pyfuncitem.get_closest_marker("isolated") or _INSIDE in os.environ:
         return None
-    unshare = ["unshare", "--net", *(["--map-root-user"] if os.geteuid() else [])]
-    with_loopback = ["sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
     test = [sys.executable, "-m", "pytest", "--quiet", "-p", "no:cacheprovider", pyfuncitem.nodeid]
-    done = subprocess.run(
-        [*unshare, *with_loopback, *test],
-        cwd=pyfuncitem.config.rootpath,
-        env={**os.environ, _INSIDE: "1"},
-        capture_output=True,
-        text=True,
-        check=False,
-    )
+    done = run_isolated(test, cwd=pyfuncitem.config.rootpath, capture_output=True)
     assert done.returncode == 0, done.stdout + done.stderr
     return True

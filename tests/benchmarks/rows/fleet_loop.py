@@ -61,7 +61,7 @@ def findings(quick: bool) -> Iterator[Finding]:
             wait_until(lambda: api.watches > 0 and is_whole(nodes[:-1]), 120, "the first mesh")
             seconds = reactions(api, nodes, 1 if quick else 10)
             processes = {_LOOPS: running.worker, _ANSIBLE: running.process.pid}
-            shares = _cpu_usage(processes, 1 if quick else 60)
+            shares = cpu_usage(processes, 1 if quick else 60)
             memory = {name: [memory_of(pid) / 1024] for name, pid in processes.items()}
     joins = {"first link": seconds["join: first link"], "all links": seconds["join: all links"]}
     yield Finding("Watch a fleet: connect a new node", count, joins, at_most=0.05)
@@ -116,7 +116,7 @@ def _topology(api: KubeDouble, number: int, nodes: Sequence[Beam], port: int) ->
     }
 
 
-def _cpu_usage(processes: dict[str, int], seconds: float) -> dict[str, list[float]]:
+def cpu_usage(processes: dict[str, int], seconds: float) -> dict[str, list[float]]:
     """Return each process's CPU use over ``seconds``, in thousandths of a core."""
     before = {name: _cpu_seconds(pid) for name, pid in processes.items()}
     time.sleep(seconds)
