@@ -93,6 +93,54 @@ tests:
           - exp_labels: {severity: warning, topology: web, status: partial}
             exp_annotations: {summary: "The source of cluster web is only partly read, so nothing is pruned"}
 
+  - name: Only a node that stays down is reported, even if some node is always down during a deploy
+    interval: 1m
+    input_series:
+      - series: selfheal_cluster_verdict{topology="web",verdict="not_whole"}
+        values: "0 1x40"
+      - series: selfheal_cluster_unreachable_nodes{topology="web"}
+        values: "0 1x28 stale _ 1x9"
+      - series: selfheal_cluster_node_down{topology="web",node="a"}
+        values: "_ 1x8 stale"
+      - series: selfheal_cluster_node_down{topology="web",node="b"}
+        values: "_x10 1x8 stale"
+      - series: selfheal_cluster_node_down{topology="web",node="c"}
+        values: "_x19 1x10 stale _ 1x9"
+    alert_rule_test:
+      - {eval_time: 11m, alertname: ClusterNodeDown, exp_alerts: []}
+      - {eval_time: 11m, alertname: ClusterNotWhole, exp_alerts: []}
+      - {eval_time: 28m, alertname: ClusterNodeDown, exp_alerts: []}
+      - {eval_time: 28m, alertname: ClusterNotWhole, exp_alerts: []}
+      - eval_time: 33m
+        alertname: ClusterNodeDown
+        exp_alerts:
+          - exp_labels: {severity: warning, topology: web, node: c}
+            exp_annotations: {summary: Node c of cluster web has not responded for ten minutes}
+
+  - name: An empty source is reported unless the policy allows it
+    interval: 1m
+    input_series:
+      - series: selfheal_cluster_verdict{topology="allowed",verdict="empty"}
+        values: "1x20"
+      - series: selfheal_cluster_converged{topology="allowed"}
+        values: "1x20"
+      - series: selfheal_cluster_desired_nodes{topology="allowed"}
+        values: "0x20"
+      - series: selfheal_cluster_verdict{topology="web",verdict="empty"}
+        values: "1x20"
+      - series: selfheal_cluster_converged{topology="web"}
+        values: "0x20"
+      - series: selfheal_cluster_desired_nodes{topology="web"}
+        values: "0x20"
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: ClusterNotWhole
+        exp_alerts:
+          - exp_labels: {severity: warning, topology: web, verdict: empty}
+            exp_annotations:
+              summary: Cluster web has had the verdict empty for ten minutes
+              description: "See the status page: a node is unreachable or unlinked, a change was refused, or the source lists no node."
+
   - name: A change that does not end
     interval: 1m
     input_series:

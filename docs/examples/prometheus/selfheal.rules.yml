@@ -35,13 +35,34 @@ groups:
 
       # Under the erlang driver, a RabbitMQ or shared Mnesia cluster is never whole, so this alert always fires for it.
       # Exclude such a topology by its label, as in {topology!="mq",verdict=~…}.
+      # An empty cluster is converged if policy.allow_empty is set. While a source lags behind a long deploy, some node
+      # is always down, but never the same one, so ClusterNodeDown takes over if no run has reached all nodes.
       - alert: ClusterNotWhole
-        expr: last_over_time(selfheal_cluster_verdict{verdict=~"not_whole|empty"}[3m]) == 1
+        expr: >-
+          last_over_time(selfheal_cluster_verdict{verdict=~"not_whole|empty"}[3m]) == 1
+          unless on (instance, job, topology) (
+            last_over_time(selfheal_cluster_converged[3m]) == 1
+            and on (instance, job, topology) last_over_time(selfheal_cluster_desired_nodes[3m]) == 0
+          )
+          unless on (instance, job, topology) min_over_time(selfheal_cluster_unreachable_nodes[9m]) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.topology }} has had the verdict {{ $labels.verdict }} for ten minutes"
           description: "See the status page: a node is unreachable or unlinked, a change was refused, or the source lists no node."
+
+      # A node has no sample once it responds or is gone, so the last sample counts only while the scrapes fail.
+      - alert: ClusterNodeDown
+        expr: >-
+          (
+            selfheal_cluster_node_down
+            or (last_over_time(selfheal_cluster_node_down[3m]) unless on (instance, job, topology) selfheal_cluster_unreachable_nodes)
+          )
+          unless on (instance, job, topology) last_over_time(selfheal_cluster_verdict{verdict=~"whole|no_node_answers"}[3m]) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} of cluster {{ $labels.topology }} has not responded for ten minutes"
 
       - alert: ClusterChangesForLong
         expr: last_over_time(selfheal_cluster_verdict{verdict="changing"}[3m]) == 1

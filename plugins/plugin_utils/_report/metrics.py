@@ -34,6 +34,7 @@ _HELP = {
         "Missing links between desired nodes. A link is missing if either node responds and does not list the other."
     ),
     "unreachable_nodes": "Nodes that did not respond.",
+    "node_down": "1 for each node that did not respond.",
     "planned_nodes": "Nodes that a converge run would connect or prune.",
     "refused_nodes": "Nodes that need to be connected or pruned, but for which the change was refused.",
     "connected_nodes": "Nodes that the last run connected.",
@@ -101,6 +102,7 @@ def topology_samples(result: TopologyResult) -> Iterator[Sample]:
             yield build_sample("tolerated_failures", result.table.data["tolerance"])
             yield from (build_sample(one.metric, one.value, *one.labels) for one in result.table.display.samples)
         yield build_sample("unreachable_nodes", len(result.unreachable))
+        yield from (build_sample("node_down", 1, ("node", node)) for node in result.unreachable)
         for action in ("connect", "prune"):
             if result.plan is not None:
                 yield build_sample("planned_nodes", _count_nodes(result.plan, action), ("action", action))

@@ -53,6 +53,7 @@ def test_example_alerts_are_valid_and_pass_their_unit_tests() -> None:
 
 def test_alerts_and_dashboard_use_only_existing_metrics(dashboard: dict[str, Any]) -> None:
     converged = result([names(3)], connected=[], pruned=[], memory={})
+    converged["unreachable_nodes"] = {"app@10.0.0.9": "no reply"}
     written = _metrics(format_metrics([parse_result("chat", converged)]))
     (topologies,) = (one["query"]["query"] for one in dashboard["templating"]["list"] if one["name"] == "topology")
     for queries in (" ".join(_alerts()), " ".join(_panel_queries(dashboard)), topologies):
