@@ -144,6 +144,7 @@ options:
             Mnesia database do. In such a cluster, links do not determine membership. By default the driver therefore
             disconnects none of these nodes, does not connect RabbitMQ nodes, and does not report the cluster as
             C(whole).
+          - A partition of Mnesia is reported with or without this option.
           - Do not set it for a RabbitMQ cluster. A prune would cut links and leave RabbitMQ partitioned.
           - The default is V(false).
         type: bool
@@ -433,6 +434,13 @@ options:
           - It works only with O(driver=erlang), and not with a custom O(disconnect) call.
         type: bool
         default: false
+      handover_for:
+        description:
+          - For O(driver=erlang). How long a running member stays linked after it has left the source, such as V(30m),
+            so that it can hand over its state. During that time it causes no warning, and does not affect the verdict.
+          - Former members that run apart from the listed nodes, as after a blue/green deploy, are linked to them.
+          - By default, such former members are only reported. The option needs stored state (O(memory)).
+        type: str
       max_prune:
         description:
           - The maximum number of members to prune at once. Give a count, or a percentage of the members in

@@ -91,10 +91,11 @@ options:
     description:
       - With O(duration), whether to watch the source and start a run as soon as it changes, at most once a second. Runs
         also continue every O(interval).
-      - V(auto) watches if the strategy supports it, which only O(strategy=kubernetes) does. V(false) never watches.
-        V(true) with any other strategy warns and polls instead.
-      - Watching requires the RBAC verb C(watch) on the listed objects. If that permission is missing, the loop reports
-        it once and polls every O(interval).
+      - V(auto) watches if the strategy supports it, and V(false) never watches. O(strategy=kubernetes) uses a watch of
+        the API. The DNS strategies query the name up to twice a second, and start a run only for a new node, unless
+        O(interval=ttl). V(true) with any other strategy gives a warning.
+      - Watching Kubernetes requires the RBAC verb C(watch) on the listed objects. If that permission is missing, the
+        loop reports it once and polls every O(interval).
     type: str
     default: auto
   events_file:
@@ -339,7 +340,8 @@ verdict:
     - V(partitioned) - the members of one cluster disagree about its membership.
     - V(no_quorum) - too few voters can reach each other.
     - V(split) - the ready nodes are in more than one island.
-    - V(changing) - a membership change is still in progress.
+    - V(changing) - a membership change is still in progress, or running members that have left the source are waiting
+      for O(policy.absent_for).
     - V(not_whole) - an action is outstanding or was refused, a ready node is unreachable, or the discovery is partial.
     - V(whole) - the cluster is healthy and matches the source.
     - It is V(none) if the run ended before it read the cluster.
@@ -652,20 +654,21 @@ events:
     - The net changes of the run. Each node appears at most once per event type, and a change that was undone in the
       same run is omitted. RV(events[].event) describes the types.
     - In check mode the list is empty. The planned actions are in RV(connected), RV(pruned) and RV(refused).
-    - With O(duration) it contains the events of all runs in order. V(connect_failed) and V(prune_refused) appear only
-      when the condition starts. Only the last 1,000 events are kept, as in RV(connected) and RV(pruned).
+    - With O(duration) it contains the events of all runs in order. Failed connects and refusals appear only when the
+      condition starts. Only the last 1,000 events are kept, as in RV(connected) and RV(pruned).
   returned: always
   type: list
   elements: dict
   contains:
     event:
       description:
-        - V(joined) - a desired node was linked into the largest island.
+        - V(joined) - a desired node was linked into the largest island. With O(duration), it has all its links.
         - V(added) - a node was added to the member list and has not started yet.
         - V(left) - a node was pruned, and no member lists it any more.
         - V(held) - a step for this node did harm, and is now held. C(reason) says what was lost.
         - V(came_back) - a node that had left earlier reappeared and was pruned again.
         - V(connect_failed) - a node could not be connected and still lacks a link.
+        - V(connect_refused) - a node was not connected, because that is unsafe or has to wait.
         - V(prune_refused) - the policy prevented the removal of a node.
         - V(verdict_changed) - RV(verdict) differs from the previous run's verdict. Without stored state, it is compared
           with the verdict at the start of this run.
@@ -680,8 +683,8 @@ events:
         and V(memory).
       type: str
     reason:
-      description: The reason code from RV(refused) for V(prune_refused), the last error for V(connect_failed), and
-        otherwise a human-readable explanation.
+      description: The reason code from RV(refused) for V(connect_refused) and V(prune_refused), the last error for
+        V(connect_failed), and otherwise a human-readable explanation.
       type: str
     observer:
       description: The member on which the call was made, V(none) if there was no call.

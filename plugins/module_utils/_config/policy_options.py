@@ -28,6 +28,7 @@ POLICY_SPEC: Spec = {
     "confirmations": {"type": "int", "default": 2},
     "drain": {"type": "bool", "default": False},
     "fence": {"type": "bool", "default": False},
+    "handover_for": {"type": "str"},
     "max_prune": {"type": "str", "default": "34%"},
     "min_nodes": {"type": "int", "default": 1},
     "min_tolerance": {"type": "int", "default": 0},
@@ -45,8 +46,12 @@ _VALID_RANGES = (
     ("min_nodes", 0, 10**6),
     ("min_tolerance", 0, 1000),
 )
-_MAX_DURATIONS = {"absent_for": 7 * SECONDS_PER_DAY, "confirmation_interval": SECONDS_PER_DAY}
-_DRIVER_SPECIFIC = ("accept_loss", "allow_new_cluster", "drain", "min_tolerance", "silent_is_dead")
+_MAX_DURATIONS = {
+    "absent_for": 7 * SECONDS_PER_DAY,
+    "confirmation_interval": SECONDS_PER_DAY,
+    "handover_for": 7 * SECONDS_PER_DAY,
+}
+_DRIVER_SPECIFIC = ("accept_loss", "allow_new_cluster", "drain", "handover_for", "min_tolerance", "silent_is_dead")
 _WILDCARD = re.compile(r"[*?]|\[!?[^\[\]]+\]")
 # The etcd driver distinguishes members of the same name as "name (id)", and patterns are split at that space.
 _NODE_NAME_PATTERN = re.compile(r"(?:[\w.-]+@)?[\w.:%-]+|\(\w+\)")

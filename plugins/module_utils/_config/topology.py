@@ -115,7 +115,7 @@ def parse_topology(params: Mapping[str, Any], uses_driver: bool = True) -> Topol
         source,
         preset or driver,
         drivers.get_declared_options(preset).select_declared_values(driver_config) if preset else driver_config,
-        policy,
+        policy if "handover_for" in used else replace(policy, handover_for=0.0),
         **{call: _none_if_driver_default(options, call, params.get(call)) for call in CALLS},
         paused_until=parse_paused_until(params.get("paused_until")),
         warnings=(*overridden, *policy_warnings(policy, f"driver {preset or driver!r}", used)),

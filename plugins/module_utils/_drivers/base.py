@@ -34,6 +34,7 @@ the members confirm it, ``Failed`` if no part of it can still take effect, ``Pen
 
 from __future__ import annotations
 
+import asyncio
 from types import MappingProxyType
 from typing import AbstractSet, Callable, Iterable, Mapping, NamedTuple, Sequence, Union
 
@@ -108,6 +109,19 @@ class Driver:
 
     def start_run(self) -> None:
         """Discard data left from the previous run. A long-running loop calls this method before each run."""
+
+    def watch(self, changed: asyncio.Event) -> None:
+        """Set ``changed`` from now on when a member loses a link, or a listed node begins to respond. Loops call this.
+
+        A driver that implements this need not wait for the nodes that it retries; see ``Observation.skipped``.
+        """
+
+    def skip_no_node(self) -> None:
+        """Make the next :meth:`observe` query every node and wait for it, as a single run does."""
+
+    async def read_incarnations(self, nodes: Sequence[Node]) -> Mapping[str, str]:
+        """Return the incarnation (see ``Observation``) of each of these nodes that responds. They are not members."""
+        return {}
 
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         """Read the peer list of each desired node, then of each other listed peer for which ``in_scope`` is true.

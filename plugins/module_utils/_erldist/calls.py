@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import asyncio
-from typing import Any, Optional, Sequence, Union
+from typing import Any, Callable, Optional, Sequence, Union
 
 from .decoder import VERSION, decode_nested_term_at, decode_term_at
 from .encoder import encode_nested_term
@@ -29,6 +29,10 @@ _AFTER_SENDER = (
     + bytes((_TUPLE, 2))
 )
 _MAX_REQUEST_NUMBER = 2**32 - 1
+NOTICE = Atom("notice")
+"""The message with which a process on the node reports that something has changed."""
+_MAX_ATOM_HEADER = 4
+"""The bytes before the text of a message that is only an atom: the version, the tag and the length."""
 
 
 class RemoteCall:
@@ -72,6 +76,8 @@ class CallBatch:
 class PendingCalls:
     """The calls on one connection that are waiting for a reply.
 
+    ``pid``: our process ID, to which the node sends replies and notices.
+
     :param own_name: our node name from the handshake. Replies are addressed to this node.
     :param where: node, address and port, for messages.
     """
@@ -80,7 +86,8 @@ class PendingCalls:
         self._node = Atom(own_name)
         self._creation = creation
         self._where = where
-        pid = encode_nested_term(Pid(self._node, 1, 0, creation))
+        self.pid = Pid(self._node, 1, 0, creation)
+        pid = encode_nested_term(self.pid)
         self._frame_prefix = _BEFORE_SENDER + pid + _AFTER_SENDER + pid
         self._last_request = 0
         self._waiting: dict[int, tuple[CallBatch, int]] = {}
@@ -107,15 +114,19 @@ class PendingCalls:
         """Return the batches that are still waiting for a reply."""
         return list({id(batch): batch for batch, _index in self._waiting.values()}.values())
 
-    def deliver_reply(self, frame: bytes) -> None:
-        """Match a frame received from the node to its pending call, and store the reply. Ignore other messages.
+    def deliver_reply(self, frame: bytes, on_notice: Callable[[], object] = bool) -> None:
+        """Match a frame received from the node to its pending call, and store the reply. Ignore unknown messages.
 
+        :param on_notice: called if the message is NOTICE.
         :raises TermError: the frame is not a valid message, or its terms exceed the limits.
         """
         if frame[:1] != bytes((_PASS_THROUGH,)):
             raise TermError(f"unsupported message type {frame[:1].hex()}")
         control, position = decode_term_at(frame, 1)
         if not isinstance(control, tuple) or not control or control[0] != _SEND:
+            return
+        if frame.endswith(NOTICE.encode()) and len(frame) - position <= len(NOTICE) + _MAX_ATOM_HEADER:
+            on_notice()
             return
         number, position = self._parse_reply_header(frame, position)
         if number not in self._waiting:

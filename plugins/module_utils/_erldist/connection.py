@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import asyncio
-from typing import Any, Optional, Sequence, cast
+from typing import Any, Callable, Optional, Sequence, cast
 
 from .._io.net import (
     Address,
@@ -28,7 +28,7 @@ from .calls import CallBatch, CallResult, PendingCalls, RemoteCall
 from .decoder import MAX_BYTES
 from .errors import CallTimeout, ConnectionLost, EpmdUnreachable, NodeUnreachable, ProtocolError, TlsFailed
 from .handshake import Handshake
-from .terms import TermError
+from .terms import Pid, TermError
 from .tls_session import TlsStream
 
 _TLS_ALERT = b"\x15\x03"
@@ -40,6 +40,7 @@ class NodeConnection(asyncio.Protocol):
     """A connection to one Erlang node, created with :meth:`open`.
 
     ``name`` is the member's node name. ``own_name`` is our node name, which the member lists among its hidden nodes.
+    ``on_change`` is called when the member sends a notice to :attr:`pid`, or when the open connection is lost.
     """
 
     def __init__(
@@ -53,6 +54,7 @@ class NodeConnection(asyncio.Protocol):
     ) -> None:
         self.name = name
         self.own_name = ""
+        self.on_change: Callable[[], object] = bool
         self._where = where
         self._loop = asyncio.get_running_loop()
         self._tls = tls
@@ -131,6 +133,11 @@ class NodeConnection(asyncio.Protocol):
         """The number that the member drew when it started."""
         return self._handshake.peer_creation
 
+    @property
+    def pid(self) -> Optional[Pid]:
+        """The process ID under which the member knows us, once the handshake is done."""
+        return self._calls.pid if self._calls else None
+
     async def _connect(
         self, dial: Dial, target: Address, port: int, deadline: float, timeout: float, is_host_up: bool
     ) -> None:
@@ -206,6 +213,8 @@ class NodeConnection(asyncio.Protocol):
 
     def connection_lost(self, exc: Optional[Exception]) -> None:
         if self._calls:
+            if not self.closed:
+                self.on_change()
             self._abort_with_error(
                 ConnectionLost(evidence=f"{self._where} closed the connection, or the network dropped it")
             )
@@ -283,7 +292,7 @@ class NodeConnection(asyncio.Protocol):
     def _handle_frame(self, frame: bytes) -> None:
         if self._calls:
             if frame:
-                self._calls.deliver_reply(frame)
+                self._calls.deliver_reply(frame, self.on_change)
             else:
                 self._send_keepalive_tick()
             return

@@ -43,7 +43,7 @@ class Reconnector:
         def plan_links(observed: Observation, broken: Sequence[BrokenPath] = ()) -> list[Action]:
             gates = ChangeBlockers(
                 self._state.pause.pause_message(),
-                recent_connects=self._executor.recent_connects(),
+                recent_connects=self._executor.connects.count_recent(observed),
                 holds=self._state.holds.statuses(),
                 broken_paths=broken,
             )

@@ -68,6 +68,7 @@ class Code(StringEnum):
     # The cluster as a whole.
     CLUSTER_FAULT = "cluster_fault"
     CLUSTER_RISK = "cluster_risk"
+    FORMER_MEMBERS = "former_members"
     UNTESTED_VERSION = "untested_version"
     CHECK_SKIPPED = "check_skipped"
     OPTION_STALE = "option_stale"

@@ -37,10 +37,16 @@ class EmbeddedDatabaseReport(NamedTuple):
     """The status, on one mesh node, of software that tracks its own cluster membership, such as a database.
 
     ``partitions``: the members from which that system reports the node to be partitioned. None if the query timed out.
+    ``side``, ``apart``: for a running system that does not report partitions, the members with which the node works,
+    and the other members, which may just be stopped.
+    ``is_ignored``: the user manages only the links (``mesh_only``), so the system restricts no step.
     """
 
     system: EmbeddedDatabase
     partitions: Optional[frozenset[str]] = frozenset()
+    side: frozenset[str] = frozenset()
+    apart: frozenset[str] = frozenset()
+    is_ignored: bool = False
 
 
 class MemberEntry(NamedTuple):

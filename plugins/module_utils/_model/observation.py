@@ -88,12 +88,18 @@ class Observation:
     ``views``: the links that each node reports. Empty if the nodes report only a member table.
     ``member_table``: the cluster's member table, for systems that keep one.
     ``incarnations``: for each node that reports one, a value that changes when the node restarts.
+    ``silent_members``: the nodes to which members are still linked, and which do not respond to those members.
+    ``uptimes``: the seconds for which each node has run. A driver reads them only if a node may have to join.
+    ``skipped``: the unreachable nodes that were not waited for, because a loop retries them beside its rounds.
     """
 
     views: Mapping[str, View]
     unreachable: Mapping[str, Unreachable] = field(default_factory=dict)
     member_table: Optional[MemberTable] = None
     incarnations: Mapping[str, str] = field(default_factory=dict, compare=False)
+    silent_members: frozenset[str] = frozenset()
+    uptimes: Mapping[str, float] = field(default_factory=dict, compare=False)
+    skipped: frozenset[str] = field(default=frozenset(), compare=False)
 
     def member_aliases(self, member: str) -> tuple[str, ...]:
         """Return all names of a member. The policy's patterns may match any of them."""
@@ -206,4 +212,15 @@ class Observation:
     @cached_property
     def embedded_database_reports(self) -> Mapping[str, EmbeddedDatabaseReport]:
         """Each node's status report on software that tracks its own membership, such as a database, sorted by node."""
-        return {name: view.table for name, view in sorted(self.views.items()) if view.table}
+        reports = sorted((name, view.table) for name, view in self.views.items() if view.table)
+        return {name: report for name, report in reports if not report.is_ignored}
+
+    @cached_property
+    def partitioned_database_nodes(self) -> Mapping[str, EmbeddedDatabaseReport]:
+        """The reports of the nodes whose database runs apart from another node's, although they share a member list."""
+        reports = {name: view.table for name, view in self.views.items() if view.table}
+        return {
+            name: report
+            for name, report in reports.items()
+            if any(name in reports[other].apart for other in report.apart & reports.keys())
+        }

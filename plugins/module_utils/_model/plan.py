@@ -27,6 +27,7 @@ class Action(NamedTuple):
     ``rejoin``: the node must drop all its links before it is connected.
     ``operation``: the operation on the member table, if the cluster has one.
     ``is_replaced``: the prune removes a dead member whose node is a member again, so ``max_prune`` does not count it.
+    ``is_draining``: the refused prune concerns a running member whose delay is not over, so nothing is wrong yet.
     ``finding``: a refusal's ``detail`` as data, if it has evidence that differs between nodes with the same cause.
     """
 
@@ -40,6 +41,7 @@ class Action(NamedTuple):
     operation: Optional[BaseOperation] = None
     is_replaced: bool = False
     finding: Optional[Finding] = None
+    is_draining: bool = False
 
     @property
     def operation_name(self) -> Optional[str]:

@@ -36,6 +36,7 @@ class AbsenceEvidence:
     ``claimed``: maps each node that another topology may list to the explanation for users.
     ``known``: maps member IDs to their names in the source.
     ``ran_on``: maps member IDs to the listed nodes on which earlier runs saw these members running.
+    ``old_side``: the former members that run apart, and that ``policy.handover_for`` links to the listed nodes.
     ``clock``: a function that formats an age in seconds as a time. None if polls are not stored between runs.
     ``state_problem``: why the state is unusable, if it is.
     ``no_timers``: why later runs cannot continue this run's timers, if that must be fixed before they can be of use.
@@ -50,6 +51,7 @@ class AbsenceEvidence:
     state_problem: str = ""
     no_timers: str = ""
     ran_on: Mapping[str, str] = field(default_factory=dict)
+    old_side: frozenset[str] = frozenset()
 
     def seconds_absent(self, name: str) -> float:
         """Return the node's seconds of absence from the source that count towards ``policy.absent_for``, or 0."""
@@ -88,6 +90,7 @@ class Policy:
     allow_new_cluster: bool = False
     absent_for: float = 0.0
     absent_for_live: float = 0.0
+    handover_for: float = 0.0
     include_not_ready: bool = False
     scope_of_nodes: bool = False
     written_scope: tuple[str, ...] = field(default=(), compare=False)

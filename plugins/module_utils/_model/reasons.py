@@ -32,6 +32,7 @@ class Reason(StringEnum):
     NOT_DESIRED = "not_desired"
 
     # Why a node is kept as it is.
+    HANDOVER = "handover"
     NOT_READY = "not_ready"
     OUT_OF_SCOPE = "out_of_scope"
     PROTECTED = "protected"

@@ -151,6 +151,8 @@ def find_stalled_connect(baseline: Baseline, now: Observation) -> Optional[Harm]
     if baseline.is_complete or not (baseline.was_steady and baseline.meshes):
         return None
     mesh = baseline.meshes[0]
+    if not all(_is_same_process(name, baseline, now) for name in mesh):
+        return None  # the join may have waited for that member until a moment ago
     stalled = [step for step in baseline.steps if step.kind == CONNECT and _is_partly_linked(step.node, mesh, now)]
     if not stalled:
         return None

@@ -15,7 +15,7 @@ from .._model.reasons import Reason
 from .._rules.base import ReasonToRefuse, Rules, refuse_connect
 from .gates import ChangeBlockers
 from .other_membership import describe_embedded_database_faults, refuse_harmful_connects
-from .prune import prune_actions, undesired_members
+from .prune import mark_if_draining, prune_actions, undesired_members
 from .separation import find_nodes_to_keep_out
 
 
@@ -44,11 +44,15 @@ def plan(
     held = (Action(PRUNE, name, Reason.NOT_DESIRED) for status in gates.holds for name in status.hold.nodes)
     kept = _find_held_actions(held, observation, rules, gates)
     kept.update((name, ReasonToRefuse(Reason.MAINTENANCE, detail)) for name, detail in gates.maintenance.items())
-    prunes = tuple(prune_actions(discovery, observation, policy, rules, earlier, recently_pruned, absence, kept))
+    prunes = tuple(
+        mark_if_draining(action, observation, policy, rules, absence)
+        for action in prune_actions(discovery, observation, policy, rules, earlier, recently_pruned, absence, kept)
+    )
     leaving = frozenset(action.node for action in prunes if action.kind == PRUNE)
     # Every member of a table takes part in its votes, whatever the scope.
     staying = members.union(observation.member_table.by_name if observation.member_table else ()) - leaving
-    connects = _plan_connects(discovery, observation, policy, rules, staying, gates)
+    old_side = absence.old_side
+    connects = _plan_connects(discovery, observation, policy, rules, staying | old_side, gates, old_side)
     linked = refuse_harmful_connects(connects, observation, rules)
     blockers = (
         *filter(None, [gates.new_cluster]),
@@ -72,10 +76,12 @@ def _plan_connects(
     rules: Rules,
     staying: frozenset[str],
     gates: ChangeBlockers,
+    old_side: frozenset[str],
 ) -> Iterator[Action]:
     """Select the discovered nodes that should be members now, and yield the actions that connect them.
 
     :param staying: the managed nodes that the plan does not prune. Two nodes linked through them count as connected.
+    :param old_side: former members that are connected too, for a handover.
     """
     wanted: set[str] = set()
     for node in sorted(discovery.nodes, key=lambda node: node.name):
@@ -99,6 +105,8 @@ def _plan_connects(
             )
         else:
             wanted.add(node.name)
+    if not wanted.isdisjoint(observation.views):
+        wanted.update(name for name in old_side & observation.views.keys() if not observation.views[name].stopping)
     if gates.holds or gates.broken_paths:
         # The other nodes are planned without these nodes, so that they do not wait for them or connect through them.
         additions = rules.plan_additions(discovery, observation, frozenset(wanted), staying)

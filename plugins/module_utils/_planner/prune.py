@@ -27,6 +27,8 @@ _TEMPORARY_REFUSALS = (Reason.NO_ANSWER, Reason.NO_MEMORY, Reason.NOT_YET)
 """A member refused for one of these reasons will be pruned later, so it already counts towards the limits."""
 OVERRIDABLE_REFUSALS = (Reason.MAX_PRUNE, Reason.NO_MEMORY, Reason.NOT_YET, Reason.PRUNE_OFF, Reason.TOO_FEW_DESIRED)
 """The refusals that may not apply to a member which a person names for removal."""
+_MOOT_DURING_DELAY = (Reason.MAX_PRUNE, Reason.PRUNE_OFF, Reason.SAMPLES)
+"""The refusals that a member of a mesh gets in an ordinary deploy, and that end when the member stops."""
 
 
 def prune_actions(
@@ -46,7 +48,7 @@ def prune_actions(
     :param kept: the members that must stay for now, such as those in maintenance.
     """
     if policy.remove is not None:
-        policy = replace(policy, prune=True, absent_for=0.0, absent_for_live=0.0, max_prune="100%")
+        policy = replace(policy, prune=True, absent_for=0.0, absent_for_live=0.0, handover_for=0.0, max_prune="100%")
     candidates = []
     other_names = _names_reported_by_desired_nodes(discovery, observation)
     unmatched = {spelling_insensitive_key(name): name for name in sorted(discovery.names - observation.members)}
@@ -56,6 +58,7 @@ def prune_actions(
     for name in undesired:
         verdict = (
             _keep_if_exempt(name, observation, policy)
+            or _keep_during_handover(name, policy, absence)
             or _refuse_unless_named(name, observation, policy)
             or (_refuse_prune(name, *kept[name]) if name in kept else None)
             or _refuse_if_absence_unproven(
@@ -104,6 +107,17 @@ def prune_actions(
                 yield action._replace(is_replaced=True) if action.kind == PRUNE and name in replaced else action
 
 
+def mark_if_draining(
+    action: Action, observation: Observation, policy: Policy, rules: Rules, absence: AbsenceEvidence
+) -> Action:
+    """Mark the refused prune of a running member that would stay anyway, because its delay is not over."""
+    is_ordinary = action.reason == Reason.NOT_YET or (rules.is_mesh and action.reason in _MOOT_DURING_DELAY)
+    if not (is_ordinary and absence.clock and action.node in observation.responding_or_linked_nodes):
+        return action
+    absent = absence.seconds_absent(observation.name_in_source(action.node, absence.known))
+    return action._replace(is_draining=absent < policy.absent_for_live)
+
+
 def undesired_members(discovery: Discovery, observation: Observation) -> frozenset[str]:
     """Return the members that the source does not list but that are linked to a listed node.
 
@@ -141,6 +155,13 @@ def _keep_if_exempt(name: str, observation: Observation, policy: Policy) -> Opti
     if name in observation.views and observation.views[name].stopping:
         return Action(KEEP, name, Reason.TERMINATING, detail="the member reports that it is stopping")
     return None
+
+
+def _keep_during_handover(name: str, policy: Policy, absence: AbsenceEvidence) -> Optional[Action]:
+    if absence.elapsed.get(name, 0.0) >= policy.handover_for:
+        return None
+    detail = f"the member stays linked for {policy.handover_for:.0f} s after it left the source (policy.handover_for)"
+    return Action(KEEP, name, Reason.HANDOVER, detail=detail)
 
 
 def _refuse_unless_named(name: str, observation: Observation, policy: Policy) -> Optional[Action]:

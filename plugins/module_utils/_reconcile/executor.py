@@ -6,8 +6,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections import Counter
-from typing import AbstractSet, Awaitable, Callable, Mapping, Sequence
+from typing import Awaitable, Callable, Mapping, Sequence
 
 from .._drivers.base import Driver
 from .._io.request_guard import RequestBlockedError, guard_requests
@@ -17,9 +16,9 @@ from .._model.nodes import Node
 from .._model.observation import Observation
 from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from .._model.plan import CONNECT, PRUNE, Action, Plan, Stage
-from .._model.policy import REJOIN_WINDOW
 from .._results.record import RunRecord
 from .._state.topology_state import TopologyState
+from .connect_history import ConnectHistory
 from .debug_log import log_duration, log_outcome
 from .harm_watch import HarmWatch
 
@@ -31,17 +30,7 @@ class PlanExecutor:
         self._driver = driver
         self._state = state
         self.harm = HarmWatch(driver, state)
-        self._connects: list[tuple[float, str]] = []
-
-    def recent_connects(self) -> Mapping[str, int]:
-        """Return how often this process connected each node within REJOIN_WINDOW."""
-        since = asyncio.get_running_loop().time() - REJOIN_WINDOW
-        self._connects = [(at, node) for at, node in self._connects if at > since]
-        return Counter(node for _at, node in self._connects)
-
-    def trim_connect_history(self, nodes: AbstractSet[str]) -> None:
-        """Keep the history of recent connects only for ``nodes``, the nodes that still have unresolved actions."""
-        self._connects = [(at, node) for at, node in self._connects if node in nodes]
+        self.connects = ConnectHistory()
 
     async def settle_pending_change(self, observation: Observation, record: RunRecord, check_mode: bool) -> bool:
         """Have the driver end an earlier change with an unknown outcome. Return True if the cluster was written to."""
@@ -169,9 +158,9 @@ class PlanExecutor:
             outcomes = {action: reported[action] for action in stage if action in reported}
             record.record_outcomes(outcomes)
             all_outcomes.update(outcomes)
-            self._record_outcomes(outcomes, now())
+            self._record_outcomes(outcomes, record.observation)
 
-    def _record_outcomes(self, outcomes: Outcomes, now: float) -> None:
+    def _record_outcomes(self, outcomes: Outcomes, before: Observation) -> None:
         """Update the counts of recent prunes and connects, and the stored pending change, after a stage has run.
 
         A prune counts towards ``max_prune`` unless it definitely failed. A connect counts if it succeeded, or if it was
@@ -185,7 +174,7 @@ class PlanExecutor:
             for action, outcome in outcomes.items()
             if action.kind == CONNECT and (action.rejoin or isinstance(outcome, Done))
         }
-        self._connects += [(now, node) for node in connected]
+        self.connects.record(connected, before)
         if self._driver.rules.keeps_table and outcomes and not pending_nodes(outcomes):
             self._state.table.clear_pending_change()
 

@@ -89,6 +89,10 @@ class HarmWatch:
         baseline = self._holds.baseline
         if not baseline or baseline == self._concluded:
             return None
+        if observation.silent_members:
+            # A join stalls until the members drop a silent node, and dropping it can cost links. No step causes that.
+            self._holds.replace_baseline(baseline, None)
+            return None
         age = abs(self._state.store.clock().wall - baseline.at)
         harm = None
         if age < _MAX_AGE[baseline.is_complete]:

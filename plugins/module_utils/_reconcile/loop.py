@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The reconcile loop, which runs at an interval and whenever a watched source changes, reusing its connections."""
+"""The reconcile loop, which runs at an interval and whenever the source or the cluster changes."""
 
 from __future__ import annotations
 
@@ -22,6 +22,7 @@ from .loop_observer import LoopObserver, current_observer, longest_configured_wa
 from .reconciler import Reconciler
 from .runs import check_max_rounds, run_reconciler
 from .secret_files import SecretFiles
+from .source_polls import poll_for_new_nodes
 from .timing import Backoff, LoopTiming, wait_until_due
 
 _GRACE_PERIOD = 120.0
@@ -90,6 +91,7 @@ class ReconcileLoop:
         self._timing = timing
         self._changed = asyncio.Event()
         self._retries = Backoff()
+        self._unfinished: frozenset[tuple[str, bool]] = frozenset()
         self._has_succeeded = False
         self._harm = ""
 
@@ -140,11 +142,12 @@ class ReconcileLoop:
             raise RoundAborted(self._history.problem or self._harm)
 
     async def _run_with_watch(self) -> None:
-        if not self._timing.watch:
+        self._reconciler.watch_cluster(self._changed)
+        if not (self._timing.watch or self._timing.polls):
             await self._repeat_runs()
             return
         running = asyncio.ensure_future(self._repeat_runs())
-        watching = asyncio.ensure_future(watch(self._source, self._changed.set, self._history.emit_watch_event))
+        watching = asyncio.ensure_future(self._watch_source())
         try:
             await asyncio.wait({running, watching}, return_when=asyncio.FIRST_COMPLETED)
             await (running if running.done() else watching)
@@ -153,6 +156,16 @@ class ReconcileLoop:
                 task.cancel()
                 with contextlib.suppress(asyncio.CancelledError):
                     await task
+
+    async def _watch_source(self) -> None:
+        reconciler, changed = self._reconciler, self._changed.set
+        if self._timing.watch:
+            await watch(self._source, changed, self._history.emit_watch_event)
+        else:
+            interval = self._timing.pause(None)
+            await poll_for_new_nodes(
+                self._source, lambda: reconciler.listed, lambda: reconciler.members, changed, interval
+            )
 
     async def _repeat_runs(self) -> None:
         now = asyncio.get_running_loop().time
@@ -193,5 +206,8 @@ class ReconcileLoop:
 
     def _next_run_delay(self) -> float:
         """Return the seconds until the next run. Failures are retried with backoff, since a node may be starting."""
-        succeeded = not self._history.problem and not self._history.record.has_planned_connects
+        earlier, self._unfinished = self._unfinished, self._history.record.unfinished_connects
+        if self._unfinished - earlier:  # one node that stays out must not slow the retries of another
+            self._retries = Backoff()
+        succeeded = not self._history.problem and not self._unfinished
         return self._retries.pause(succeeded, self._timing.pause(self._reconciler.ttl))

@@ -8,11 +8,12 @@
 
 from __future__ import annotations
 
+import asyncio
 import logging
 from contextlib import suppress
 from dataclasses import replace
 from enum import Enum
-from typing import Awaitable, Callable, NamedTuple, Optional, Sequence
+from typing import Awaitable, Callable, NamedTuple, Optional, Sequence, TypeVar
 
 from .._drivers.base import Driver
 from .._model.errors import RoundAborted
@@ -44,9 +45,11 @@ from .._state.topology_state import TopologyState
 from .._strategies.registry import get_declared_options
 from .debug_log import log_discovery, log_duration, log_observation, log_plan
 from .executor import Outcomes, PlanExecutor, failed_nodes, pending_nodes, pruned_nodes
+from .former_members import describe_former_members, find_running_former_members
 from .paths import find_broken_paths
 
 log = logging.getLogger(__name__)
+T = TypeVar("T")
 
 
 class RunMode(Enum):
@@ -70,6 +73,7 @@ class Reconciler:
     ``ttl``: the TTL of the last discovery in seconds, if the source gave one. It is shortened while a prune waits for a
     cached answer to expire.
     ``state_problems``: the problems with the stored state in the last run.
+    ``listed``, ``members``: the nodes in the last discovery and in the last observation, by their names in the source.
 
     :param poll: queries the source. Its arguments are the attempt number within the round, from 0, and the seconds to
         wait before the query.
@@ -88,6 +92,11 @@ class Reconciler:
         self.record = record
         self.ttl: Optional[float] = None
         self.state_problems: Sequence[str] = ()
+        self.listed: frozenset[str] = frozenset()
+        self._changed: Optional[asyncio.Event] = None
+        self._joins_first = False
+        self._old_side: Sequence[Node] = ()  # the former members that this round links for a handover
+        self._has_unchecked_former_members = False
         self._policy = topology.policy
         self._confirmation_interval = self._policy.confirmation_interval if self._policy.confirmations > 1 else 0.0
         if get_declared_options(topology.source.strategy).has_cross_check(topology.source.config):
@@ -99,14 +108,27 @@ class Reconciler:
         self._executor = PlanExecutor(driver, self._state)
         self._harm = self._executor.harm
         self._broken_paths: tuple[BrokenPath, ...] = ()
+        self._last_observation = Observation({})
         self._nodes: Sequence[Node] = ()  # from the last non-empty discovery; observed if the next is empty
         self._named_members: Optional[dict[str, str]] = None  # the name of each member in ``remove``, by ID
+
+    @property
+    def members(self) -> frozenset[str]:
+        observation, known = self._last_observation, self._state.table.source_names_by_member_id
+        return frozenset(observation.name_in_source(name, known) for name in observation.members)
+
+    def watch_cluster(self, changed: asyncio.Event) -> None:
+        """Have the driver set ``changed`` when the cluster changes. Once it is set, rounds cut short what can wait."""
+        self._changed = changed
+        self.driver.watch(changed)
 
     async def replace_driver(self, driver: Driver) -> None:
         """Close the current driver, and use another one from the next run on."""
         old, self.driver = self.driver, driver
         self._executor = PlanExecutor(driver, self._state)
         self._harm = self._executor.harm
+        if self._changed:
+            driver.watch(self._changed)
         await old.close()
 
     async def inspect(self) -> None:
@@ -126,6 +148,7 @@ class Reconciler:
             for number in range(1, max_rounds + 1):
                 log.debug("round %d of at most %d", number, max_rounds)
                 self.record.start_round(number)
+                self._joins_first = number == 1 < max_rounds and not check_mode
                 try:
                     if not await self._reconcile(RunMode.CHECK if check_mode else RunMode.APPLY):
                         break
@@ -144,7 +167,7 @@ class Reconciler:
                     self._state.table.identities,
                 )
             self._record_state_summary()
-        self._executor.trim_connect_history(self.record.nodes_with_pending_actions)
+        self._executor.connects.keep_only(self.record.nodes_with_pending_actions)
         if self.record.harm:
             raise RoundAborted("; ".join(self.record.harm))
         self._fail_if_named_member_stays(check_mode)
@@ -155,6 +178,7 @@ class Reconciler:
         self.driver.start_run()
         self._harm.start_run(is_read_only)
         self._broken_paths = ()
+        self._joins_first = False
 
     async def _reconcile(self, mode: RunMode) -> bool:
         """Run one round: discover, observe, plan, confirm, test, lock, apply, verify.
@@ -208,14 +232,17 @@ class Reconciler:
             self.record.record_check_mode_prediction(final.plan, self.driver.preparation)
         if not (may_change and final.plan.stages):
             # A resolved intent or a released claim can reveal work that the draft did not have.
-            return mode is RunMode.APPLY and _plan_has_work(final.plan) and not had_work
+            has_more_work = self._has_unchecked_former_members or (_plan_has_work(final.plan) and not had_work)
+            return mode is RunMode.APPLY and has_more_work
 
         outcomes = await self._executor.apply_plan(
             final.plan, final.discovery.nodes, self.record, lambda: self._read_views(final.discovery)
         )
         remaining = await self._verify_changes(final, outcomes)
-        return _may_another_round_make_progress(remaining.plan, outcomes) or bool(
-            self._harm.find_connects_to_undo(remaining.observation)
+        return (
+            _may_another_round_make_progress(remaining.plan, outcomes)
+            or self._has_unchecked_former_members
+            or bool(self._harm.find_connects_to_undo(remaining.observation))
         )
 
     async def _make_draft_plan(self, mode: RunMode) -> tuple[PlanWithInputs, bool]:
@@ -227,6 +254,14 @@ class Reconciler:
         if not _has_cluster_settled(draft.plan) or (self.driver.needs_second_read and draft.plan.prunes):
             draft = self._build_plan(discovery, (), await self._wait_for_mesh_to_complete(discovery, ()))
         self._record_initial_plan(draft)
+        joins_first = self._joins_first and self.driver.rules.is_mesh and _joins_responding_node(draft)
+        draft = await self._check_former_members(draft, mode, is_postponed=joins_first)
+        if joins_first and self._changed and _has_unconfirmed_prunes(draft.plan) and not draft.plan.prunes:
+            return draft, False  # a loop's join does not wait for a confirmation, which the next round makes
+        if draft.observation.skipped and (draft.plan.prunes or _has_unconfirmed_prunes(draft.plan)):
+            self.driver.skip_no_node()  # a node that was skipped may be the member under another name
+            await self._observe(discovery)
+            draft = self._build_plan(discovery, (), await self._wait_for_mesh_to_complete(discovery, ()))
         had_work = _plan_has_work(draft.plan)
 
         # One discovery does not prove that a member is gone.
@@ -235,11 +270,49 @@ class Reconciler:
             draft = self._build_plan(discovery, earlier, await self._wait_for_mesh_to_complete(discovery, earlier))
         return draft, had_work
 
+    async def _check_former_members(self, draft: PlanWithInputs, mode: RunMode, is_postponed: bool) -> PlanWithInputs:
+        """Report the former members that still run apart, or return a plan that links them for a handover.
+
+        :param is_postponed: whether the next round does this, because a host that is gone costs a timeout.
+        """
+        discovery, processes, may_write = draft.discovery, self._state.processes, mode is RunMode.APPLY
+        if not self.driver.rules.is_mesh or discovery.status != COMPLETE:
+            return draft
+        if may_write:
+            processes.record_members(discovery, draft.observation)
+        vanished = processes.find_vanished(discovery, draft.observation)
+        self._has_unchecked_former_members = bool(vanished) and is_postponed
+        if is_postponed or not vanished:
+            return draft
+        with self.record.measure_phase_duration("observe"), log_duration("query the former members"):
+            former = await self._unless_changed(
+                find_running_former_members(vanished, self.driver, self._state, may_write)
+            )
+        if former and self._policy.handover_for and discovery.nodes:
+            self._old_side = former
+            return self._build_plan(discovery, (), await self._observe(discovery))
+        if former:
+            self.record.add_finding(describe_former_members(former))
+        return draft
+
+    async def _unless_changed(self, work: Awaitable[T]) -> Optional[T]:
+        """Await work that the next round can repeat. Return None if a loop needs that round first."""
+        if not self._changed:
+            return await work
+        working, changed = asyncio.ensure_future(work), asyncio.ensure_future(self._changed.wait())
+        try:
+            await asyncio.wait((working, changed), return_when=asyncio.FIRST_COMPLETED)
+            return working.result() if working.done() else None
+        finally:
+            working.cancel()
+            changed.cancel()
+
     async def _discover(self) -> Discovery:
         self._state.store.start_round()
         self._state.lock.note_last_acquired_time()
         with self.record.measure_phase_duration("discover"):
             discovery = await self._query_source(0, 0.0)
+        self.listed, self._old_side, self._has_unchecked_former_members = discovery.names, (), False
         if discovery.status == FAILED:
             self.record.discovery = discovery
             raise RoundAborted(f"discovery failed, {self.record.abort_message_suffix}: {'; '.join(discovery.reasons)}")
@@ -268,13 +341,20 @@ class Reconciler:
         in_scope = self._policy.with_resolved_scope(discovery).is_member_in_scope
         self.driver.listed_as = self._state.table.source_names_by_member_id
         with self.record.measure_phase_duration("observe"), log_duration("observe"):
-            observation = await self.driver.observe(discovery.nodes or self._nodes, in_scope)
+            observation = await self.driver.observe(self._nodes_to_observe(discovery), in_scope)
+        if not (discovery.nodes or observation.peer_lists):  # the application was scaled to zero
+            self._nodes, observation = (), Observation({})
+        self._last_observation = observation
         observation = with_address_advice(observation, discovery.nodes)
         log_observation(observation)
         if observation.member_table:
             self._state.table.record_member_names(observation.member_table, discovery.names)
             self._state.successors.record_members(observation.member_table, discovery.nodes)
         return observation.with_added_members(self._state.table.added_members)
+
+    def _nodes_to_observe(self, discovery: Discovery) -> Sequence[Node]:
+        old_side = (node for node in self._old_side if node.name not in discovery.names)
+        return (*(discovery.nodes or self._nodes), *old_side)
 
     def _find_named_members(self, observation: Observation) -> None:
         """Replace the names in the option ``remove`` by IDs, once, so that a replacement is not taken for the member.
@@ -328,7 +408,7 @@ class Reconciler:
         gates = ChangeBlockers(
             paused=state.pause.pause_message(),
             pending_change=state.table.pending_change(self._build_unanswered_request_check(observation)),
-            recent_connects=self._executor.recent_connects() if is_final else {},
+            recent_connects=self._executor.connects.count_recent(observation) if is_final else {},
             new_cluster=state.cluster.describe_mismatch(observation.member_table),
             maintenance=maintenance,
             table_maintenance=min(maintenance.values(), default=None) if rules.keeps_table else None,
@@ -338,7 +418,8 @@ class Reconciler:
             broken_paths=self._broken_paths,
         )
         pruned, absence = state.prune_budget.recently_pruned_nodes(), state.absence.absence_evidence(state.claims.found)
-        absence = replace(absence, ran_on=state.successors.find_listed_nodes(discovery.nodes))
+        old_side = frozenset(node.name for node in self._old_side)
+        absence = replace(absence, ran_on=state.successors.find_listed_nodes(discovery.nodes), old_side=old_side)
         planned = plan(discovery, observation, policy or self._policy, rules, earlier, pruned, absence, gates)
         return PlanWithInputs(discovery, earlier, observation, planned)
 
@@ -352,11 +433,13 @@ class Reconciler:
 
         def is_done(observation: Observation) -> bool:
             draft = self._build_plan(discovery, earlier, observation).plan
+            self.record.record_links_while_settling(discovery, observation, draft)
             return _has_cluster_settled(draft) and until(draft)
 
         in_scope = self._policy.with_resolved_scope(discovery).is_member_in_scope
         with self.record.measure_phase_duration("settle"), log_duration("settle"):
-            observation = await self.driver.settle(discovery.nodes or self._nodes, in_scope, is_done)
+            observation = await self.driver.settle(self._nodes_to_observe(discovery), in_scope, is_done)
+        self._last_observation = observation
         log_observation(observation)
         return observation
 
@@ -386,7 +469,10 @@ class Reconciler:
         delay, waited, caches = self._confirmation_interval, 0.0, self._state.absence.caches
         with self.record.measure_phase_duration("confirm"):
             while len(counted) < self._policy.confirmations:
-                latest = await self._query_source(len(discoveries), delay)
+                query = self._query_source(len(discoveries), delay)
+                latest = await (self._unless_changed(query) if waited and self.driver.rules.is_mesh else query)
+                if not latest:  # a join does not wait for a cached answer to expire
+                    return first, ()
                 if latest.status != COMPLETE:
                     why = "; ".join(latest.reasons)
                     cause = f"nothing is pruned, because the confirming discovery was not complete: {why}"
@@ -484,6 +570,8 @@ class Reconciler:
                 observation.member_table, lambda entry: entry.name in pending, is_over
             )
             self._state.cluster.record_cluster(observation.member_table, may_replace=True)
+        if self.driver.rules.is_mesh:
+            self._state.processes.record_members(discovery, observation)
         harm = await self._harm.find_harm(discovery.nodes, observation)
         if harm:
             self._harm.conclude(harm, self.record)
@@ -522,6 +610,10 @@ def _has_cluster_settled(draft: Plan) -> bool:
     Links between separate groups are ignored, because waiting would not create them.
     """
     return not any(action.rejoin or action.reason in (Reason.UNSTEADY, Reason.PARTITIONED) for action in draft.actions)
+
+
+def _joins_responding_node(draft: PlanWithInputs) -> bool:
+    return any(action.node in draft.observation.views for action in draft.plan.connects)
 
 
 def _has_unconfirmed_prunes(planned: Plan) -> bool:

@@ -32,6 +32,7 @@ class LoopTiming:
     """The timing settings of a loop.
 
     ``duration`` and ``interval`` are seconds. An ``interval`` of None follows the TTL of the last discovery.
+    ``watch``: whether the source pushes its changes. ``polls``: whether it is polled for new nodes between the rounds.
     ``warnings`` are messages about options that have no effect.
     """
 
@@ -39,6 +40,7 @@ class LoopTiming:
     interval: Optional[float] = INTERVAL
     watch: bool = False
     warnings: tuple[str, ...] = ()
+    polls: bool = False
 
     def pause(self, ttl: Optional[float]) -> float:
         """Return the seconds between the starts of two rounds.
@@ -54,7 +56,9 @@ class LoopTiming:
         """A description of when the loop ends and how often it polls."""
         end = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(time.time() + self.duration))
         frequency = "whenever the DNS records expire" if self.interval is None else f"every {self.interval:g} s"
-        return f"until {end} UTC, polling {frequency}{' and whenever the source changes' if self.watch else ''}"
+        if self.watch or self.polls:
+            frequency += f" and whenever the source {'changes' if self.watch else 'lists a new node'}"
+        return f"until {end} UTC, polling {frequency}"
 
 
 class Backoff:
@@ -93,18 +97,21 @@ async def wait_until_due(changed: asyncio.Event, began: float, due: float) -> fl
     return due
 
 
-def parse_loop_timing(source: Source, params: Mapping[str, Any]) -> LoopTiming:
+def parse_loop_timing(source: Source, params: Mapping[str, Any], may_poll: bool = True) -> LoopTiming:
     """Parse the options ``duration``, ``interval`` and ``watch`` from a module's parameters.
 
+    :param may_poll: whether the caller polls a DNS source between its rounds, in place of a watch.
     :raises OptionError: a value is out of range, or the strategy does not support it.
     """
     duration = parse_duration("duration", params["duration"], most=_YEAR)
     interval = _parse_interval(source, params["interval"])
-    wanted, is_watchable = parse_watch_option(params["watch"]), get_declared_options(source.strategy).watchable
-    if wanted and not is_watchable:
+    wanted, strategy = parse_watch_option(params["watch"]), get_declared_options(source.strategy)
+    if may_poll and strategy.has_ttl:
+        return LoopTiming(duration, interval, polls=interval is not None and wanted is not False)
+    if wanted and not strategy.watchable:
         warning = f"watch: strategy {source.strategy!r} cannot be watched and is polled instead. Set watch: auto"
         return LoopTiming(duration, interval, warnings=(warning,))
-    return LoopTiming(duration, interval, is_watchable and wanted is not False)
+    return LoopTiming(duration, interval, strategy.watchable and wanted is not False)
 
 
 def _parse_interval(source: Source, text: str) -> Optional[float]:

@@ -14,7 +14,7 @@ from typing import Callable, Iterator, Mapping, Optional, cast
 from .._model.harm import Hold
 from .._model.observation import Observation
 from .._model.outcomes import Done, Failed, Outcome, Pending
-from .._model.plan import CONNECT, PRUNE, Action, Plan
+from .._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
 from .._model.reasons import Reason
 from .._model.results import RunEvent, TimedEvent
 from .islands import Islands
@@ -47,9 +47,12 @@ class EventCollector:
 
     :param before: the groups of connected nodes at the end of an earlier run, so that nodes which connected between the
         runs are also reported as joined.
+    :param waits_for_links: whether a node has joined only when all members are linked to it. That needs a later run
+        that knows this run's ``islands``, or the event would be lost.
     """
 
-    def __init__(self, before: Optional[Islands] = None) -> None:
+    def __init__(self, before: Optional[Islands] = None, waits_for_links: bool = False) -> None:
+        self._waits_for_links = waits_for_links
         self.islands = self._before = before
         self._first: Optional[Islands] = None
         self._plan = Plan()
@@ -70,11 +73,30 @@ class EventCollector:
         """Record an observation of the cluster, unless no member responded."""
         if not observation.peer_lists:
             return
+        if self._waits_for_links and islands and not (observation.member_table or observation.is_full_mesh):
+            islands = self._separate_joining_nodes(desired, observation, plan, islands)
         if self._first is None:
             self._first = islands
         self._desired, self._plan, self.islands = desired, plan, islands
         self._has_table = observation.member_table is not None
         self._left = frozenset(node for node in self._pruned if self._has_node_left(node, observation))
+
+    def _separate_joining_nodes(
+        self, desired: frozenset[str], observation: Observation, plan: Plan, islands: Islands
+    ) -> Islands:
+        """Return the islands, with an island of its own for each new node that still lacks links."""
+        kept = (action.node for action in plan.actions_of_kind(KEEP))
+        members = desired.intersection(islands[0], observation.views).difference(kept)
+        joining = {
+            node
+            for node in self._find_new_nodes(islands)
+            if any(node not in observation.views[name].connected_peers for name in members - {node})
+        }
+        return [[name for name in islands[0] if name not in joining], *islands[1:], *([name] for name in joining)]
+
+    def _find_new_nodes(self, islands: Islands) -> frozenset[str]:
+        baselines = [one for one in (self._first, self._before) if one is not None]
+        return frozenset().union(*(joined_nodes(one, islands) for one in baselines))
 
     def record_outcomes(self, outcomes: Mapping[Action, Outcome]) -> None:
         """Record the outcomes of a stage's actions. An action causes no event while its effect is uncertain."""
@@ -134,8 +156,7 @@ class EventCollector:
         ]
 
     def _build_join_events(self) -> Iterator[RunEvent]:
-        baselines = [islands for islands in (self._first, self._before) if islands is not None]
-        new = frozenset().union(*(joined_nodes(islands, self.islands or ()) for islands in baselines))
+        new = self._find_new_nodes(self.islands or ())
         reason = "the node is now a full member" if self._has_table else "the node is now in the largest island"
         for node in sorted(new & self._desired):
             yield build_event("joined", node, reason, self._connected.get(node))
@@ -167,8 +188,9 @@ class EventCollector:
 
     def _refusal_events(self) -> Iterator[RunEvent]:
         for action in sorted(self._plan.refusals, key=lambda action: action.node):
-            if action.refused == PRUNE:
-                yield build_event("prune_refused", action.node, action.reason.value, action._replace(observer=None))
+            if action.reason != Reason.NO_PATH:
+                event = "prune_refused" if action.refused == PRUNE else "connect_refused"
+                yield build_event(event, action.node, action.reason.value, action._replace(observer=None))
 
 
 def joined_nodes(before: Islands, after: Islands) -> frozenset[str]:

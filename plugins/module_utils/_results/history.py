@@ -9,17 +9,22 @@ import time
 from collections import deque
 from typing import Iterator, Optional, Sequence, Tuple
 
+from .._model.findings import Code
 from .._model.nodes import COMPLETE, FAILED, TERMINATING, Discovery
 from .._model.observation import Observation
 from .._model.plan import CONNECT, PRUNE
 from .._model.reasons import Reason
-from .._model.results import Identities, MembershipResult, NodePairResult, RunEvent, Step, TimedEvent
+from .._model.results import FindingResult, Identities, MembershipResult, NodePairResult, RunEvent, Step, TimedEvent
 from .events import Emit, add_timestamp, build_event
 from .identities import merge_identities
 from .record import FLAPPING_REASONS, MAX_ENTRIES, PreviousRunEndState, RunRecord
 
 _REPEAT_INTERVAL = 3600.0
 """Seconds after which a flapping refusal is emitted again."""
+
+_CHANGES = ("joined", "left", "came_back", "held")
+"""The events that are emitted during a run. The others describe how the run has ended."""
+_LASTING = ("connect_failed", "connect_refused", "prune_refused")
 
 _Key = Tuple[str, Optional[str], str]
 
@@ -49,10 +54,12 @@ class LoopHistory:
         self._events: deque[TimedEvent] = deque(maxlen=MAX_ENTRIES)
         self._identities: Identities = {"added": {}, "removed": {}}
         self._outstanding: frozenset[_Key] = frozenset()
+        self._emitted_in_run: set[tuple[str, Optional[str]]] = set()
         self._presence = NodeReachabilityTracker()
         self._emitted_at: dict[Optional[str], float] = {}
         self.problem: Optional[str] = None
         self._state_problems: Sequence[str] = ()
+        self._former_members: frozenset[str] = frozenset()
         self._pause: Optional[str] = None
         self._counts = {CONNECT: 0, PRUNE: 0}
         self._rounds = 0
@@ -63,7 +70,10 @@ class LoopHistory:
     def start_next_run(self) -> RunRecord:
         """Start recording the loop's next run, whose events will describe what changed since the previous run ended."""
         previous = self.record
-        self.record = RunRecord(self._topology, self._full, earlier=previous.baseline_for_next_run)
+        self.record = RunRecord(
+            self._topology, self._full, earlier=previous.baseline_for_next_run, on_observation=self._emit_changes
+        )
+        self._emitted_in_run = set()
         if self._pruned:  # the loop's result lists the prunes of all runs, so it keeps their warnings too
             self.record.confirmation_notes = previous.confirmation_notes
         return self.record
@@ -84,10 +94,10 @@ class LoopHistory:
         self._steps.extend(done["steps"])
         self._counts[CONNECT] += len(done["connected"])
         self._counts[PRUNE] += len(done["pruned"])
-        for event in self._presence.build_reachability_events(self.record.discovery, self.record.observation):
-            self._add_event(event)
-        self._emit_new_events(done["events"])
+        self._emit_changes()
+        self._emit_new_events([event for event in done["events"] if event["event"] not in _CHANGES])
         self._identities = merge_identities(self._identities, done["identities"], self._events)
+        self._emit_former_members(done["findings"])
         self._emit_state_problems(state_problems)
         self._emit_failure_or_recovery(problem)
         if done["verdict"]:
@@ -139,13 +149,18 @@ class LoopHistory:
         """The warnings to return with the module's result."""
         return self._last_warnings if self._last else self.record.warnings
 
+    def _emit_changes(self) -> None:
+        """Emit what has changed in the cluster so far, once in each run."""
+        for event in self._presence.build_reachability_events(self.record.discovery, self.record.observation):
+            self._add_event(event)
+        for event in self.record.events.build_events():
+            if event["event"] in _CHANGES and (event["event"], event["node"]) not in self._emitted_in_run:
+                self._emitted_in_run.add((event["event"], event["node"]))
+                self._add_event(event)
+
     def _emit_new_events(self, events: Sequence[RunEvent]) -> None:
-        """Emit a run's events, except failed connects and refused prunes that the previous run also reported."""
-        lasting = frozenset(
-            (event["event"], event["node"], event["reason"])
-            for event in events
-            if event["event"] in ("connect_failed", "prune_refused")
-        )
+        """Emit a run's events, except the failures and refusals that the previous run also reported."""
+        lasting = frozenset((one["event"], one["node"], one["reason"]) for one in events if one["event"] in _LASTING)
         for event in events:
             if (event["event"], event["node"], event["reason"]) not in self._outstanding and self._should_emit(event):
                 self._add_event(event)
@@ -162,6 +177,12 @@ class LoopHistory:
             return False
         self._emitted_at[subject] = now
         return True
+
+    def _emit_former_members(self, findings: Sequence[FindingResult]) -> None:
+        for one in findings:
+            if one["code"] == Code.FORMER_MEMBERS and not self._former_members.issuperset(one["nodes"]):
+                self._former_members = frozenset(one["nodes"])
+                self.emit_loop_event("warning", one["message"])
 
     def _emit_state_problems(self, problems: Sequence[str]) -> None:
         for problem in problems:

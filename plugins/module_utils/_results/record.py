@@ -11,7 +11,7 @@ import time
 from collections import deque
 from contextlib import contextmanager
 from dataclasses import replace
-from typing import Iterator, Mapping, NamedTuple, NoReturn, Optional, Sequence, cast
+from typing import Callable, Iterator, Mapping, NamedTuple, NoReturn, Optional, Sequence, cast
 
 from .._model.errors import RoundAborted
 from .._model.findings import Code, Finding, findings_with_code
@@ -97,6 +97,7 @@ class RunRecord:
 
     :param earlier: the baseline for this run's events. The default is the run's own first observation.
     :param emit: receives an event when the run has been waiting for a long time.
+    :param on_observation: called whenever the cluster was observed, so that a loop can emit events at once.
     """
 
     def __init__(
@@ -106,8 +107,10 @@ class RunRecord:
         check_mode: bool = False,
         earlier: PreviousRunEndState = _NO_EARLIER_RUN,
         emit: Optional[Emit] = None,
+        on_observation: Optional[Callable[[], None]] = None,
     ) -> None:
         self.rounds = 0
+        self._on_observation = on_observation
         self._emit = emit
         self._check_mode = check_mode
         self._topology = topology
@@ -145,7 +148,7 @@ class RunRecord:
         self._progress = ""
         self._has_partial_change = False
         self._steps: deque[Step] = deque(maxlen=MAX_ENTRIES)
-        self.events = EventCollector(earlier.islands)
+        self.events = EventCollector(earlier.islands, waits_for_links=on_observation is not None)
         self._verdict_before = earlier.verdict
         self._findings: dict[Finding, None] = {}
         self._is_unreachable_node_fatal = False
@@ -173,6 +176,14 @@ class RunRecord:
             self._before = self._draw_diagram(observation)
         if self._verdict_before is None:
             self._verdict_before = self.verdict
+        if self._on_observation:
+            self._on_observation()
+
+    def record_links_while_settling(self, discovery: Discovery, observation: Observation, plan: Plan) -> None:
+        """Let a loop report a node as joined while the run still waits for the members to synchronise."""
+        if self._on_observation and not observation.member_table:
+            self.events.record_observation(discovery.names, observation, plan, find_islands(observation, plan))
+            self._on_observation()
 
     def record_ok_to_stop(
         self, decisions: Mapping[str, StopDecision], expiries: Mapping[str, str], identities: Mapping[str, Identity]
@@ -280,9 +291,14 @@ class RunRecord:
         return frozenset(action.node for action in actions if action.kind != KEEP)
 
     @property
-    def has_planned_connects(self) -> bool:
-        """Whether the plan still has a connect that could succeed."""
-        return bool(self._plan and self._plan.connects)
+    def unfinished_connects(self) -> frozenset[tuple[str, bool]]:
+        """Each node whose connect is still planned or may be allowed soon, and whether the node responds."""
+        actions = self._plan.actions if self._plan else ()
+        return frozenset(
+            (action.node, action.node in self.observation.peer_lists)
+            for action in actions
+            if CONNECT in (action.kind, action.refused) and action.reason not in (Reason.PAUSED, Reason.HELD)
+        )
 
     @property
     def changed(self) -> bool:
@@ -409,7 +425,7 @@ class RunRecord:
         """
         outstanding = [action for action in self._plan.actions if action.kind != KEEP] if self._plan else []
         flaps = outstanding and all(action.reason in FLAPPING_REASONS for action in outstanding)
-        return None if flaps and self.verdict == Verdict.NOT_WHOLE else self.verdict
+        return None if flaps and self.verdict in (Verdict.NOT_WHOLE, Verdict.CHANGING) else self.verdict
 
     def _verdict_change_events(self) -> Iterator[RunEvent]:
         before, after = self._verdict_before, self._verdict_unless_transient

@@ -9,7 +9,7 @@ from typing import Optional
 
 from .._model.nodes import FAILED, PARTIAL, READY, Discovery
 from .._model.observation import Observation
-from .._model.plan import Plan
+from .._model.plan import KEEP, Plan
 from .._model.reasons import Reason, Verdict
 from .islands import Islands
 
@@ -38,23 +38,23 @@ def find_verdicts(
         return ()
     answered = bool(observation.peer_lists)
     is_locked_out = not answered and any(why.lacks_quorum for why in observation.unreachable.values())
+    has_fault = _is_discovery_partial_or_node_unreachable(discovery, observation) or _has_voter_down(observation)
+    is_changing = _is_change_in_progress(plan, observation) or (not has_fault and _is_only_draining(plan))
     holds = {
-        Verdict.NO_NODE_ANSWERS: bool(observation.unreachable) and not answered and not is_locked_out,
+        Verdict.NO_NODE_ANSWERS: bool(discovery.nodes and observation.unreachable) and not (answered or is_locked_out),
         Verdict.EMPTY: not discovery.nodes,
         Verdict.PARTITIONED: answered and _is_partitioned(observation, plan),
         Verdict.NO_QUORUM: is_locked_out or (answered and _lacks_quorum(observation)),
         Verdict.SPLIT: answered and _is_cluster_split(discovery, islands),
-        Verdict.CHANGING: under_way or (not has_failed and _is_change_in_progress(plan, observation)),
-        Verdict.NOT_WHOLE: not plan.converged
-        or _is_discovery_partial_or_node_unreachable(discovery, observation)
-        or _has_voter_down(observation),
+        Verdict.CHANGING: under_way or (is_changing and not has_failed),
+        Verdict.NOT_WHOLE: has_fault or not plan.converged,
     }
     return tuple(word for word in Verdict if holds.get(word)) or (Verdict.WHOLE,)
 
 
 def _is_partitioned(observation: Observation, plan: Plan) -> bool:
     """Return True if members report a partition, or their member lists disagree."""
-    if observation.member_table and observation.member_table.is_partitioned:
+    if observation.partitioned_database_nodes or (observation.member_table and observation.member_table.is_partitioned):
         return True
     return any(table.partitions for table in observation.embedded_database_reports.values()) or any(
         action.reason == Reason.PARTITIONED for action in plan.refusals
@@ -78,6 +78,12 @@ def _is_change_in_progress(plan: Plan, observation: Observation) -> bool:
     reasons = {action.reason for action in plan.refusals}
     progresses = bool(plan.connects or plan.prunes or reasons & _CLEAR_WITH_TIME)
     return bool(reasons & _IN_PROGRESS) or (Reason.CHANGING in reasons and progresses)
+
+
+def _is_only_draining(plan: Plan) -> bool:
+    """Return True if all that is left to do is to wait for running members that have left the source."""
+    outstanding = [action for action in plan.actions if action.kind != KEEP]
+    return bool(outstanding) and not plan.blockers and all(action.is_draining for action in outstanding)
 
 
 def _is_cluster_split(discovery: Discovery, islands: Islands) -> bool:

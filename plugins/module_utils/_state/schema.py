@@ -107,6 +107,14 @@ class Definition(NamedTuple):
     digest: str
 
 
+class MemberProcess(NamedTuple):
+    """The incarnation of a member (see ``Observation``), and where the source last listed it."""
+
+    incarnation: str
+    address: Optional[str]
+    port: Optional[int]
+
+
 @dataclass
 class State:
     """Everything that is stored about a topology between runs. Times are monotonic seconds, except in ``pause``.
@@ -134,6 +142,7 @@ class State:
     ``holds``, ``baseline``: the steps that did harm, and what the cluster had before the last steps. Both have Unix
     times.
     ``ran_on``: maps member IDs to the listed nodes on which the members ran.
+    ``processes``: the members of a mesh that the source has listed, until they stop or are removed.
     ``fork_peer``: the listed node that has shown the members to be a fork, until it has stopped or agrees with them.
     ``copied``: a digest of the state file that was last copied into this state.
     ``only_read``: the topology's definition, as long as all runs came from that file and only read the cluster.
@@ -171,6 +180,7 @@ class State:
     saved: Optional[ClockReading] = field(default=None, compare=False)
     ran_on: Dict[str, str] = field(default_factory=dict)
     only_read: Optional[Definition] = None
+    processes: Dict[str, MemberProcess] = field(default_factory=dict)
 
     @property
     def has_running_timers(self) -> bool:
@@ -258,6 +268,7 @@ def encode_state(state: State, now: ClockReading) -> bytes:
         "job": state.job,
         "copied": state.copied,
         "ran_on": state.ran_on,
+        "processes": state.processes,
         "holds": state.holds,
         "baseline": state.baseline,
         "fork_peer": state.fork_peer,
@@ -335,7 +346,13 @@ def _decode_state(stored: Mapping[str, Any], now: ClockReading) -> State:
         saved=saved,
         ran_on={str(number): str(place) for number, place in stored.get("ran_on", {}).items()},
         only_read=Definition._make(map(str, stored["only_read"])) if stored.get("only_read") else None,
+        processes={str(name): _decode_process(*one) for name, one in stored.get("processes", {}).items()},
     )
+
+
+def _decode_process(incarnation: Any, address: Any, port: Any) -> MemberProcess:
+    number = int(_decode_number(port or 0))
+    return MemberProcess(str(incarnation), str(address) if address else None, number if 0 < number < 2**16 else None)
 
 
 def _decode_hold(

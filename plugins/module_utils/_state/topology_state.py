@@ -24,6 +24,7 @@ from .known_cluster import ClusterIdentity
 from .location import locate_state
 from .maintenance import MaintenanceRecords
 from .pause import PauseSwitch
+from .processes import MemberProcesses
 from .prune_budget import PruneBudget
 from .run_log import RunLog
 from .store import StateStore
@@ -67,6 +68,7 @@ class TopologyState:
         self.prune_budget = PruneBudget(self.store)
         self.run_log = RunLog(self.store)
         self.table = MembershipChangeState(self.store)
+        self.processes = MemberProcesses(self.store)
         self.successors = Successors(self.store)
         self.cluster = ClusterIdentity(self.store, topology.policy.allow_new_cluster)
         self._retries_backend = backend is not None

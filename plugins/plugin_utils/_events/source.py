@@ -108,7 +108,7 @@ def _parse_inline_topologies(topologies: Mapping[str, Any]) -> list[Source]:
 
 def _parse_timing(source: Source, options: Mapping[str, Any]) -> EventTiming:
     try:
-        loop = parse_loop_timing(source, {"duration": 0.0, "interval": options["interval"], "watch": options["watch"]})
+        loop = parse_loop_timing(source, {**options, "duration": 0.0}, may_poll=False)
     except ClusterError as error:
         raise PluginError(f"topology {source.topology!r}: {error}") from None
     return EventTiming(loop, options["pause"], options["repeat"])

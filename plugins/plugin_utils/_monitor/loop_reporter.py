@@ -27,7 +27,7 @@ from .health_files import HealthFiles, hang_seconds
 if TYPE_CHECKING:
     from .pod_events import PodEvents
 
-_NORMAL = ("joined", "added", "left", "back", "prune_refused", "paused", "resumed", "watch")
+_NORMAL = ("joined", "added", "left", "back", "connect_refused", "prune_refused", "paused", "resumed", "watch")
 _WARNINGS = ("connect_failed", "came_back", "lost", "held")
 """The events of a loop that become Events. The monitor derives the Events for failed rounds from the health files."""
 _STATE_CODES = (Code.STATE_UNUSABLE.value, Code.STATE_UNAVAILABLE.value)

@@ -14,6 +14,7 @@ from typing import Any
 from ...module_utils._io.awx_job import current_awx_job
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.names import abbreviate_names
+from ...module_utils._model.reasons import Verdict
 from ...module_utils._state.jobs import detect_run_context
 from .markup import format_time
 from .table import TableLine
@@ -47,7 +48,8 @@ def removal_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any
     """Yield, for each topology, the command that overrides the refused removals. It is never wrapped."""
     for result in latest_results_by_name(results):
         keys = [key for key in result.data["removable"] if _PLAIN_NAME.fullmatch(key)]
-        if keys:
+        is_deploy = result.verdict == Verdict.CHANGING and not result.table  # the old nodes stop by themselves
+        if keys and not is_deploy:
             names = {member["id"]: member["name"] for member in result.table.members} if result.table else {}
             members = result.abbreviate_display_names(names.get(key, key) for key in keys)
             variable = f"converge_remove={','.join(keys)}"

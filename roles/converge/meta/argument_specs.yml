@@ -107,8 +107,8 @@ argument_specs:
       topology_watch:
         description:
           - With O(topology_duration), whether to start a run as soon as the source changes. V(auto), the default,
-            watches if the strategy supports it, which only C(kubernetes) does. V(true) with any other strategy warns
-            and polls instead.
+            watches if the strategy supports it, as C(kubernetes) and the DNS strategies do. V(true) with any other
+            strategy gives a warning.
         type: str
       topology_on_join:
         description:

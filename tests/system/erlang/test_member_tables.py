@@ -21,6 +21,7 @@ from tests.harness.erlang.clusters import heal, lost_links, run_once, topology
 from tests.harness.erlang.rabbitmq import Rabbit, cluster, part, rabbits
 from tests.harness.loopback import loopback_addresses
 from tests.harness.messages import mentions
+from tests.harness.waiting import wait_until
 
 MESH_ONLY: dict[str, Any] = {"driver_config": {"mesh_only": True}}
 FENCE: dict[str, Any] = {"policy": {"fence": True}}
@@ -251,6 +252,33 @@ def test_missing_link_is_added_between_nodes_with_mnesia(tmp_path: Path) -> None
         assert (result["converged"], refused(result)) == (False, set())
         wait_whole(nodes)
         assert (heal(nodes)["changed"], heal(nodes, **MESH_ONLY)["converged"]) == (False, True)
+
+
+@pytest.mark.parametrize("options", [{}, MESH_ONLY], ids=["default", "mesh_only"])
+def test_mnesia_partition_is_reported_until_the_advised_repair(tmp_path: Path, options: dict[str, Any]) -> None:
+    with beams(2) as nodes:
+        one, other = nodes
+        join(nodes)
+        start_mnesia(nodes, tmp_path)
+        share(one, other)
+        for node in nodes:
+            assert node.eval("mnesia:change_table_copy_type(schema, node(), disc_copies)") == "{atomic,ok}"
+        healthy = heal(nodes, **options)["verdict"]
+        other.eval("global:disconnect()")
+        wait_until(
+            lambda: all(len(node.names("mnesia:system_info(running_db_nodes)")) == 1 for node in nodes), 30, "two sides"
+        )
+
+        result = heal(nodes, **options)
+        assert (result["verdict"], len(result["islands"])) == ("partitioned", 1)
+        (reason,) = result["reasons"]
+        assert f"Mnesia is partitioned into ({one.name}) and ({other.name})" in reason
+        assert "mnesia:stop()" in reason
+
+        other.eval("mnesia:stop()")
+        assert heal(nodes, **options)["verdict"] == healthy, "a stopped node is not a partition"
+        assert other.eval("mnesia:start()") == "ok"
+        assert heal(nodes, **options)["verdict"] == healthy == ("whole" if options else "not_whole")
 
 
 def test_node_that_runs_mnesia_without_shared_tables_can_be_pruned(tmp_path: Path) -> None:

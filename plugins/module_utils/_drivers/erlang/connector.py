@@ -212,6 +212,9 @@ class ErlangConnector:
         return dict(zip(actions, results))
 
     async def _connect_node(self, observer: str, name: str) -> Problem:
+        # The test takes a fraction of the time that a connect waits for a host which is down.
+        if not self._connect and (failure := await self._members.why_member_cannot_reach(observer, name)):
+            return self._blame_node_or_path(failure, observer, name)
         call = (
             self._connect.build_remote_call(name)
             if self._connect
@@ -239,7 +242,10 @@ class ErlangConnector:
         if answer != "false":
             return "the connect function returned neither true nor ok"
         # connect_node returns only false, so the member tests how far a connection gets.
-        failure = await explain_failed_link(self._members, observer, name)
+        return self._blame_node_or_path(await explain_failed_link(self._members, observer, name), observer, name)
+
+    def _blame_node_or_path(self, failure: Optional[Failed], observer: str, name: str) -> Failed:
+        """Return the finding for a failed connect, given the result of the test between the two nodes."""
         own_error = self._members.why_unreachable(name)
         # If the driver fails at the same stage, the cause is at the node, not between the two.
         if failure and not (own_error and own_error.code == failure.code):
@@ -248,6 +254,8 @@ class ErlangConnector:
             evidence = f"{observer} could not reach the node, and the driver could not connect to the node either"
             seen = ": ".join((evidence, *own_error.evidence))
             return Failed(own_error.cause, Code.PEER_UNREACHABLE, own_error.remedy, (seen,))
+        if observer_error := self._members.why_unreachable(observer):
+            return Failed(f"{observer} has stopped responding: {observer_error.reason}")
         if self._connect:
             return Failed("the connect function returned false, and a test between the nodes found no cause")
         return Failed(

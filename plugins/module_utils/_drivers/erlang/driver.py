@@ -9,7 +9,8 @@ before it chooses its rules.
 
 from __future__ import annotations
 
-from typing import Sequence
+import asyncio
+from typing import Mapping, Sequence
 
 from ..._model.nodes import Node
 from ..._model.options import CALLS, Topology
@@ -32,6 +33,7 @@ class ErlangDriver(BeamDriver):
         self._by_link = frozenset(option for option, function in custom.items() if function is None)
         members = ErlangMembers(topology, custom["list_nodes"])
         super().__init__(members)
+        self._nodes = members
         self._mesh = members.mesh
         self._fences = members.fencing is not None
         self._pruner = ErlangPruner(members, custom["disconnect"])
@@ -65,6 +67,15 @@ class ErlangDriver(BeamDriver):
     @property
     def undoes_connects(self) -> bool:
         return self._mesh.exclusive and self._by_link == frozenset(CALLS)
+
+    def watch(self, changed: asyncio.Event) -> None:
+        self._nodes.watch(changed)
+
+    def skip_no_node(self) -> None:
+        self._nodes.skip_no_node()
+
+    async def read_incarnations(self, nodes: Sequence[Node]) -> Mapping[str, str]:
+        return await self._nodes.read_incarnations(nodes)
 
     async def undo_connects(self, nodes: Sequence[str], mesh: Sequence[str]) -> Sequence[str]:
         return await self._connector.undo_connects(nodes, mesh)

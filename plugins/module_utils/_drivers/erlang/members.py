@@ -5,24 +5,31 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+import asyncio
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import Any, Mapping, Optional, Sequence
+from typing import Any, Callable, Mapping, Optional, Sequence
 
-from ..._erldist.calls import CallResult
+from ..._erldist.calls import CallResult, RemoteCall
 from ..._erldist.connection import NodeConnection
 from ..._erldist.errors import BadRpc
 from ..._erldist.terms import parse_node_names
 from ..._model.errors import UnreachableError
 from ..._model.findings import Code
 from ..._model.member_table import EmbeddedDatabaseReport
-from ..._model.observation import View
+from ..._model.nodes import Node
+from ..._model.observation import Observation, Unreachable, View
 from ..._model.options import Topology
+from ..._model.outcomes import Failed
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
+from ..common.beam.paths import explain_failed_link
 from ..common.beam.query import PeerListQuery, result_or_raise
 from .fence import FencedNodeOpener
+from .link_status import READ_UPTIME, build_call_to_find_silent_peers, build_call_to_report_lost_links
 from .mfa import CustomFunction
+from .retries import NodeRetries
 from .table_probe import build_call_to_read_member_table, parse_table_report
 from .view import ConnectionsAndSettingsQuery, MemberState, peer_list_from_reported_connections
 
@@ -31,6 +38,11 @@ _SERVER_TIMEOUT = 2.0
 
 After a timeout, the member is read without that service's data, and still counts as responding.
 """
+_NONE: frozenset[str] = frozenset()
+_PEER_TIMEOUT = 1.0
+"""Seconds after which a linked node that does not respond to a member counts as silent."""
+_MEMBER_TEST_INTERVAL = 30.0
+"""Seconds after which a member tests again whether it can reach a node that the driver cannot reach."""
 
 
 @dataclass
@@ -62,6 +74,135 @@ class ErlangMembers(BeamMembers):
         self.mesh = ClusterKernelSettings()
         query = partial(_PeersAndSettingsQuery, self.mesh, topology.driver_config, list_nodes)
         super().__init__(topology.driver_config, self.fencing or ConnectionOpener(topology), query)
+        self._has_own_links = list_nodes is None
+        self._uptimes: Mapping[str, float] = {}
+        self._retries: Optional[NodeRetries] = None
+        self._may_skip = False
+        self._skipped: frozenset[str] = frozenset()
+        self._member_tests: dict[str, tuple[float, Optional[Failed]]] = {}
+
+    def watch(self, changed: asyncio.Event) -> None:
+        self._retries = NodeRetries(self._query_beside_rounds, changed)
+
+    def skip_no_node(self) -> None:
+        self._may_skip = False
+
+    async def observe(
+        self, desired: Sequence[Node], in_scope: Callable[[str], bool], retry_unreachable: bool
+    ) -> Observation:
+        """Read the nodes' peer lists and, if a node may have to join, what decides when and through which member."""
+        observation = await super().observe(desired, in_scope, retry_unreachable)
+        views, silent = observation.views, _NONE
+        if self._has_own_links and self.mesh.global_mesh and _lacks_links(observation):
+            if retry_unreachable and any(view.peers for view in views.values()):
+                self._uptimes = await self._read_uptimes(list(views))
+            silent = await self._find_silent_members(observation) if self.mesh.exclusive else silent
+        return replace(observation, silent_members=silent, uptimes=self._uptimes, skipped=self._skipped)
+
+    async def why_member_cannot_reach(self, member: str, name: str) -> Optional[Failed]:
+        """Return why a member cannot reach a node that the driver cannot reach, or None if it may be able to."""
+        if name in self._member_tests:
+            return self._member_tests[name][1]
+        return await explain_failed_link(self, member, name)
+
+    async def read_incarnations(self, nodes: Sequence[Node]) -> Mapping[str, str]:
+        async def read(node: Node) -> Optional[str]:
+            with suppress(UnreachableError):
+                connection = await self._opener.open(self._fill_in_node_address_and_port(node), ())
+                connection.close()
+                return str(connection.creation)
+            return None
+
+        return {node.name: one for node, one in zip(nodes, await asyncio.gather(*map(read, nodes))) if one}
+
+    def mark_unreachable(self, name: str, error: UnreachableError) -> None:
+        super().mark_unreachable(name, error)
+        if self._retries and name in self._desired:
+            self._retries.start(self._desired[name], self._unreachable[name])
+
+    async def close(self) -> None:
+        if self._retries:
+            self._retries.stop_all()
+        await super().close()
+
+    async def _read_first_views(self, desired: Sequence[Node], names: frozenset[str]) -> dict[str, View]:
+        """In a loop, skip the nodes that are being retried, unless a member is linked to them."""
+        retries, may_skip, self._may_skip, self._skipped = self._retries, self._may_skip, True, frozenset()
+        if not (retries and may_skip):
+            self._member_tests = {}
+            if retries:
+                retries.stop_all()
+            return await self.read_views(desired, names)
+        await self.prepare_peer_list_queries((), names)
+        unconnected = [node for node in desired if not self._is_watched(node.name)]
+        self._unreachable = dict(await retries.find_unreachable(unconnected, len(unconnected) < len(desired)))
+        skipped = frozenset(self._unreachable)
+        self._member_tests = {name: test for name, test in self._member_tests.items() if name in skipped}
+        views = await self.read_views(desired, names)
+        linked = [node for node in desired if node.name in skipped and _find_linked_member(node.name, views)]
+        for node in linked:
+            retries.stop(node.name)
+            del self._unreachable[node.name]
+        self._skipped = skipped.difference(node.name for node in linked)
+        return {**views, **await self.read_views(linked, names)}
+
+    async def _read_view(self, node: Node, slots: asyncio.Semaphore) -> View:
+        view = await super()._read_view(node, slots)
+        connection = self._connections.get(node.name)
+        if self._retries and connection and not self._is_watched(node.name):
+            await connection.call_all([build_call_to_report_lost_links(connection.pid)], self.timeout)
+            connection.on_change = self._retries.changed.set
+        return view
+
+    def _is_watched(self, name: str) -> bool:
+        """Return True if a node has responded on a connection that is still open."""
+        is_open = self.is_responding(name)
+        return is_open and self._retries is not None and self._connections[name].on_change == self._retries.changed.set
+
+    async def _query_beside_rounds(self, node: Node) -> Optional[Unreachable]:
+        """Query a node. If that fails, also have a member test it, so that no round has to wait for that test."""
+        try:
+            await self.read_peer_list_closing_on_error(node)
+        except UnreachableError as error:
+            why = Unreachable.from_error(error)
+        else:
+            self._member_tests.pop(node.name, None)
+            return None
+        now = asyncio.get_running_loop().time()
+        tested_at, failure = self._member_tests.get(node.name, (None, None))
+        member = next(filter(self._is_watched, self._desired), None)
+        if member and not why.silent and (tested_at is None or now > tested_at + _MEMBER_TEST_INTERVAL):
+            failure = await explain_failed_link(self, member, node.name)
+            self._member_tests[node.name] = now, failure
+        return replace(why, is_down=True) if failure else why
+
+    async def _read_uptimes(self, names: Sequence[str]) -> Mapping[str, float]:
+        answers = await asyncio.gather(*(self._try_call(name, READ_UPTIME) for name in names))
+        return {name: seconds for name, seconds in zip(names, answers) if isinstance(seconds, int)}
+
+    async def _find_silent_members(self, observation: Observation) -> frozenset[str]:
+        """Have members ping the linked nodes that gave no peer list. The fault may be between them and the driver."""
+        peers: dict[str, list[str]] = {}
+        for name in sorted(observation.members - observation.views.keys()):
+            peers.setdefault(_find_linked_member(name, observation.views), []).append(name)
+        calls = (self._try_call(one, build_call_to_find_silent_peers(peers[one], _PEER_TIMEOUT)) for one in peers)
+        answers = [answer for answer in await asyncio.gather(*calls) if isinstance(answer, list)]
+        return frozenset(name for name in observation.members if any(name in answer for answer in answers))
+
+    async def _try_call(self, name: str, call: RemoteCall) -> Any:
+        with suppress(UnreachableError, BadRpc):
+            return await self.call_member(name, call, _PEER_TIMEOUT)
+        return None
+
+
+def _lacks_links(observation: Observation) -> bool:
+    """Return True if two of the nodes that responded have no working link."""
+    views = observation.views
+    return not observation.is_full_mesh and any(len(views.keys() - one.established_peers) > 1 for one in views.values())
+
+
+def _find_linked_member(name: str, views: Mapping[str, View]) -> str:
+    return next((member for member, view in views.items() if name in view.peers), "")
 
 
 class _PeersAndSettingsQuery(PeerListQuery):
@@ -82,7 +223,8 @@ class _PeersAndSettingsQuery(PeerListQuery):
         self._list_nodes = list_nodes
         self._timeout: float = config["timeout"]
         self._server_timeout = min(_SERVER_TIMEOUT, self._timeout / 2)
-        self._query = query = ConnectionsAndSettingsQuery(desired, self._server_timeout, config["mesh_only"])
+        self._mesh_only: bool = config["mesh_only"]
+        self._query = query = ConnectionsAndSettingsQuery(desired, self._server_timeout)
         self.calls = (query.without_global, list_nodes.build_remote_call()) if list_nodes else (query.with_global,)
 
     async def build_view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> View:
@@ -128,5 +270,7 @@ class _PeersAndSettingsQuery(PeerListQuery):
     ) -> Optional[EmbeddedDatabaseReport]:
         if not state.may_have_table:
             return None
-        (answer,) = await connection.call_all([build_call_to_read_member_table(self._server_timeout)], self._timeout)
-        return parse_table_report(result_or_raise(answer))
+        call = build_call_to_read_member_table(self._server_timeout, self._mesh_only)
+        (answer,) = await connection.call_all([call], self._timeout)
+        report = parse_table_report(result_or_raise(answer))
+        return report._replace(is_ignored=self._mesh_only) if report else None

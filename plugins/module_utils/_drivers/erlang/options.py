@@ -12,6 +12,7 @@ OPTIONS = DriverOptions(
     {**BEAM_OPTIONS, "mesh_only": Option("bool", False), "preset": Option(choices=("ejabberd",))},
     erlang_names=True,
     supported=(*CALLS, FENCE),
+    policy=("handover_for",),
     conflicts={"preset": (*CALLS, FENCE, "mesh_only"), "disconnect": (FENCE,)},
     other_driver="preset",
     # libcluster 3.5's own values, so that a configuration can be carried over as it is.

@@ -73,18 +73,33 @@ _NODES = list_comprehension(
     erlang_variable("Nodes"),
 )
 _OTHER_NODES = erlang_operator("--", erlang_call("lists", "append", _NODES), erlang_list(erlang_call("erlang", "node")))
-_MNESIA = erlang_if(erlang_operator("=:=", _OTHER_NODES, EMPTY), erlang_atom(_NO_TABLE), erlang_atom(_SHARED_MNESIA))
-_TABLE = erlang_if(
-    erlang_operator("=/=", _RABBITMQ, _UNDEFINED), _PARTITIONS, try_catch(_MNESIA, erlang_atom(_NO_TABLE))
+# mnesia:system_info(running_db_nodes) would wait for the other nodes.
+_SIDE = erlang_if(
+    erlang_operator("=:=", erlang_call("mnesia", "system_info", erlang_atom("is_running")), erlang_atom("yes")),
+    erlang_call(
+        "ets",
+        "lookup_element",
+        _MNESIA_SETTINGS,
+        erlang_tuple(erlang_atom("current"), erlang_atom("db_nodes")),
+        erlang_integer(2),
+    ),
+    EMPTY,
 )
+_SHARED_SCHEMA = erlang_tuple(erlang_atom(_SHARED_MNESIA), _OTHER_NODES, try_catch(_SIDE, EMPTY))
+_MNESIA = try_catch(
+    erlang_if(erlang_operator("=:=", _OTHER_NODES, EMPTY), erlang_atom(_NO_TABLE), _SHARED_SCHEMA),
+    erlang_atom(_NO_TABLE),
+)
+_TABLE = erlang_if(erlang_operator("=/=", _RABBITMQ, _UNDEFINED), _PARTITIONS, _MNESIA)
 
 
-def build_call_to_read_member_table(timeout: float) -> RemoteCall:
+def build_call_to_read_member_table(timeout: float, mesh_only: bool = False) -> RemoteCall:
     """Build the remote call that reads a node's RabbitMQ or Mnesia member table.
 
     :param timeout: seconds to wait for RabbitMQ to report whether it is partitioned.
+    :param mesh_only: read only Mnesia's table.
     """
-    return eval_call(_TABLE, {"Milliseconds": int(timeout * 1000)})
+    return eval_call(_MNESIA if mesh_only else _TABLE, {"Milliseconds": int(timeout * 1000)})
 
 
 def parse_table_report(answer: Any) -> Optional[EmbeddedDatabaseReport]:
@@ -94,8 +109,9 @@ def parse_table_report(answer: Any) -> Optional[EmbeddedDatabaseReport]:
     """
     if answer == _NO_TABLE:
         return None
-    if answer == _SHARED_MNESIA:
-        return EmbeddedDatabaseReport(MNESIA)
+    if isinstance(answer, tuple) and len(answer) == 3 and answer[0] == _SHARED_MNESIA:
+        others, side = (parse_node_names(names, "Mnesia's db_nodes") for names in answer[1:])
+        return EmbeddedDatabaseReport(MNESIA, side=side, apart=others - side if side else frozenset())
     return EmbeddedDatabaseReport(
         RABBITMQ, None if answer == _UNKNOWN else parse_node_names(answer, "rabbit_node_monitor:partitions()")
     )

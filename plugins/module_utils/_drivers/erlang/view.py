@@ -70,11 +70,10 @@ _SYNCED = erlang_call(
 
 
 @lru_cache(maxsize=None)
-def _encoded_expression(mesh_only: bool, with_global: bool) -> EncodedTerm:
+def _encoded_expression(with_global: bool) -> EncodedTerm:
     """Return the query's expression, which is large and the same for all topologies."""
-    has_table = erlang_atom("false") if mesh_only else MAY_HAVE_TABLE
     unsynced = erlang_operator("--", _VISIBLE, _SYNCED) if with_global else _VISIBLE
-    return EncodedTerm(encode_nested_term(erlang_block(*_COMPARE, erlang_tuple(*_STATE, has_table, unsynced))))
+    return EncodedTerm(encode_nested_term(erlang_block(*_COMPARE, erlang_tuple(*_STATE, MAY_HAVE_TABLE, unsynced))))
 
 
 class ConnectionsAndSettingsQuery:
@@ -85,14 +84,13 @@ class ConnectionsAndSettingsQuery:
     reports every peer as not synchronised.
 
     :param global_timeout: seconds to wait for the ``global`` name server.
-    :param mesh_only: skip the check for a RabbitMQ or Mnesia member table.
     """
 
-    def __init__(self, desired: Collection[str], global_timeout: float, mesh_only: bool = False) -> None:
+    def __init__(self, desired: Collection[str], global_timeout: float) -> None:
         self.desired = frozenset(desired)
         bindings = {"Desired": list(map(Atom, sorted(self.desired))), "Milliseconds": int(global_timeout * 1000)}
-        self.with_global = eval_call(_encoded_expression(mesh_only, with_global=True), bindings)
-        self.without_global = eval_call(_encoded_expression(mesh_only, with_global=False), bindings)
+        self.with_global = eval_call(_encoded_expression(with_global=True), bindings)
+        self.without_global = eval_call(_encoded_expression(with_global=False), bindings)
 
     def parse_member_state(self, answer: Any) -> MemberState:
         """Parse a member's answer.

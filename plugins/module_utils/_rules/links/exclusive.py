@@ -12,6 +12,8 @@ from __future__ import annotations
 from typing import Iterator, Mapping, Optional, Sequence
 
 from ..._model.graph import missing_links, vertex_cover
+from ..._model.names import abbreviate_names
+from ..._model.nodes import Discovery
 from ..._model.observation import Observation, View
 from ..._model.plan import CONNECT, Action
 from ..._model.policy import REJOIN_WINDOW, format_minutes
@@ -21,6 +23,21 @@ from .transitive import AutoConnectMeshRules, ConnectedNodeGroup, connect_separa
 
 
 class LeaveAndRejoinMeshRules(AutoConnectMeshRules):
+    def plan_additions(
+        self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
+    ) -> Iterator[Action]:
+        """Plan the connects, unless a linked member is silent. A join needs a reply from every linked member."""
+        actions = super().plan_additions(discovery, observation, wanted, staying)
+        if not observation.silent_members:
+            yield from actions
+            return
+        detail = (
+            f"the join waits for {abbreviate_names(observation.silent_members)}, to which the members are still linked "
+            "but get no reply. This clears when they get a reply, or drop the link after their tick time"
+        )
+        for node in dict.fromkeys(action.node for action in actions):
+            yield refuse_connect(node, Reason.NO_ANSWER, detail)
+
     def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
         """Allow every removal, even of a node with a link that is still synchronising.
 

@@ -15,6 +15,9 @@ from ..._model.reasons import Reason
 from ..base import Rules, refuse_connect
 from .pairwise import NO_MEMBER_REACHABLE, connect_pairs, plan_connects_for_unreachable_node
 
+_SAME_AGE = 10.0
+"""Seconds by which the uptimes of nodes that were started together may differ."""
+
 
 class AutoConnectMeshRules(Rules):
     def plan_additions(
@@ -25,7 +28,7 @@ class AutoConnectMeshRules(Rules):
         hidden = frozenset(name for name in views if views[name].hidden)
         mesh = [name for name in answering if name not in hidden]
         mesh_islands = self._sorted_connected_groups(mesh, observation, staying - hidden)
-        hub = mesh_islands[0].sound[0] if mesh_islands else None
+        hub = _choose_hub(mesh_islands[0].sound, observation.uptimes) if mesh_islands else None
         yield from self._refuse_connects_while_syncing(wanted, observation)
         yield from self._connect_within_and_across_groups(mesh_islands, hub, views)
         if hidden:
@@ -90,6 +93,12 @@ class ConnectedNodeGroup(NamedTuple):
     sound: Sequence[str]
     lacking: Sequence[str] = ()
     rejoining: Sequence[str] = ()
+
+
+def _choose_hub(names: Sequence[str], uptimes: Mapping[str, float]) -> str:
+    """Return the member through which nodes join. It is one of the youngest, because a deploy stops the old ones."""
+    youngest = min((uptimes[name] for name in names if name in uptimes), default=0.0)
+    return next(name for name in names if uptimes.get(name, youngest) <= youngest + _SAME_AGE)
 
 
 def connect_separate_groups(mesh_islands: Sequence[ConnectedNodeGroup], hub: Optional[str]) -> Iterator[Action]:

@@ -61,11 +61,12 @@ class BeamMembers:
 
         :param retry_unreachable: also query nodes that were unreachable before.
         """
+        names = self.set_desired_nodes(desired)
         if retry_unreachable:
             self._unreachable = {}
             self.clear_cache()
-        names = self.set_desired_nodes(desired)
-        observation = self._build_observation(await self.read_views(desired, names), names)
+        views = await (self._read_first_views if retry_unreachable else self.read_views)(desired, names)
+        observation = self._build_observation(views, names)
         undesired = sorted(filter(in_scope, observation.members - names))
         relevant = names.union(undesired)
         if undesired:
@@ -76,6 +77,10 @@ class BeamMembers:
         if retry_unreachable:
             self.close_connections_except(relevant)
         return observation
+
+    async def _read_first_views(self, desired: Sequence[Node], names: frozenset[str]) -> dict[str, View]:
+        """Read the desired nodes at the start of a round."""
+        return await self.read_views(desired, names)
 
     async def read_views(self, nodes: Sequence[Node], desired: frozenset[str]) -> dict[str, View]:
         """Query the nodes, and return the peer list of each node that responds."""
@@ -156,6 +161,12 @@ class BeamMembers:
         connection = self._connections.get(name)
         return connection is not None and not connection.closed
 
+    def mark_unreachable(self, name: str, error: UnreachableError) -> None:
+        """Record that a node has stopped responding, so that it is not queried again in this round."""
+        self._unreachable[name] = Unreachable.from_error(error)
+        if name in self._connections:
+            self._connections.pop(name).close()
+
     def why_unreachable(self, name: str) -> Optional[Unreachable]:
         """Return why the last query of a node failed, or None if it succeeded or was never made."""
         return self._unreachable.get(name)
@@ -177,7 +188,7 @@ class BeamMembers:
         try:
             return await self.read_peer_list_closing_on_error(node)
         except UnreachableError as error:
-            self._unreachable[node.name] = Unreachable.from_error(error)
+            self.mark_unreachable(node.name, error)
             return None
 
     async def _read_view(self, node: Node, slots: asyncio.Semaphore) -> View:

@@ -18,6 +18,7 @@ _QUICK_TIMEOUT = 0.5
 """Seconds for the first test. Only what fails it is tested again, with the driver's timeout."""
 _SILENT_TIMEOUT = 2.0
 """Seconds for the test of a node that the driver cannot reach either."""
+_HAS_STOPPED = "the node has just stopped responding to the controller too"
 _REMEDIES = {
     Code.PORT_CLOSED: "check the address that the node listens on, and that no firewall rejects the port",
     Code.TLS_FAILED: (
@@ -34,14 +35,17 @@ async def find_broken_paths(members: BeamMembers, pairs: Iterable[Pair]) -> Sequ
 
     A node that does not respond to the driver cannot test. Failures to reach it count only if other nodes do reach it.
     """
-    responds = members.is_responding
-    directions = [(source, target) for pair in pairs for source, target in (pair, pair[::-1]) if responds(source)]
+    directions = [one for pair in pairs for one in (pair, pair[::-1]) if members.is_responding(one[0])]
+    responding = {source for source, _target in directions}
     quick = await probe_directions(members, directions, min(members.timeout, _QUICK_TIMEOUT))
     reached = {target for (_source, target), one in quick.items() if not one.failure}
-    doubtful = [pair for pair, one in quick.items() if one.failure and (responds(pair[1]) or pair[1] in reached)]
+    doubtful = [pair for pair, one in quick.items() if one.failure and (pair[1] in responding or pair[1] in reached)]
     found = {pair: one for pair, one in quick.items() if not one.failure}
     found.update(await probe_directions(members, doubtful, members.timeout))
     suspects = {(max(pair), min(pair)) for pair, one in found.items() if one.failure or one.has_own_cookie}
+    stopped = {name for name in responding if not members.is_responding(name)}
+    for pair in [pair for pair, one in found.items() if one.failure and pair[1] in stopped]:
+        found[pair] = found[pair]._replace(cause=_HAS_STOPPED, remedy="no action is needed if that node was stopped")
     return list(filter(None, (_find_broken_path(*pair, found) for pair in sorted(suspects))))
 
 
@@ -50,10 +54,10 @@ async def explain_failed_link(members: BeamMembers, source: str, target: str) ->
 
     :returns: None if the test finds no fault, or cannot be made.
     """
-    is_up = members.is_responding(target)
-    timeout = members.timeout if is_up else min(members.timeout, _SILENT_TIMEOUT)
+    timeout = members.timeout if members.is_responding(target) else min(members.timeout, _SILENT_TIMEOUT)
     directions = [(source, target), (target, source)]
     found = await probe_directions(members, directions, timeout, with_handshake=True)
+    is_up = members.is_responding(target)  # the test may have shown that the node has stopped
     failures = [_describe_failure(*pair, found[pair], is_up) for pair in directions if pair in found]
     failure = next(filter(None, (*failures, _find_cookie_mismatch(source, target, found))), None)
     return Failed.from_finding(failure, observer=None) if failure else None

@@ -144,12 +144,17 @@ async def probe_directions(
     targets: dict[str, list[str]] = defaultdict(list)
     for source, target in pairs:
         targets[source].append(target)
+    responding = {source for source in targets if not members.why_unreachable(source)}
 
     async def test_from(source: str) -> Sequence[Any]:
         bindings = {"Targets": list(map(Atom, targets[source])), "Milliseconds": int(timeout * 1000), "Hello": hello}
         try:
             answers = await members.call_member(source, eval_script_call(_PROBE, bindings), timeout)
-        except (UnreachableError, BadRpc):
+        except UnreachableError as error:
+            if source in responding:
+                members.mark_unreachable(source, error)
+            return ()
+        except BadRpc:
             return ()
         return answers if isinstance(answers, list) else ()
 

@@ -34,4 +34,9 @@ MNESIA = EmbeddedDatabase(
         "no node is pruned; if Erlang connections alone define this cluster's membership, set "
         "driver_config.mesh_only: true"
     ),
+    to_heal=(
+        "each side misses the other's writes, and links do not repair that. Choose the side to keep, and export what "
+        "the others wrote since the partition, because they will lose it. Then run mnesia:stop() on all nodes of the "
+        "other sides, and after that mnesia:start() on each"
+    ),
 )

@@ -11,8 +11,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
     MNESIA,
     RABBITMQ,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.table_probe import parse_table_report
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.view import ConnectionsAndSettingsQuery
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.table_probe import (
+    build_call_to_read_member_table,
+    parse_table_report,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import create_driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
@@ -30,7 +32,11 @@ STATIC = {
     ("answer", "table"),
     [
         (Atom("false"), None),
-        (Atom("mnesia"), EmbeddedDatabaseReport(MNESIA)),
+        ((Atom("mnesia"), [Atom("b@x")], []), EmbeddedDatabaseReport(MNESIA)),
+        (
+            (Atom("mnesia"), [Atom("b@x"), Atom("c@x")], [Atom("a@x"), Atom("b@x")]),
+            EmbeddedDatabaseReport(MNESIA, side=frozenset({"a@x", "b@x"}), apart=frozenset({"c@x"})),
+        ),
         ([], EmbeddedDatabaseReport(RABBITMQ)),
         ([Atom("app@10.0.0.2")], EmbeddedDatabaseReport(RABBITMQ, frozenset({"app@10.0.0.2"}))),
         (Atom("unknown"), EmbeddedDatabaseReport(RABBITMQ, None)),
@@ -46,11 +52,11 @@ def test_malformed_reply_to_the_check_for_rabbitmq_and_mnesia_is_an_error(answer
         parse_table_report(answer)
 
 
-def test_mesh_only_option_skips_the_check_for_rabbitmq_and_mnesia() -> None:
+def test_mesh_only_option_skips_the_check_for_rabbitmq_but_not_for_mnesia() -> None:
     for mesh_only in (False, True):
-        query = ConnectionsAndSettingsQuery(["app@10.0.0.1"], 1.0, mesh_only).with_global.encoded
+        query = build_call_to_read_member_table(1.0, mesh_only).encoded
         assert (b"rabbit" in query) != mesh_only
-        assert (b"mnesia" in query) != mesh_only
+        assert b"mnesia" in query
 
 
 @pytest.mark.parametrize(

@@ -16,11 +16,13 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import share_instances
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import loop as _loop
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import runs, timing
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import runs, source_polls, timing
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import runs as _reconcile
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import Backoff, LoopTiming
 from ansible_collections.selfheal.cluster.plugins.module_utils._results import history as _history
@@ -283,6 +285,107 @@ def test_ineffective_connect_is_not_repeated_in_every_run(loop) -> None:
     assert scenario.polls > 3
     assert scenario.driver.connects == 2
     assert [refused["reason"] for refused in result["refused"]] == ["unsteady"]
+    assert texts(result["events"], "connect_refused") == [f"connect_refused {name(3)}: unsteady"]
+
+
+class DeployedDriver(IneffectiveDriver):
+    """A driver whose first ``stops`` connects are undone, because the member that made them stops."""
+
+    def __init__(self, cluster, stops, works=True) -> None:
+        super().__init__(cluster)
+        self._stops, self._works = stops, works
+
+    async def perform(self, stage, desired, report) -> None:
+        await super().perform(stage, desired, report)
+        (action,) = stage
+        if self.connects <= self._stops:
+            self.cluster.isolate(action.observer)
+            self.cluster.alive.discard(action.observer)
+        elif self._works:
+            self.cluster.connect(action.observer, action.node)
+
+
+@pytest.mark.parametrize(("works", "connects", "verdict"), [(True, 4, "whole"), (False, 5, "split")])
+def test_connect_that_a_stopped_member_undid_does_not_count(loop, works, connects, verdict) -> None:
+    cluster = Cluster(names(1, 2, 3, 4, 5), names(6))
+    scenario = Scenario(DeployedDriver(cluster, 3, works), [])
+    scenario.discover = lambda *_: Discovery.complete([Node(one) for one in sorted(cluster.alive)])
+    result = loop(scenario, LoopTiming(duration=60, interval=5))
+    assert (scenario.driver.connects, result["verdict"]) == (connects, verdict)
+
+
+def test_application_that_is_scaled_to_zero_is_empty(loop) -> None:
+    cluster = Cluster(names(1, 2))
+    answers = [discovered(1, 2), Discovery.complete([])]
+    scenario = Scenario(SimulatedDriver(cluster), answers, lambda number: number > 1 and cluster.alive.clear())
+    result = loop(scenario, LoopTiming(duration=60, interval=5), allow_empty=True)
+    assert (result["verdict_reasons"], result["unreachable_nodes"], result["converged"]) == (["empty"], {}, True)
+
+
+def test_node_is_reported_as_joined_only_when_it_has_all_its_links(loop) -> None:
+    cluster = Cluster(names(1, 2, 3), names(4), transitive=False)
+    joins = []
+
+    def before_poll(number) -> None:
+        joins.append(len(texts(scenario.emitted, "joined")))
+        cluster.links |= {frozenset(names(number - 1, 4))} if 2 <= number <= 4 else set()
+
+    driver = SimulatedDriver(cluster, failing_connects=100)
+    scenario = Scenario(driver, [discovered(1, 2, 3, 4)], before_poll)
+    loop(scenario, LoopTiming(duration=20, interval=5))
+    assert joins[:6] == [0, 0, 0, 0, 1, 1]
+
+
+class PolledSource:
+    """A DNS source whose answer is a function of the time. It records when rounds and polls query it."""
+
+    def __init__(self, monkeypatch, cluster, answer) -> None:
+        self.scenario, self.rounds, self.polls = Scenario(SimulatedDriver(cluster), []), [], []
+        self.scenario.discover = lambda *_: self._query(self.rounds, answer)
+        monkeypatch.setattr(source_polls, "discover", lambda _source: self._query(self.polls, answer))
+        monkeypatch.setattr(source_polls, "to_thread", virtual_time.run_without_thread)
+
+    def _query(self, times, answer):
+        times.append(asyncio.get_running_loop().time())
+        return answer(times[-1])
+
+
+POLLING = LoopTiming(duration=100, interval=60, polls=True)
+
+
+def test_poll_starts_a_round_for_a_new_node(loop, monkeypatch) -> None:
+    cluster = Cluster(names(1, 2), names(3))
+    source = PolledSource(monkeypatch, cluster, lambda now: discovered(1, 2, 3) if now > 10.2 else discovered(1, 2))
+    assert kinds(loop(source.scenario, POLLING)["events"]) == [("joined", name(3))]
+    assert source.rounds == pytest.approx([0, 10.5, 70.5])
+
+
+@pytest.mark.parametrize("answer", [discovered(1), discovered(2, 3), FAILED, Discovery.complete([])])
+def test_poll_that_omits_members_or_fails_starts_no_round_and_removes_nothing(loop, monkeypatch, answer) -> None:
+    cluster = Cluster(names(1, 2, 3))
+    source = PolledSource(monkeypatch, cluster, lambda now: answer if 5 < now < 55 else discovered(1, 2, 3))
+    result = loop(source.scenario, POLLING)
+    assert (source.rounds, result["events"], len(source.polls) > 150) == ([0, 60], [], True)
+
+
+def test_address_that_only_polls_list_starts_ever_fewer_rounds(loop, monkeypatch) -> None:
+    source = PolledSource(monkeypatch, Cluster(names(1, 2)), lambda _now: discovered(1, 2))
+    monkeypatch.setattr(source_polls, "discover", lambda _source: discovered(1, 9))
+    loop(source.scenario, POLLING)
+    assert 3 < len(source.rounds) < 10
+
+
+def test_loops_of_one_process_share_a_limit_on_polls(monkeypatch) -> None:
+    source = PolledSource(monkeypatch, Cluster(), lambda _now: discovered(1))
+    dns = Source("chat", "dns", {}, True)
+
+    async def poll_for_a_minute() -> None:
+        polls = (source_polls.poll_for_new_nodes(dns, lambda: {name(1)}, set, Mock(), 60) for _ in range(100))
+        await asyncio.wait(list(map(asyncio.ensure_future, polls)), timeout=60)
+
+    with share_instances():
+        virtual_time.run(poll_for_a_minute())
+    assert len(source.polls) == pytest.approx(60 * source_polls.POLLS_PER_SECOND, abs=3)
 
 
 def test_node_is_reconnected_every_time_if_each_connect_succeeds(loop) -> None:

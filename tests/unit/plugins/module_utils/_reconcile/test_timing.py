@@ -31,13 +31,26 @@ def test_watch_option_accepts_ansible_booleans(watch: Any) -> None:
 
 
 @pytest.mark.parametrize("duration", [0.0, 60.0])
-@pytest.mark.parametrize("strategy", ["dns", "static"])
+@pytest.mark.parametrize("strategy", ["command", "static"])
 def test_watch_true_falls_back_to_polling_with_one_warning(strategy: str, duration: float) -> None:
     pace = parse_loop_timing(
         Source("chat", strategy, {}, True), {"duration": duration, "interval": "1m", "watch": True}
     )
     assert (pace.watch, pace.interval) == (False, 60)
     assert [strategy in warning and "polled" in warning for warning in pace.warnings] == [True]
+
+
+@pytest.mark.parametrize("strategy", NAMES)
+@pytest.mark.parametrize(("watch", "polls"), [("auto", True), (True, True), (False, False)])
+def test_only_dns_sources_are_polled_between_the_rounds(strategy: str, watch: Any, polls: bool) -> None:
+    timing = parse_loop_timing(Source("chat", strategy, {}, True), {"duration": 60, "interval": "30", "watch": watch})
+    assert timing.polls is (polls and "dns" in strategy)
+
+
+@pytest.mark.parametrize("watch", ["auto", True])
+def test_loop_that_follows_the_ttl_does_not_poll(watch: Any) -> None:
+    timing = parse_loop_timing(Source("chat", "dns", {}, True), {"duration": 60, "interval": "ttl", "watch": watch})
+    assert not timing.polls
 
 
 def test_watch_option_rejects_values_other_than_auto_true_and_false() -> None:

@@ -21,6 +21,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
     Node,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import AbsenceEvidence
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.islands import find_islands
@@ -61,7 +62,28 @@ def test_run_that_observed_no_nodes_has_no_verdict() -> None:
 def test_verdict_is_no_node_answers_if_all_nodes_are_unreachable() -> None:
     silent = Observation({}, {name(1): Unreachable("refused"), name(2): Unreachable("refused")})
     assert found(discovered(1, 2), silent)[0] == "no_node_answers"
-    assert found(Discovery.complete([]), Observation({}, {name(1): Unreachable("refused")}))[0] == "no_node_answers"
+    assert found(Discovery.complete([]), Observation({}, {name(1): Unreachable("refused")}))[0] == "empty"
+
+
+def while_draining(discovery, observation, seconds=0.0, **policy):
+    """Return the verdict with the default limits and a delay of 300 s, of which ``seconds`` have passed."""
+    absence = AbsenceEvidence(dict.fromkeys(observation.members - discovery.names, seconds), clock=str)
+    limits = replace(AT_ONCE, **{"absent_for_live": 300.0, "max_prune": "34%", **policy})
+    planned = plan(discovery, observation, limits, EXCLUSIVE, absence=absence)
+    return find_verdicts(discovery, observation, planned, find_islands(observation, planned))[0]
+
+
+@pytest.mark.parametrize("listed", [(1, 2, 3), (1, 2)], ids=["within max_prune", "half of the members"])
+@pytest.mark.parametrize("prune", [True, False])
+def test_verdict_is_changing_until_the_delay_of_draining_members_is_over(listed, prune) -> None:
+    assert while_draining(discovered(*listed), mesh((1, 2, 3, 4)), 299.0, prune=prune) == "changing"
+    assert while_draining(discovered(*listed), mesh((1, 2, 3, 4)), 300.0, prune=prune) == "not_whole"
+
+
+def test_draining_member_hides_no_other_problem() -> None:
+    assert while_draining(discovered(1, 2, 3), without(mesh((1, 2, 3, 4)), 3)) == "not_whole"
+    assert while_draining(discovered(1, 2, 3), mesh((1, 2, 4), (3,))) == "split"
+    assert while_draining(Discovery.partial(discovered(1, 2, 3).nodes, ["cut off"]), mesh((1, 2, 3, 4))) == "not_whole"
 
 
 def test_verdict_is_empty_if_the_source_lists_no_nodes() -> None:

@@ -1,0 +1,88 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Polls a DNS source between the rounds of a loop, and starts a round when it lists a new node.
+
+A poll is never recorded or planned from, so it cannot count towards an absence, confirm one, or prove ``samples``.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+from contextlib import suppress
+from typing import AbstractSet, Callable, NamedTuple
+
+from .._io.sharing import get_shared_instance
+from .._io.threads import to_thread
+from .._model.errors import ClusterError
+from .._model.names import is_basename_pattern
+from .._model.options import Source
+from .._strategies.registry import discover
+from .timing import Backoff
+
+POLL_GAP = 0.5
+"""The seconds between two polls of one source."""
+_POLL_GAP_WITH_PATTERN = 5.0
+"""The seconds between two polls if ``node_basename`` is a pattern, for which each poll queries every host's epmd."""
+POLLS_PER_SECOND = 4.0
+"""The limit for all the topologies of a process together."""
+
+
+class _PollSlots:
+    """Spaces out the polls of all the loops in a process."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._last = 0.0
+
+    def reserve(self, earliest: float) -> float:
+        """Return the time of a poll, which is not before ``earliest``."""
+        with self._lock:
+            self._last = max(earliest, self._last + 1 / POLLS_PER_SECOND)
+            return self._last
+
+    def close(self) -> None:
+        """Do nothing. Shared objects must have this method."""
+
+
+class _Newcomer(NamedTuple):
+    """A listed node that has started a round and is not a member. It starts no other round before ``quiet_until``."""
+
+    backoff: Backoff
+    quiet_until: float
+
+
+async def poll_for_new_nodes(
+    source: Source,
+    listed: Callable[[], AbstractSet[str]],
+    members: Callable[[], AbstractSet[str]],
+    changed: Callable[[], None],
+    interval: float,
+) -> None:
+    """Poll the source until cancelled, and call ``changed`` if it lists a node that the last round did not know.
+
+    Some servers return another subset each time, in which a dead address comes and goes. A node that does not become a
+    member therefore starts rounds less and less often.
+
+    :param listed: returns the nodes in the last round's discovery.
+    :param members: returns the members that the last round found.
+    """
+    now, slots = asyncio.get_running_loop().time, get_shared_instance(_PollSlots) or _PollSlots()
+    gap = _POLL_GAP_WITH_PATTERN if is_basename_pattern(source.config.get("node_basename")) else POLL_GAP
+    newcomers: dict[str, _Newcomer] = {}
+    while True:
+        await asyncio.sleep(gap - POLL_GAP)
+        await asyncio.sleep(slots.reserve(now() + POLL_GAP) - now())
+        names: AbstractSet[str] = frozenset()
+        with suppress(ClusterError):  # the rounds report it
+            names = (await to_thread(lambda: discover(source))).names
+        joined = members()
+        newcomers = {
+            name: one for name, one in newcomers.items() if name not in joined and now() < one.quiet_until + interval
+        }
+        for name in names - joined - listed():
+            backoff, quiet_until = newcomers.get(name) or (Backoff(), now())
+            if quiet_until <= now():
+                newcomers[name] = _Newcomer(backoff, now() + backoff.pause(False, interval))
+                changed()

@@ -1,0 +1,165 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Deploys, frozen members and dead addresses cause no failed run, no hold and no wrong advice."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.driver import ErlangDriver
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import harm_watch
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links import transitive
+
+from tests.harness.erlang.beam import Beam, beams, join, wait_whole
+from tests.harness.erlang.clusters import lost_links, run_once, topology
+from tests.harness.firewall import dropping
+from tests.harness.waiting import wait_until
+
+pytestmark = pytest.mark.long
+
+
+@pytest.fixture
+def nodes() -> Iterator[list[Beam]]:
+    with beams(4) as started:
+        yield started
+
+
+def run(nodes: Sequence[Beam], memory: Path, inspects: bool = False, **options: Any) -> dict[str, Any]:
+    wanted = topology([node.name for node in nodes], nodes[0].port, **options)
+    result = run_once(wanted, memory=str(memory), inspects=inspects)
+    assert (result.get("msg"), result["memory"]["holds"]) == (None, [])
+    return result
+
+
+def former_members(result: dict[str, Any]) -> list[str]:
+    return [node for one in result["findings"] if one["code"] == "former_members" for node in one["nodes"]]
+
+
+def before_connect(monkeypatch: pytest.MonkeyPatch, event: Any) -> None:
+    perform = ErlangDriver.perform
+
+    async def perform_after_event(*arguments: Any) -> None:
+        monkeypatch.setattr(ErlangDriver, "perform", perform)
+        event()
+        await perform(*arguments)
+
+    monkeypatch.setattr(ErlangDriver, "perform", perform_after_event)
+
+
+@pytest.mark.parametrize("member", ["listed", "unlisted", "out of scope"])
+def test_join_waits_for_a_silent_member_and_names_it(nodes: list[Beam], tmp_path: Path, member: str) -> None:
+    *staying, silent, new = nodes
+    join([*staying, silent])
+    silent.freeze()
+    listed = nodes if member == "listed" else [*staying, new]
+    result = run(listed, tmp_path, policy={"scope": ["other@*"]} if member == "out of scope" else {})
+    (cause,) = (one for one in result["refusal_causes"] if one["action"] == "connect")
+    assert (cause["nodes"], cause["reason"]) == ([new.name], "no_answer")
+    assert f"waits for {silent.name}" in cause["detail"]
+    assert ("connect_refused", new.name) in {(one["event"], one["node"]) for one in result["events"]}
+    assert not new.ups()
+
+    silent.kill()
+    wait_whole(staying)
+    assert run([*staying, new], tmp_path)["verdict"] == "whole"
+    assert lost_links([*staying, new], but=[silent]) == {}
+
+
+@pytest.mark.isolated
+def test_member_that_only_the_controller_cannot_reach_delays_no_join(tmp_path: Path) -> None:
+    with beams(4) as nodes:
+        join(nodes[:3])
+        for node in nodes:
+            own = f"[{{ip, {{{node.address.replace('.', ',')}}}}}]"
+            node.eval(f"application:set_env(kernel, inet_dist_connect_options, {own})")
+        with dropping([("127.0.0.1", nodes[2].address)]):
+            # On a busy machine, a member can look silent for a moment.
+            wait_until(lambda: run(nodes, tmp_path)["connected"], 60, "the connect")
+        wait_whole(nodes)
+
+
+def test_member_that_freezes_during_a_join_is_no_harm(
+    nodes: list[Beam], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(harm_watch, "_CONNECT_STALLS_AFTER", 0.0)
+    *staying, silent, new = nodes
+    join([*staying, silent])
+    before_connect(monkeypatch, silent.freeze)
+    for _run in range(2):
+        assert run(nodes, tmp_path)["verdict"] == "not_whole"
+    assert len(new.peers()) == 1
+    silent.thaw()
+    wait_whole(nodes)
+    assert lost_links(nodes) == {}
+
+
+def test_node_that_dies_before_its_connect_is_reported_as_down(
+    nodes: list[Beam], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    join(nodes[:3])
+    before_connect(monkeypatch, nodes[3].kill)
+    result = run(nodes, tmp_path)
+    assert list(result["unreachable_nodes"]) == [nodes[3].name]
+    assert not [text for text in result["warnings"] if "firewall" in text or "net_kernel:allow" in text]
+
+
+def test_node_joins_through_the_youngest_member(
+    nodes: list[Beam], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(transitive, "_SAME_AGE", 0.0)
+    time.sleep(2)  # uptimes are whole seconds
+    nodes[1].restart()
+    nodes[1].wait_ready()
+    join(nodes[:3])
+    assert run(nodes, tmp_path)["connected"] == [{"observer": nodes[1].name, "node": nodes[3].name}]
+
+
+def test_old_side_of_a_blue_green_deploy_is_reported_while_it_runs(nodes: list[Beam], tmp_path: Path) -> None:
+    blue, green = nodes[:2], nodes[2:]
+    run(blue, tmp_path)
+    for inspects in (False, True, False):
+        result = run(green, tmp_path, inspects)
+        assert (result["verdict"], former_members(result)) == ("whole", [node.name for node in blue])
+    wait_whole(blue)
+    blue[0].kill()
+    assert former_members(run(green, tmp_path)) == [blue[1].name]
+
+
+def test_removed_or_restarted_node_is_not_a_former_member(nodes: list[Beam], tmp_path: Path) -> None:
+    *staying, restarted, removed = nodes
+    run(nodes, tmp_path)
+    assert run(nodes[:3], tmp_path)["pruned"]
+    restarted.restart()
+    restarted.wait_ready()
+    for policy in ({"handover_for": "30m"}, {}):
+        result = run(staying, tmp_path, policy=policy)
+        assert (result["verdict"], former_members(result), result["changed"]) == ("whole", [], False)
+    assert removed.peers() == restarted.peers() == set()
+
+
+def test_old_side_that_another_topology_lists_is_not_linked(nodes: list[Beam], tmp_path: Path) -> None:
+    blue, green = nodes[:2], nodes[2:]
+    run(blue, tmp_path)
+    run(blue, tmp_path, topology="blue")
+    assert former_members(run(green, tmp_path, policy={"handover_for": "30m"})) == []
+    wait_whole(blue)
+
+
+def test_handover_links_the_old_side_until_its_time_is_over(nodes: list[Beam], tmp_path: Path) -> None:
+    blue, green = nodes[:2], nodes[2:]
+    run(blue, tmp_path)
+    for has_changed in (True, False):
+        result = run(green, tmp_path, policy={"handover_for": "30m"})
+        assert (result["verdict"], result["changed"], result["warnings"]) == ("whole", has_changed, [])
+    wait_whole(nodes)
+    assert lost_links(nodes) == {}
+
+    over = {"handover_for": 0.001, "max_prune": 2}
+    assert {one["node"] for one in run(green, tmp_path, policy=over)["pruned"]} == {node.name for node in blue}
+    assert not run(green, tmp_path, policy=over)["changed"]
+    wait_whole(green)
