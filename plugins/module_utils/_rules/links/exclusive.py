@@ -35,7 +35,7 @@ class LeaveAndRejoinMeshRules(AutoConnectMeshRules):
             f"the join waits for {abbreviate_names(observation.silent_members)}, to which the members are still linked "
             "but get no reply. This clears when they get a reply, or drop the link after their tick time"
         )
-        for node in dict.fromkeys(action.node for action in actions):
+        for node in dict.fromkeys(action.node for action in actions if action.node not in observation.silent_members):
             yield refuse_connect(node, Reason.NO_ANSWER, detail)
 
     def why_member_may_not_be_removed(self, name: str, observation: Observation) -> Optional[ReasonToRefuse]:
