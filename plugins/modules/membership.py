@@ -683,8 +683,8 @@ events:
         and V(memory).
       type: str
     reason:
-      description: The reason code from RV(refused) for V(connect_refused) and V(prune_refused), the last error for
-        V(connect_failed), and otherwise a human-readable explanation.
+      description: The reason code from RV(refused) for V(prune_refused), that code and its explanation for
+        V(connect_refused), the last error for V(connect_failed), and otherwise a human-readable explanation.
       type: str
     observer:
       description: The member on which the call was made, V(none) if there was no call.

@@ -117,6 +117,27 @@ tests:
           - exp_labels: {severity: warning, topology: web, node: c}
             exp_annotations: {summary: Node c of cluster web has not responded for ten minutes}
 
+  - name: Unreachable nodes delay ClusterNotWhole by at most an hour, and only if they are named
+    interval: 1m
+    input_series:
+      - series: selfheal_cluster_verdict{topology="named",verdict="not_whole"}
+        values: "0 1x70"
+      - series: selfheal_cluster_unreachable_nodes{topology="named"}
+        values: "0 1x70"
+      - series: selfheal_cluster_node_down{topology="named",node="a"}
+        values: "_ 1x70"
+      - series: selfheal_cluster_verdict{topology="unnamed",verdict="not_whole"}
+        values: "0 1x70"
+      - series: selfheal_cluster_unreachable_nodes{topology="unnamed"}
+        values: "0 1x70"
+    promql_expr_test:
+      - expr: count by (topology) (ALERTS{alertname="ClusterNotWhole",alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{topology="unnamed"}', value: 1}]
+      - expr: count by (topology) (ALERTS{alertname="ClusterNotWhole",alertstate="firing"})
+        eval_time: 62m
+        exp_samples: [{labels: '{topology="named"}', value: 1}, {labels: '{topology="unnamed"}', value: 1}]
+
   - name: An empty source is reported unless the policy allows it
     interval: 1m
     input_series:

@@ -37,6 +37,7 @@ groups:
       # Exclude such a topology by its label, as in {topology!="mq",verdict=~…}.
       # An empty cluster is converged if policy.allow_empty is set. While a source lags behind a long deploy, some node
       # is always down, but never the same one, so ClusterNodeDown takes over if no run has reached all nodes.
+      # This alert then fires only after an hour.
       - alert: ClusterNotWhole
         expr: >-
           last_over_time(selfheal_cluster_verdict{verdict=~"not_whole|empty"}[3m]) == 1
@@ -44,7 +45,11 @@ groups:
             last_over_time(selfheal_cluster_converged[3m]) == 1
             and on (instance, job, topology) last_over_time(selfheal_cluster_desired_nodes[3m]) == 0
           )
-          unless on (instance, job, topology) min_over_time(selfheal_cluster_unreachable_nodes[9m]) > 0
+          unless on (instance, job, topology) (
+            min_over_time(selfheal_cluster_unreachable_nodes[9m]) > 0
+            and on (instance, job, topology) last_over_time(selfheal_cluster_node_down[3m])
+            unless on (instance, job, topology) min_over_time(selfheal_cluster_verdict{verdict="not_whole"}[50m]) == 1
+          )
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -161,6 +161,19 @@ class Observation:
         linked = (view.connected_peers & self.down for view in self.views.values())
         return (self.members - self.down).union(self.peer_lists, running, *linked)
 
+    @property
+    def yet_to_respond(self) -> frozenset[str]:
+        """The skipped nodes whose first query has not ended, so that nothing is known about them."""
+        return frozenset(
+            name for name in self.skipped & self.unreachable.keys() if self.unreachable[name].code == Code.NOT_QUERIED
+        )
+
+    @cached_property
+    def processes(self) -> frozenset[tuple[str, str]]:
+        """The name and incarnation of each node of a mesh that responded and is not stopping."""
+        running = (name for name, view in self.views.items() if not view.stopping)
+        return frozenset((name, self.incarnations.get(name, "")) for name in running)
+
     @cached_property
     def nodes_with_unsynchronised_links(self) -> Mapping[str, str]:
         """The nodes with a link that is still synchronising, each mapped to the first member that reports this."""

@@ -27,7 +27,7 @@ _TEMPORARY_REFUSALS = (Reason.NO_ANSWER, Reason.NO_MEMORY, Reason.NOT_YET)
 """A member refused for one of these reasons will be pruned later, so it already counts towards the limits."""
 OVERRIDABLE_REFUSALS = (Reason.MAX_PRUNE, Reason.NO_MEMORY, Reason.NOT_YET, Reason.PRUNE_OFF, Reason.TOO_FEW_DESIRED)
 """The refusals that may not apply to a member which a person names for removal."""
-_MOOT_DURING_DELAY = (Reason.MAX_PRUNE, Reason.PRUNE_OFF, Reason.SAMPLES)
+_MOOT_DURING_DELAY = (Reason.MAX_PRUNE, Reason.PRUNE_OFF)
 """The refusals that a member of a mesh gets in an ordinary deploy, and that end when the member stops."""
 
 
@@ -160,6 +160,9 @@ def _keep_if_exempt(name: str, observation: Observation, policy: Policy) -> Opti
 def _keep_during_handover(name: str, policy: Policy, absence: AbsenceEvidence) -> Optional[Action]:
     if absence.elapsed.get(name, 0.0) >= policy.handover_for:
         return None
+    if absence.no_timers or not absence.clock:
+        why = absence.no_timers or absence.state_problem or "set the option memory"
+        return _refuse_prune(name, Reason.NO_MEMORY, f"policy.handover_for needs a state that lasts: {why}")
     detail = f"the member stays linked for {policy.handover_for:.0f} s after it left the source (policy.handover_for)"
     return Action(KEEP, name, Reason.HANDOVER, detail=detail)
 

@@ -14,11 +14,12 @@ from .._model.policy import REJOIN_WINDOW
 
 
 class _Connect(NamedTuple):
-    """A connect of ``node``, and the incarnations of the nodes that were running and not stopping just before."""
+    """A connect of ``node`` that counts until ``until``, and the processes that were running just before it."""
 
     at: float
+    until: float
     node: str
-    running: Mapping[str, str]
+    running: frozenset[tuple[str, str]]
 
 
 class ConnectHistory:
@@ -26,30 +27,33 @@ class ConnectHistory:
         self._connects: list[_Connect] = []
 
     def record(self, nodes: Iterable[str], before: Observation) -> None:
-        now, running = asyncio.get_running_loop().time(), _find_running_nodes(before)
-        self._connects += [_Connect(now, node, running) for node in nodes]
+        now = asyncio.get_running_loop().time()
+        self._connects += [_Connect(now, now + REJOIN_WINDOW, node, before.processes) for node in nodes]
 
     def count_recent(self, observation: Observation) -> Mapping[str, int]:
-        """Return how often each node was connected within REJOIN_WINDOW.
+        """Return how often each node was connected recently.
 
         A node's last connect is forgotten if an ordinary event may have undone it: a node has stopped, restarted or
         become silent since. The connects before it were undone by an unknown cause, and keep counting.
         """
-        since = asyncio.get_running_loop().time() - REJOIN_WINDOW
-        self._connects = [one for one in self._connects if one.at > since]
-        running = _find_running_nodes(observation) if self._connects else {}
+        now = asyncio.get_running_loop().time()
+        self._connects = [one for one in self._connects if one.until > now]
         for last in {one.node: one for one in self._connects}.values():
-            if last.running.items() - running.items():
+            if last.running - observation.processes:
                 self._connects.remove(last)
                 # The event does not excuse the node's earlier connects.
-                self._connects = [one._replace(running={}) if one.node == last.node else one for one in self._connects]
+                self._connects = [
+                    one._replace(running=frozenset()) if one.node == last.node else one for one in self._connects
+                ]
         return Counter(one.node for one in self._connects)
 
-    def keep_only(self, nodes: AbstractSet[str]) -> None:
-        """Forget the connects of all other nodes, which have lasted."""
-        self._connects = [one for one in self._connects if one.node in nodes]
+    def end_run(self, unfinished: AbstractSet[str], interval: float) -> None:
+        """Count the connects that have lasted until now for only one interval of a loop.
 
-
-def _find_running_nodes(observation: Observation) -> Mapping[str, str]:
-    views = observation.views
-    return {name: observation.incarnations.get(name, "") for name, view in views.items() if not view.stopping}
+        A lost link starts the next run at once. If a member drops a node after every join, and with it other links,
+        the node would otherwise be connected every few seconds.
+        """
+        self._connects = [
+            one if one.node in unfinished else one._replace(until=min(one.until, one.at + interval))
+            for one in self._connects
+        ]

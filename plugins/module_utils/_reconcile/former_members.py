@@ -1,33 +1,51 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds former members that still run apart from the cluster, such as the old side of a blue/green deploy."""
+"""Decides about former members that still run apart from the cluster, such as the old side of a blue/green deploy."""
 
 from __future__ import annotations
 
-from typing import Sequence
+from typing import AbstractSet, Iterator, Sequence
 
-from .._drivers.base import Driver
 from .._model.findings import Code, Finding
 from .._model.nodes import Node
+from .._model.observation import Observation
+from .._model.policy import Policy
 from .._state.topology_state import TopologyState
 
-
-async def find_running_former_members(
-    vanished: Sequence[Node], driver: Driver, state: TopologyState, may_write: bool
-) -> Sequence[Node]:
-    """Return the vanished members that are still the same processes, unless another topology lists them now."""
-    running = state.processes.forget_stopped(vanished, await driver.read_incarnations(vanished), may_write)
-    names = frozenset(node.name for node in running)
-    state.claims.check_other_topologies(names, names, exact=True)
-    return [] if state.claims.found else running
+_RUN_APART = (
+    "these former members still run, but are neither listed nor linked to the listed nodes, so each side has its own "
+    "cluster-wide names and locks"
+)
+_SET_HANDOVER = "To link both sides until then, set policy.handover_for"
+_NO_HANDOVER = "They are not linked, because policy.handover_for is over, they have other peers, or no node is listed"
 
 
-def describe_former_members(nodes: Sequence[Node]) -> Finding:
-    return Finding(
-        "these former members still run, but are neither listed nor linked to the listed nodes, so each side has its "
-        "own cluster-wide names and locks",
-        Code.FORMER_MEMBERS,
-        "Stop them when they have drained. To link both sides until then, set policy.handover_for",
-        nodes=tuple(node.name for node in nodes),
-    )
+class FormerMembers:
+    """The running former members. ``nodes``: those that no other topology lists."""
+
+    def __init__(self, running: Sequence[Node], state: TopologyState, policy: Policy) -> None:
+        state.claims.check_other_topologies({node.name for node in running}, None, exact=True)
+        self._claims = state.claims.found
+        self._policy = policy
+        self._in_time = {
+            one.name for one in running if state.processes.seconds_unlisted(one.name) < policy.handover_for
+        }
+        self.nodes = [node for node in running if node.name not in self._claims]
+
+    @property
+    def may_hand_over(self) -> bool:
+        return any(node.name in self._in_time for node in self.nodes)
+
+    def have_foreign_peers(self, observation: Observation, members: AbstractSet[str]) -> bool:
+        """Return True if linking the former members would also bring in nodes that were never members."""
+        names = {node.name for node in self.nodes}
+        return any(observation.views[name].peers - names - members for name in names & observation.views.keys())
+
+    def describe(self, are_linked: bool) -> Iterator[Finding]:
+        """Yield why former members stay apart. Another topology's nodes matter only if a handover is expected."""
+        for name in self._in_time.intersection(self._claims):
+            yield Finding(f"not linked for a handover: {self._claims[name]}", Code.FORMER_MEMBERS, nodes=(name,))
+        if self.nodes and not are_linked:
+            remedy = f"Stop them when they have drained. {_NO_HANDOVER if self._policy.handover_for else _SET_HANDOVER}"
+            yield Finding(_RUN_APART, Code.FORMER_MEMBERS, remedy, nodes=tuple(node.name for node in self.nodes))

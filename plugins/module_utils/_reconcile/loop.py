@@ -142,7 +142,7 @@ class ReconcileLoop:
             raise RoundAborted(self._history.problem or self._harm)
 
     async def _run_with_watch(self) -> None:
-        self._reconciler.watch_cluster(self._changed)
+        self._reconciler.watch_cluster(self._changed, self._timing.pause(None))
         if not (self._timing.watch or self._timing.polls):
             await self._repeat_runs()
             return
@@ -207,7 +207,8 @@ class ReconcileLoop:
     def _next_run_delay(self) -> float:
         """Return the seconds until the next run. Failures are retried with backoff, since a node may be starting."""
         earlier, self._unfinished = self._unfinished, self._history.record.unfinished_connects
-        if self._unfinished - earlier:  # one node that stays out must not slow the retries of another
+        # One node that stays out must not slow the retries of another that responds.
+        if any(responds for _node, responds in self._unfinished - earlier):
             self._retries = Backoff()
         succeeded = not self._history.problem and not self._unfinished
         return self._retries.pause(succeeded, self._timing.pause(self._reconciler.ttl))

@@ -45,7 +45,7 @@ from .._state.topology_state import TopologyState
 from .._strategies.registry import get_declared_options
 from .debug_log import log_discovery, log_duration, log_observation, log_plan
 from .executor import Outcomes, PlanExecutor, failed_nodes, pending_nodes, pruned_nodes
-from .former_members import describe_former_members, find_running_former_members
+from .former_members import FormerMembers
 from .paths import find_broken_paths
 
 log = logging.getLogger(__name__)
@@ -94,7 +94,8 @@ class Reconciler:
         self.state_problems: Sequence[str] = ()
         self.listed: frozenset[str] = frozenset()
         self._changed: Optional[asyncio.Event] = None
-        self._joins_first = False
+        self._interval = 0.0
+        self._joins_first = False  # whether a later round can do the slow work, so that this round joins at once
         self._old_side: Sequence[Node] = ()  # the former members that this round links for a handover
         self._has_unchecked_former_members = False
         self._policy = topology.policy
@@ -117,9 +118,12 @@ class Reconciler:
         observation, known = self._last_observation, self._state.table.source_names_by_member_id
         return frozenset(observation.name_in_source(name, known) for name in observation.members)
 
-    def watch_cluster(self, changed: asyncio.Event) -> None:
-        """Have the driver set ``changed`` when the cluster changes. Once it is set, rounds cut short what can wait."""
-        self._changed = changed
+    def watch_cluster(self, changed: asyncio.Event, interval: float) -> None:
+        """Have the driver set ``changed`` when the cluster changes. Once it is set, rounds cut short what can wait.
+
+        :param interval: the loop's interval in seconds.
+        """
+        self._changed, self._interval = changed, interval
         self.driver.watch(changed)
 
     async def replace_driver(self, driver: Driver) -> None:
@@ -144,11 +148,12 @@ class Reconciler:
 
     async def converge(self, check_mode: bool, max_rounds: int) -> None:
         self._start_run(check_mode)
+        self._joins_first = not check_mode
         try:
             for number in range(1, max_rounds + 1):
                 log.debug("round %d of at most %d", number, max_rounds)
                 self.record.start_round(number)
-                self._joins_first = number == 1 < max_rounds and not check_mode
+                self._joins_first &= number < max_rounds
                 try:
                     if not await self._reconcile(RunMode.CHECK if check_mode else RunMode.APPLY):
                         break
@@ -167,7 +172,7 @@ class Reconciler:
                     self._state.table.identities,
                 )
             self._record_state_summary()
-        self._executor.connects.keep_only(self.record.nodes_with_pending_actions)
+        self._executor.connects.end_run(self.record.nodes_with_pending_actions, self._interval)
         if self.record.harm:
             raise RoundAborted("; ".join(self.record.harm))
         self._fail_if_named_member_stays(check_mode)
@@ -232,16 +237,18 @@ class Reconciler:
             self.record.record_check_mode_prediction(final.plan, self.driver.preparation)
         if not (may_change and final.plan.stages):
             # A resolved intent or a released claim can reveal work that the draft did not have.
-            has_more_work = self._has_unchecked_former_members or (_plan_has_work(final.plan) and not had_work)
-            return mode is RunMode.APPLY and has_more_work
+            self._joins_first = False
+            has_new_work = _plan_has_work(final.plan) and not had_work
+            return mode is RunMode.APPLY and (has_new_work or self._has_postponed_work(final.observation))
 
         outcomes = await self._executor.apply_plan(
             final.plan, final.discovery.nodes, self.record, lambda: self._read_views(final.discovery)
         )
+        self._joins_first &= not failed_nodes(outcomes)
         remaining = await self._verify_changes(final, outcomes)
         return (
             _may_another_round_make_progress(remaining.plan, outcomes)
-            or self._has_unchecked_former_members
+            or self._has_postponed_work(remaining.observation)
             or bool(self._harm.find_connects_to_undo(remaining.observation))
         )
 
@@ -285,15 +292,25 @@ class Reconciler:
         if is_postponed or not vanished:
             return draft
         with self.record.measure_phase_duration("observe"), log_duration("query the former members"):
-            former = await self._unless_changed(
-                find_running_former_members(vanished, self.driver, self._state, may_write)
-            )
-        if former and self._policy.handover_for and discovery.nodes:
-            self._old_side = former
-            return self._build_plan(discovery, (), await self._observe(discovery))
-        if former:
-            self.record.add_finding(describe_former_members(former))
+            incarnations = await self._unless_changed(self.driver.read_incarnations(vanished))
+        if incarnations is None:
+            return draft
+        former = FormerMembers(processes.forget_stopped(vanished, incarnations, may_write), self._state, self._policy)
+        if former.may_hand_over and discovery.nodes:
+            self._old_side = former.nodes
+            observation = await self._observe(discovery)
+            if not former.have_foreign_peers(observation, discovery.names | draft.observation.members):
+                draft = self._build_plan(discovery, (), observation)
+            else:
+                self._old_side, self._last_observation = (), draft.observation
+        for finding in former.describe(are_linked=bool(self._old_side)):
+            self.record.add_finding(finding)
         return draft
+
+    def _has_postponed_work(self, observation: Observation) -> bool:
+        """Return True if the round has left out a slow query, and no change needs a new run first."""
+        is_idle = not (self._changed and self._changed.is_set())
+        return is_idle and bool(self._has_unchecked_former_members or observation.yet_to_respond)
 
     async def _unless_changed(self, work: Awaitable[T]) -> Optional[T]:
         """Await work that the next round can repeat. Return None if a loop needs that round first."""
@@ -427,14 +444,14 @@ class Reconciler:
         return lambda member: self.driver.rules.is_timed_out_change_over(member, observation)
 
     async def _wait_for_mesh_to_complete(
-        self, discovery: Discovery, earlier: Sequence[Discovery], until: Callable[[Plan], bool] = lambda _plan: True
+        self, discovery: Discovery, earlier: Sequence[Discovery], until: Callable[[PlanWithInputs], bool] = bool
     ) -> Observation:
         """Poll the cluster until its members agree and are fully linked and ``until`` is true, or until a timeout."""
 
         def is_done(observation: Observation) -> bool:
-            draft = self._build_plan(discovery, earlier, observation).plan
-            self.record.record_links_while_settling(discovery, observation, draft)
-            return _has_cluster_settled(draft) and until(draft)
+            draft = self._build_plan(discovery, earlier, observation)
+            self.record.record_links_while_settling(discovery, observation, draft.plan)
+            return _has_cluster_settled(draft.plan) and until(draft)
 
         in_scope = self._policy.with_resolved_scope(discovery).is_member_in_scope
         with self.record.measure_phase_duration("settle"), log_duration("settle"):
@@ -560,14 +577,20 @@ class Reconciler:
         self._state.cluster.record_removal(pruned_nodes(outcomes))
         pending = pending_nodes(outcomes)
         not_awaited = failed_nodes(outcomes) | pending
-        observation = await self._wait_for_mesh_to_complete(
-            discovery, earlier, lambda draft: all(action.node in not_awaited for action in draft.connects)
-        )
+        staying = {one for one in applied.observation.processes if one[0] not in pruned_nodes(outcomes)}
+
+        def is_over(draft: PlanWithInputs) -> bool:
+            # A node that has stopped may have undone a connect, which only the next round can repeat.
+            has_lost_node = bool(applied.observation.incarnations and staying - draft.observation.processes)
+            is_complete = all(action.node in not_awaited for action in draft.plan.connects)
+            return is_complete or (has_lost_node and self.driver.rules.is_mesh)
+
+        observation = await self._wait_for_mesh_to_complete(discovery, earlier, is_over)
         self._state.absence.record_members(observation)  # a node that joins under a removed member's name is new
         if observation.member_table:
-            is_over = bool(outcomes) and not _has_unknown_outcome(outcomes)
+            has_ended = bool(outcomes) and not _has_unknown_outcome(outcomes)
             self._state.table.record_added_members(
-                observation.member_table, lambda entry: entry.name in pending, is_over
+                observation.member_table, lambda entry: entry.name in pending, has_ended
             )
             self._state.cluster.record_cluster(observation.member_table, may_replace=True)
         if self.driver.rules.is_mesh:

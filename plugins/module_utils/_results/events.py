@@ -58,6 +58,7 @@ class EventCollector:
         self._plan = Plan()
         self._has_table = False
         self._desired: frozenset[str] = frozenset()
+        self._yet_to_respond: frozenset[str] = frozenset()
         self._connected: dict[str, Action] = {}
         self._failed: dict[str, tuple[Action, str]] = {}
         self._added: dict[str, tuple[Action, str]] = {}
@@ -73,12 +74,13 @@ class EventCollector:
         """Record an observation of the cluster, unless no member responded."""
         if not observation.peer_lists:
             return
-        if self._waits_for_links and islands and not (observation.member_table or observation.is_full_mesh):
+        is_complete = observation.is_full_mesh and len(observation.views) > 1
+        if self._waits_for_links and islands and not (observation.member_table or is_complete):
             islands = self._separate_joining_nodes(desired, observation, plan, islands)
         if self._first is None:
             self._first = islands
         self._desired, self._plan, self.islands = desired, plan, islands
-        self._has_table = observation.member_table is not None
+        self._has_table, self._yet_to_respond = observation.member_table is not None, observation.yet_to_respond
         self._left = frozenset(node for node in self._pruned if self._has_node_left(node, observation))
 
     def _separate_joining_nodes(
@@ -90,7 +92,8 @@ class EventCollector:
         joining = {
             node
             for node in self._find_new_nodes(islands)
-            if any(node not in observation.views[name].connected_peers for name in members - {node})
+            if len(islands[0]) == 1 < len(desired)
+            or any(node not in observation.views[name].connected_peers for name in members - {node})
         }
         return [[name for name in islands[0] if name not in joining], *islands[1:], *([name] for name in joining)]
 
@@ -188,9 +191,11 @@ class EventCollector:
 
     def _refusal_events(self) -> Iterator[RunEvent]:
         for action in sorted(self._plan.refusals, key=lambda action: action.node):
-            if action.reason != Reason.NO_PATH:
-                event = "prune_refused" if action.refused == PRUNE else "connect_refused"
-                yield build_event(event, action.node, action.reason.value, action._replace(observer=None))
+            step = action._replace(observer=None)
+            if action.refused == PRUNE:
+                yield build_event("prune_refused", action.node, action.reason.value, step)
+            elif action.reason != Reason.NO_PATH and action.node not in self._yet_to_respond:
+                yield build_event("connect_refused", action.node, f"{action.reason}: {action.detail}", step)
 
 
 def joined_nodes(before: Islands, after: Islands) -> frozenset[str]:

@@ -13,8 +13,8 @@ from .._model.findings import Code
 from .._model.nodes import COMPLETE, FAILED, TERMINATING, Discovery
 from .._model.observation import Observation
 from .._model.plan import CONNECT, PRUNE
-from .._model.reasons import Reason
-from .._model.results import FindingResult, Identities, MembershipResult, NodePairResult, RunEvent, Step, TimedEvent
+from .._model.reasons import Reason, Verdict
+from .._model.results import Identities, MembershipResult, NodePairResult, RunEvent, Step, TimedEvent
 from .events import Emit, add_timestamp, build_event
 from .identities import merge_identities
 from .record import FLAPPING_REASONS, MAX_ENTRIES, PreviousRunEndState, RunRecord
@@ -59,7 +59,7 @@ class LoopHistory:
         self._emitted_at: dict[Optional[str], float] = {}
         self.problem: Optional[str] = None
         self._state_problems: Sequence[str] = ()
-        self._former_members: frozenset[str] = frozenset()
+        self._warned: set[str] = set()
         self._pause: Optional[str] = None
         self._counts = {CONNECT: 0, PRUNE: 0}
         self._rounds = 0
@@ -97,7 +97,7 @@ class LoopHistory:
         self._emit_changes()
         self._emit_new_events([event for event in done["events"] if event["event"] not in _CHANGES])
         self._identities = merge_identities(self._identities, done["identities"], self._events)
-        self._emit_former_members(done["findings"])
+        self._emit_warnings(done)
         self._emit_state_problems(state_problems)
         self._emit_failure_or_recovery(problem)
         if done["verdict"]:
@@ -178,11 +178,16 @@ class LoopHistory:
         self._emitted_at[subject] = now
         return True
 
-    def _emit_former_members(self, findings: Sequence[FindingResult]) -> None:
-        for one in findings:
-            if one["code"] == Code.FORMER_MEMBERS and not self._former_members.issuperset(one["nodes"]):
-                self._former_members = frozenset(one["nodes"])
+    def _emit_warnings(self, result: MembershipResult) -> None:
+        """Emit the findings that no other event explains, once for the same nodes or the same fault."""
+        codes = [Code.FORMER_MEMBERS, *([Code.CLUSTER_FAULT] if result["verdict"] == Verdict.PARTITIONED else [])]
+        warned: set[str] = set()
+        for one in (one for one in result["findings"] if one["code"] in codes):
+            subjects = set(one["nodes"] or [one["cause"]])
+            if not subjects <= self._warned:
                 self.emit_loop_event("warning", one["message"])
+            warned |= subjects
+        self._warned = warned
 
     def _emit_state_problems(self, problems: Sequence[str]) -> None:
         for problem in problems:

@@ -316,7 +316,8 @@ class RunRecord:
     def has_unreachable_desired_node(self, state: str) -> bool:
         """Return True if any listed node with the given state, such as ready, is unreachable."""
         nodes = self.discovery.nodes if self.discovery else ()
-        return any(node.name in self.observation.unreachable for node in nodes if node.state == state)
+        unreachable = self.observation.unreachable.keys() - self.observation.yet_to_respond
+        return any(node.name in unreachable for node in nodes if node.state == state)
 
     def abort_for_unreachable_nodes(self, summary: str) -> NoReturn:
         """End the run with an error that says why each node could not be queried."""
@@ -421,8 +422,10 @@ class RunRecord:
     def _verdict_unless_transient(self) -> Optional[str]:
         """The health verdict, or None if it is caused only by refusals that flap with the discovery source's answers.
 
-        This avoids a ``verdict_changed`` event on every flap.
+        This avoids a ``verdict_changed`` event on every flap, and while a new node has yet to respond.
         """
+        if self.observation.yet_to_respond:
+            return None
         outstanding = [action for action in self._plan.actions if action.kind != KEEP] if self._plan else []
         flaps = outstanding and all(action.reason in FLAPPING_REASONS for action in outstanding)
         return None if flaps and self.verdict in (Verdict.NOT_WHOLE, Verdict.CHANGING) else self.verdict

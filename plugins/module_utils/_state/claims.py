@@ -71,9 +71,11 @@ class OtherTopologyNodeFinder:
         self._store = store
         self._warn = warn
 
-    def check_other_topologies(self, names: AbstractSet[str], members: AbstractSet[str], exact: bool) -> None:
+    def check_other_topologies(self, names: AbstractSet[str], members: Optional[AbstractSet[str]], exact: bool) -> None:
         """Check which of these nodes are listed by other topologies, and store the result in ``found``.
 
+        :param members: the cluster's members, by which a topology of the same cluster is recognised. With None, the
+            topologies of other clusters count too.
         :param exact: whether to read all state files instead of a cached index. The index can be a few seconds old, so
             this must be True before a prune.
         """
@@ -127,7 +129,7 @@ def _find_claims(
     backend: StateBackend,
     own: State,
     names: AbstractSet[str],
-    members: AbstractSet[str],
+    members: Optional[AbstractSet[str]],
     now: ClockReading,
     exact: bool,
 ) -> Iterator[NodeListedByOtherTopology]:
@@ -164,7 +166,7 @@ def _find_claims(
                 )
                 yield from (NodeListedByOtherTopology(name, detail, problem) for name in names)
             continue
-        if state.ran is None or len(members & {*state.members, *state.nodes}) < 2:
+        if state.ran is None or (members is not None and len(members & {*state.members, *state.nodes}) < 2):
             continue
         is_other_cluster = _is_timestamp_recent(
             _ADDRESS_COMPARISON_WINDOW, state.polls.last, now

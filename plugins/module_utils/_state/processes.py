@@ -5,9 +5,10 @@
 
 from __future__ import annotations
 
-from typing import Collection, Mapping
+from typing import AbstractSet, Collection, Mapping
 
-from .._model.nodes import Discovery, Node
+from .._model.graph import find_connected_groups
+from .._model.nodes import COMPLETE, Discovery, Node
 from .._model.observation import Observation
 from .schema import MemberProcess, State
 from .store import StateStore
@@ -19,15 +20,23 @@ class MemberProcesses:
 
     def record_members(self, discovery: Discovery, observation: Observation) -> None:
         """Store the process of each listed member, and forget the members that runs have removed."""
-        views, stored = observation.views, self._store.state
+        stored, incarnations = self._store.state, observation.incarnations
+        if discovery.status != COMPLETE or not (incarnations or stored.processes):
+            return
+        joined = _find_joined_nodes(discovery, observation)
         running = {
-            node.name: MemberProcess(observation.incarnations[node.name], node.address, node.known_port)
+            node.name: MemberProcess(incarnations[node.name], node.address, node.known_port)
             for node in discovery.nodes
-            if node.name in observation.incarnations and (views[node.name].peers or len(views) == 1)
+            if node.name in joined and node.name in incarnations
         }
+        now = self._store.clock().wall
 
         def merge(state: State) -> dict[str, MemberProcess]:
-            return {name: one for name, one in {**state.processes, **running}.items() if name not in state.left}
+            return {
+                name: one._replace(unlisted_at=None if name in discovery.names else one.unlisted_at or now)
+                for name, one in {**state.processes, **running}.items()
+                if name not in state.left
+            }
 
         if merge(stored) != stored.processes:
             self._store.update(lambda state: setattr(state, "processes", merge(state)))
@@ -37,6 +46,10 @@ class MemberProcesses:
         state = self._store.state
         vanished = state.processes.keys() - discovery.names - observation.members - {*state.left, *state.pruned}
         return [Node(name, one.address, port=one.port) for name, one in state.processes.items() if name in vanished]
+
+    def seconds_unlisted(self, name: str) -> float:
+        stored = self._store.state.processes.get(name)
+        return self._store.clock().wall - stored.unlisted_at if stored and stored.unlisted_at else 0.0
 
     def forget_stopped(self, nodes: Collection[Node], incarnations: Mapping[str, str], may_write: bool) -> list[Node]:
         """Return the nodes that still run, and forget the others. A node that has a member's name may be a new one."""
@@ -53,3 +66,12 @@ class MemberProcesses:
         if stopped and may_write:
             self._store.update(forget)
         return [node for node in nodes if node.name not in stopped]
+
+
+def _find_joined_nodes(discovery: Discovery, observation: Observation) -> AbstractSet[str]:
+    """Return the island that has most of the listed nodes that respond, if any. The others may be foreign nodes."""
+    if observation.is_full_mesh:
+        return observation.members
+    listed = discovery.names.intersection(observation.views)
+    islands = map(frozenset, find_connected_groups(observation.views, observation.members))
+    return next((island for island in islands if 2 * len(island & listed) > len(listed)), frozenset())

@@ -108,11 +108,15 @@ class Definition(NamedTuple):
 
 
 class MemberProcess(NamedTuple):
-    """The incarnation of a member (see ``Observation``), and where the source last listed it."""
+    """The incarnation of a member (see ``Observation``), and where the source last listed it.
+
+    ``unlisted_at``: the Unix time at which a run first found that the source omits the member.
+    """
 
     incarnation: str
     address: Optional[str]
     port: Optional[int]
+    unlisted_at: Optional[float] = None
 
 
 @dataclass
@@ -350,9 +354,14 @@ def _decode_state(stored: Mapping[str, Any], now: ClockReading) -> State:
     )
 
 
-def _decode_process(incarnation: Any, address: Any, port: Any) -> MemberProcess:
+def _decode_process(incarnation: Any, address: Any, port: Any, unlisted_at: Any) -> MemberProcess:
     number = int(_decode_number(port or 0))
-    return MemberProcess(str(incarnation), str(address) if address else None, number if 0 < number < 2**16 else None)
+    return MemberProcess(
+        str(incarnation),
+        str(address) if address else None,
+        number if 0 < number < 2**16 else None,
+        None if unlisted_at is None else _decode_number(unlisted_at),
+    )
 
 
 def _decode_hold(

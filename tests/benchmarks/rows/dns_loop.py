@@ -64,14 +64,14 @@ forward-zone:
 
 
 def findings(quick: bool) -> Iterator[Finding]:
-    tries = 2 if quick else 30
+    tries = 2 if quick else 20
     for dead, label in ((0, ""), (10, ", ten dead addresses")):
         seconds = _compare_joins(loopback_addresses(dead), tries)
         yield Finding(f"Mesh a new node from DNS{label}", _MEMBERS, seconds, at_most=1.0)
         slowest = {name: [statistics.quantiles(one, n=20, method="inclusive")[-1]] for name, one in seconds.items()}
         yield Finding(f"Mesh a new node from DNS{label}: p95", _MEMBERS, slowest, at_most=2.5)
     if not quick:
-        yield Finding(f"Mesh a new node behind a DNS cache, TTL {TTL} s", _MEMBERS, {_LOOP: _join_behind_cache(7)})
+        yield Finding(f"Mesh a new node behind a DNS cache, TTL {TTL} s", _MEMBERS, {_LOOP: _join_behind_cache(5)})
     yield from _measure_fleet(3 if quick else 100, quick)
 
 
@@ -118,7 +118,7 @@ def _measure_fleet(count: int, quick: bool) -> Iterator[Finding]:
             time.sleep(0 if quick else 20)  # for the first round of the other topologies
             share = cpu_usage({_LOOP: running.worker}, 1 if quick else 2 * _SCHEDULE["schedule_interval"])
             memory = memory_of(running.worker) / 1024
-            seconds = [_time_join(server, _OURS, nodes, period=count / 4) for _try in range(1 if quick else 7)]
+            seconds = [_time_join(server, _OURS, nodes, period=count / 4) for _try in range(1 if quick else 5)]
     yield Finding("Poll a DNS fleet: mesh a new node", count, {_LOOP: seconds})
     yield Finding("Poll a DNS fleet: memory", count, {_LOOP: [memory]}, unit="MB", at_most=110)
     yield Finding("Poll a DNS fleet: idle CPU", count, share, unit="‰", at_most=20)

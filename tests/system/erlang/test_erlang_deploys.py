@@ -21,6 +21,7 @@ from tests.harness.firewall import dropping
 from tests.harness.waiting import wait_until
 
 pytestmark = pytest.mark.long
+HANDOVER = {"handover_for": "30m"}
 
 
 @pytest.fixture
@@ -136,7 +137,7 @@ def test_removed_or_restarted_node_is_not_a_former_member(nodes: list[Beam], tmp
     assert run(nodes[:3], tmp_path)["pruned"]
     restarted.restart()
     restarted.wait_ready()
-    for policy in ({"handover_for": "30m"}, {}):
+    for policy in (HANDOVER, {}):
         result = run(staying, tmp_path, policy=policy)
         assert (result["verdict"], former_members(result), result["changed"]) == ("whole", [], False)
     assert removed.peers() == restarted.peers() == set()
@@ -146,15 +147,59 @@ def test_old_side_that_another_topology_lists_is_not_linked(nodes: list[Beam], t
     blue, green = nodes[:2], nodes[2:]
     run(blue, tmp_path)
     run(blue, tmp_path, topology="blue")
-    assert former_members(run(green, tmp_path, policy={"handover_for": "30m"})) == []
+    assert former_members(run(green, tmp_path)) == []
+    (warning,) = run(green, tmp_path, policy=HANDOVER)["warnings"]
+    assert "not linked for a handover" in warning
+    assert "'blue'" in warning
     wait_whole(blue)
+
+
+def test_former_member_that_has_joined_another_cluster_is_not_linked(nodes: list[Beam], tmp_path: Path) -> None:
+    *staying, moved, foreign = nodes
+    run(nodes[:3], tmp_path)
+    moved.eval("global:disconnect()")
+    wait_whole(staying)
+    join([moved, foreign])
+    result = run(staying, tmp_path, policy=HANDOVER)
+    assert (result["changed"], former_members(result), len(result["members"])) == (False, [moved.name], 2)
+    foreign.kill()
+    run([moved], tmp_path, topology="other")
+    assert not run(staying, tmp_path, policy=HANDOVER)["changed"]
+    wait_whole(staying)
+
+
+def test_node_that_was_listed_and_never_joined_is_not_linked(nodes: list[Beam], tmp_path: Path) -> None:
+    join(nodes[:2])
+    join(nodes[2:])
+    assert not run(nodes[:3], tmp_path, paused_until="2100-01-01T00:00:00Z")["changed"]
+    result = run(nodes[:2], tmp_path, policy=HANDOVER)
+    assert (result["changed"], former_members(result)) == (False, [])
+
+
+def test_node_that_a_run_with_another_state_has_fenced_is_not_linked(nodes: list[Beam], tmp_path: Path) -> None:
+    run(nodes, tmp_path / "schedule")
+    assert run(nodes[:3], tmp_path / "laptop", policy={"fence": True})["pruned"]
+    assert not run(nodes[:3], tmp_path / "schedule", policy={**HANDOVER, "fence": True})["changed"]
+
+
+def test_old_side_is_not_linked_after_the_time_of_the_handover(nodes: list[Beam], tmp_path: Path) -> None:
+    for side in (nodes[:2], nodes[2:]):
+        run(side, tmp_path)
+    result = run(nodes[2:], tmp_path, policy={"handover_for": 0.001})
+    assert (result["changed"], len(former_members(result))) == (False, 2)
+
+
+def test_handover_without_state_keeps_the_member_and_says_why(nodes: list[Beam]) -> None:
+    join(nodes)
+    result = run(nodes[:3], Path("false"), policy=HANDOVER)
+    assert [(one["node"], one["reason"]) for one in result["refused"]] == [(nodes[3].name, "no_memory")]
 
 
 def test_handover_links_the_old_side_until_its_time_is_over(nodes: list[Beam], tmp_path: Path) -> None:
     blue, green = nodes[:2], nodes[2:]
     run(blue, tmp_path)
     for has_changed in (True, False):
-        result = run(green, tmp_path, policy={"handover_for": "30m"})
+        result = run(green, tmp_path, policy=HANDOVER)
         assert (result["verdict"], result["changed"], result["warnings"]) == ("whole", has_changed, [])
     wait_whole(nodes)
     assert lost_links(nodes) == {}

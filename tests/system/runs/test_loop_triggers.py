@@ -84,6 +84,22 @@ def test_address_that_never_responds_delays_no_join(ansible: Ansible, tmp_path: 
         wait_whole(nodes)
 
 
+def test_slow_new_node_does_not_fail_a_round(ansible: Ansible, tmp_path: Path) -> None:
+    events = tmp_path / "events"
+    with beams(4) as nodes, nameserver({QUERY: [node.address for node in nodes[:2]]}) as server:
+        loop = {**options(server, nodes[0].port, events, 120), "policy": {"on_unreachable": "fail"}}
+        with run(ansible, loop) as running:
+            wait_for_joins(events, 1)
+            running.descendants()
+            nodes[3].freeze()
+            server.set_addresses(QUERY, [node.address for node in nodes])
+            wait_for_joins(events, 2)
+            wait_whole(nodes[:3])
+            nodes[3].thaw()
+            wait_for_joins(events, 3)
+    assert {one["event"] for one in events_in(events)} == {"joined"}
+
+
 def test_member_is_removed_although_a_listed_node_is_down(ansible: Ansible, tmp_path: Path) -> None:
     events, (dead,) = tmp_path / "events", loopback_addresses(1)
     with beams(4) as nodes, nameserver({QUERY: [dead, *(node.address for node in nodes)]}) as server:

@@ -247,8 +247,8 @@ class ErlangConnector:
     def _blame_node_or_path(self, failure: Optional[Failed], observer: str, name: str) -> Failed:
         """Return the finding for a failed connect, given the result of the test between the two nodes."""
         own_error = self._members.why_unreachable(name)
-        # If the driver fails at the same stage, or has just lost the node, the cause is not between the two.
-        if failure and not (own_error and own_error.code in (failure.code, Code.CONNECTION_LOST)):
+        # If the driver fails at the same stage, or has seen that the node is gone, the cause is not between the two.
+        if failure and not (own_error and own_error.code in (failure.code, Code.CONNECTION_LOST, Code.NOT_RUNNING)):
             return failure
         if own_error:
             evidence = f"{observer} could not reach the node, and the driver could not connect to the node either"

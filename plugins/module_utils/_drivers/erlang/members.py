@@ -41,8 +41,10 @@ After a timeout, the member is read without that service's data, and still count
 _NONE: frozenset[str] = frozenset()
 _PEER_TIMEOUT = 1.0
 """Seconds after which a linked node that does not respond to a member counts as silent."""
-_MEMBER_TEST_INTERVAL = 30.0
+_MEMBER_TEST_INTERVAL = 10.0
 """Seconds after which a member tests again whether it can reach a node that the driver cannot reach."""
+_PROOFS_OF_NO_PATH = (Code.CONNECT_TIMEOUT, Code.NO_ROUTE, Code.PORT_CLOSED)
+"""The failures of a member's test after which no connect is tried. The test may be wrong about the later stages."""
 
 
 @dataclass
@@ -103,14 +105,15 @@ class ErlangMembers(BeamMembers):
         """Return why a member cannot reach a node that the driver cannot reach, or None if it may be able to."""
         if name in self._member_tests:
             return self._member_tests[name][1]
-        return await explain_failed_link(self, member, name)
+        return await self._test_from_member(member, name)
 
     async def read_incarnations(self, nodes: Sequence[Node]) -> Mapping[str, str]:
         async def read(node: Node) -> Optional[str]:
             with suppress(UnreachableError):
                 connection = await self._opener.open(self._fill_in_node_address_and_port(node), ())
                 connection.close()
-                return str(connection.creation)
+                if not (self.fencing and node.name in self.fencing.fenced):  # some run has removed it
+                    return str(connection.creation)
             return None
 
         return {node.name: one for node, one in zip(nodes, await asyncio.gather(*map(read, nodes))) if one}
@@ -126,7 +129,7 @@ class ErlangMembers(BeamMembers):
         await super().close()
 
     async def _read_first_views(self, desired: Sequence[Node], names: frozenset[str]) -> dict[str, View]:
-        """In a loop, skip the nodes that are being retried, unless a member is linked to them."""
+        """In a loop, skip the nodes that are being retried, unless a member is linked to them or none responds."""
         retries, may_skip, self._may_skip, self._skipped = self._retries, self._may_skip, True, frozenset()
         if not (retries and may_skip):
             self._member_tests = {}
@@ -135,16 +138,16 @@ class ErlangMembers(BeamMembers):
             return await self.read_views(desired, names)
         await self.prepare_peer_list_queries((), names)
         unconnected = [node for node in desired if not self._is_watched(node.name)]
-        self._unreachable = dict(await retries.find_unreachable(unconnected, len(unconnected) < len(desired)))
+        self._unreachable = dict(await retries.find_unreachable(unconnected))
         skipped = frozenset(self._unreachable)
         self._member_tests = {name: test for name, test in self._member_tests.items() if name in skipped}
         views = await self.read_views(desired, names)
-        linked = [node for node in desired if node.name in skipped and _find_linked_member(node.name, views)]
-        for node in linked:
+        needed = [one for one in desired if one.name in skipped and (not views or _find_linked_member(one.name, views))]
+        for node in needed:
             retries.stop(node.name)
             del self._unreachable[node.name]
-        self._skipped = skipped.difference(node.name for node in linked)
-        return {**views, **await self.read_views(linked, names)}
+        self._skipped = skipped.difference(node.name for node in needed)
+        return {**views, **await self.read_views(needed, names)}
 
     async def _read_view(self, node: Node, slots: asyncio.Semaphore) -> View:
         view = await super()._read_view(node, slots)
@@ -172,9 +175,13 @@ class ErlangMembers(BeamMembers):
         tested_at, failure = self._member_tests.get(node.name, (None, None))
         member = next(filter(self._is_watched, self._desired), None)
         if member and not why.silent and (tested_at is None or now > tested_at + _MEMBER_TEST_INTERVAL):
-            failure = await explain_failed_link(self, member, node.name)
+            failure = await self._test_from_member(member, node.name)
             self._member_tests[node.name] = now, failure
         return replace(why, is_down=True) if failure else why
+
+    async def _test_from_member(self, member: str, name: str) -> Optional[Failed]:
+        failure = await explain_failed_link(self, member, name)
+        return failure if failure and failure.code in _PROOFS_OF_NO_PATH else None
 
     async def _read_uptimes(self, names: Sequence[str]) -> Mapping[str, float]:
         answers = await asyncio.gather(*(self._try_call(name, READ_UPTIME) for name in names))

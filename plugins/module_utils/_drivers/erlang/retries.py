@@ -26,7 +26,9 @@ class _Retry(NamedTuple):
 
 
 class NodeRetries:
-    """One task for each node that does not respond. The task ends, and sets ``changed``, when its node responds.
+    """One task for each node that does not respond. The task ends when its node responds.
+
+    ``changed``: set when a node responds, or is no longer down for the members.
 
     :param query: queries a node, and returns why that failed, or None.
     """
@@ -40,21 +42,19 @@ class NodeRetries:
         self._attempt_ended = asyncio.Event()
         self._has_newcomer = False
 
-    async def find_unreachable(self, nodes: Collection[Node], has_members: bool) -> Mapping[str, Unreachable]:
+    async def find_unreachable(self, nodes: Collection[Node]) -> Mapping[str, Unreachable]:
         """Retry exactly these nodes, and return why each of them does not respond. The others are now connected.
 
         A node's first attempt is awaited, but only until there is something else to do.
-
-        :param has_members: whether any other node responds. A round needs at least one that does.
         """
         for name, retry in list(self._retries.items()):
             if retry.task.done() or retry.node not in nodes:
                 self.stop(name)
-        self._awaited = {node.name for node in nodes if node.name not in self._retries}
+        self._awaited = {node.name for node in nodes if node.name not in self._failures}
         for node in nodes:
             self.start(node)
         try:
-            await self._wait_for_first_attempts(has_members)
+            await self._wait_for_first_attempts()
         finally:
             self._awaited, self._has_newcomer = set(), False
         pending = {name: _NO_REPLY_YET for name, retry in self._retries.items() if not retry.task.done()}
@@ -77,11 +77,11 @@ class NodeRetries:
         for name in list(self._retries):
             self.stop(name)
 
-    async def _wait_for_first_attempts(self, has_members: bool) -> None:
+    async def _wait_for_first_attempts(self) -> None:
         now = asyncio.get_running_loop().time
         earliest = now() + _FIRST_REPLY_SECONDS
         while pending := [self._retries[name].task for name in self._awaited if not self._retries[name].task.done()]:
-            if now() >= earliest and (self._has_newcomer or (has_members and self.changed.is_set())):
+            if now() >= earliest and (self._has_newcomer or self.changed.is_set()):
                 return
             self._attempt_ended.clear()
             ended: asyncio.Future[Any] = asyncio.ensure_future(self._attempt_ended.wait())
@@ -115,5 +115,5 @@ class NodeRetries:
         if name in self._awaited:
             self._awaited.discard(name)
             self._attempt_ended.set()
-        elif not (failure and earlier):
+        elif not failure or (earlier and earlier.is_down and not failure.is_down):
             self.changed.set()

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 from dataclasses import replace
 from typing import Any, Mapping, Optional, Sequence
@@ -46,6 +47,8 @@ _RENAME_LOCAL_NODE = (
 _REGISTERED_BUT_CLOSED = (
     "epmd lists the node, so it runs but listens on another address, or a firewall rejects the port"
 )
+_UNREGISTERS_WITHIN = 0.2
+"""Seconds after which epmd has dropped a node that has exited."""
 _CHECK_LISTENER = (
     "check the node's inet_dist_use_interface and the firewall. For an IPv6 address, start the node with "
     "-proto_dist inet6_tcp (RabbitMQ: in RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS and RABBITMQ_CTL_ERL_ARGS)"
@@ -132,7 +135,7 @@ class ConnectionOpener:
                 raise no_epmd from None
 
     async def _open_at_port(
-        self, port: Optional[int], cookie: str, node: Node, calls: Sequence[RemoteCall]
+        self, port: Optional[int], cookie: str, node: Node, calls: Sequence[RemoteCall], is_repeated: bool = False
     ) -> NodeConnection:
         try:
             return await self.transport.open(
@@ -151,11 +154,15 @@ class ConnectionOpener:
                 error.finding = replace(error.finding, remedy=remedy)
             raise
         except NodeUnreachable as error:
-            # Without a given port, epmd has just reported this one, and epmd drops a node as soon as the node exits.
-            if not port and error.finding.code == Code.PORT_CLOSED:
+            if port or error.finding.code != Code.PORT_CLOSED:
+                raise
+            # Without a given port, epmd has just reported this one.
+            if is_repeated:
                 error.finding = replace(error.finding, cause=_REGISTERED_BUT_CLOSED, remedy=_CHECK_LISTENER)
                 error.is_down = False
-            raise
+                raise
+        await asyncio.sleep(_UNREGISTERS_WITHIN)
+        return await self._open_at_port(port, cookie, node, calls, is_repeated=True)
 
     def _advise_on_name(self, node: Node, error: UnreachableError) -> str:
         """Return the remedy for a listed node that may have another name, or an empty string."""

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from typing import Iterable, Mapping, Optional, Sequence
+from typing import Collection, Iterable, Mapping, Optional, Sequence
 
 from ...._model.findings import Code, Finding
 from ...._model.harm import BrokenPath
@@ -20,7 +20,9 @@ _SILENT_TIMEOUT = 2.0
 """Seconds for the test of a node that the driver cannot reach either."""
 _HAS_STOPPED = "the node has just stopped responding to the controller too"
 _REMEDIES = {
-    Code.PORT_CLOSED: "check the address that the node listens on, and that no firewall rejects the port",
+    Code.PORT_CLOSED: (
+        "unless the node is stopping, check the address that it listens on, and that no firewall rejects the port"
+    ),
     Code.TLS_FAILED: (
         "in the ssl_dist_optfile of both nodes, check that each trusts the other's CA, and that each certificate is "
         "valid for the host in its node's name"
@@ -43,8 +45,7 @@ async def find_broken_paths(members: BeamMembers, pairs: Iterable[Pair]) -> Sequ
     found = {pair: one for pair, one in quick.items() if not one.failure}
     found.update(await probe_directions(members, doubtful, members.timeout))
     suspects = {(max(pair), min(pair)) for pair, one in found.items() if one.failure or one.has_own_cookie}
-    stopped = {name for name in responding if not members.is_responding(name)}
-    for pair in [pair for pair, one in found.items() if one.failure and pair[1] in stopped]:
+    for pair in [pair for pair, one in found.items() if one.failure and _has_stopped(members, pair[1], responding)]:
         found[pair] = found[pair]._replace(cause=_HAS_STOPPED, remedy="no action is needed if that node was stopped")
     return list(filter(None, (_find_broken_path(*pair, found) for pair in sorted(suspects))))
 
@@ -61,6 +62,11 @@ async def explain_failed_link(members: BeamMembers, source: str, target: str) ->
     failures = [_describe_failure(*pair, found[pair], is_up) for pair in directions if pair in found]
     failure = next(filter(None, (*failures, _find_cookie_mismatch(source, target, found))), None)
     return Failed.from_finding(failure, observer=None) if failure else None
+
+
+def _has_stopped(members: BeamMembers, name: str, responding: Collection[str]) -> bool:
+    """Return True if a node responded in this round, and no longer does. ``responding`` is from before the test."""
+    return not members.is_responding(name) and (name in responding or not members.why_unreachable(name))
 
 
 def _find_broken_path(greater: str, lesser: str, found: Mapping[Pair, Attempt]) -> Optional[BrokenPath]:

@@ -285,7 +285,8 @@ def test_ineffective_connect_is_not_repeated_in_every_run(loop) -> None:
     assert scenario.polls > 3
     assert scenario.driver.connects == 2
     assert [refused["reason"] for refused in result["refused"]] == ["unsteady"]
-    assert texts(result["events"], "connect_refused") == [f"connect_refused {name(3)}: unsteady"]
+    (event,) = texts(result["events"], "connect_refused")
+    assert event.startswith(f"connect_refused {name(3)}: unsteady: the node was connected recently")
 
 
 class DeployedDriver(IneffectiveDriver):
@@ -312,6 +313,44 @@ def test_connect_that_a_stopped_member_undid_does_not_count(loop, works, connect
     scenario.discover = lambda *_: Discovery.complete([Node(one) for one in sorted(cluster.alive)])
     result = loop(scenario, LoopTiming(duration=60, interval=5))
     assert (scenario.driver.connects, result["verdict"]) == (connects, verdict)
+
+
+class WatchingDriver(SimulatedDriver):
+    """A driver whose cluster drops node 3 three seconds after each connect, and which reports that."""
+
+    def watch(self, changed) -> None:
+        self._changed = changed
+
+    async def perform(self, stage, desired, report) -> None:
+        await super().perform(stage, desired, report)
+        asyncio.get_running_loop().call_later(3, lambda: (self.cluster.isolate(name(3)), self._changed.set()))
+
+
+def test_node_that_is_dropped_after_each_join_is_connected_twice_in_an_interval(loop) -> None:
+    driver = WatchingDriver(Cluster(names(1, 2), names(3)))
+    result = loop(Scenario(driver, [discovered(1, 2, 3)]), LoopTiming(duration=59, interval=60))
+    assert (len(driver.started_actions), result["refused"][0]["reason"]) == (2, "unsteady")
+    driver = WatchingDriver(Cluster(names(1, 2), names(3)))
+    loop(Scenario(driver, [discovered(1, 2, 3)]), LoopTiming(duration=119, interval=60))
+    assert len(driver.started_actions) == 4
+
+
+def test_first_node_of_a_new_cluster_has_not_joined_while_it_is_alone(loop) -> None:
+    cluster = Cluster(names(1, 2), names(4))
+
+    def start_last_node(number) -> None:
+        cluster.alive |= {name(3)} if number > 3 else set()
+
+    scenario = Scenario(SimulatedDriver(cluster), [discovered(1, 2), discovered(3, 4)], start_last_node)
+    events = kinds(loop(scenario, LoopTiming(duration=60, interval=5))["events"])
+    assert events == [("connect_failed", name(3)), ("joined", name(3))]
+
+
+def test_dead_addresses_that_come_and_go_do_not_speed_up_the_rounds(loop) -> None:
+    answers = [discovered(1, 2, dead) for dead in (7, 8, 9) * 40]
+    scenario = Scenario(SimulatedDriver(Cluster(names(1, 2))), answers)
+    loop(scenario, LoopTiming(duration=60, interval=60))
+    assert scenario.polls == 6
 
 
 def test_application_that_is_scaled_to_zero_is_empty(loop) -> None:
