@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-all long khepri redis mongodb patroni galera ansible kubernetes extended faults soak systemd guides releases bench fuzz molecule integration gates \
+.PHONY: help demo test test-all long khepri redis mongodb patroni galera ansible kubernetes extended faults soak ordinary systemd guides releases bench fuzz molecule integration gates \
 	build docs tables lint unit system setup constraints clean
 
 # Tests in one file share their servers. They mostly wait, so three workers run per core.
@@ -38,6 +38,7 @@ test-all: ## Run what .ci/run omits (as root): the oldest ansible-core, other se
 	run CORES=$(OLDEST) $(MAKE) molecule; \
 	run $(MAKE) extended; \
 	run $(MAKE) soak; \
+	run $(MAKE) ordinary; \
 	run $(MAKE) patroni; \
 	run $(MAKE) galera; \
 	run MARKS= $(MAKE) kubernetes; \
@@ -100,6 +101,10 @@ soak: ## Random faults on real clusters; SYSTEMS, SEEDS (1 to 8), API_SEEDS (1 2
 	@scripts/soak $(SOAKED) --seeds $${SEEDS:-$$(seq 8)} --steps $${STEPS:-25} --jobs $${JOBS:-$$((2 * $$(nproc)))}
 	@[ -z "$${API_SEEDS-1}" ] || scripts/with-conda kubernetes-server=1.34 scripts/soak $(SOAKED) --api \
 		--seeds $${API_SEEDS:-1 2} --steps $${STEPS:-25} --jobs $${JOBS:-$$((2 * $$(nproc)))}
+
+ordinary: ## Deploys, scaling and crashes on real clusters, which must need no person; the variables are those of soak
+	@scripts/setup test
+	@scripts/soak $(SOAKED) --ordinary --seeds $${SEEDS:-1 2 3 4} --steps $${STEPS:-25} --jobs $${JOBS:-$$((2 * $$(nproc)))}
 
 systemd: ## Test the schedule role in a container that boots systemd (as root)
 	@scripts/setup test

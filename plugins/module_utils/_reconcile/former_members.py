@@ -28,6 +28,7 @@ class FormerMembers:
         state.claims.check_other_topologies({node.name for node in running}, None, exact=True)
         self._claims = state.claims.found
         self._policy = policy
+        self._knows_claims = not state.store.is_out_of_reach
         self._in_time = {
             one.name for one in running if state.processes.seconds_unlisted(one.name) < policy.handover_for
         }
@@ -35,7 +36,7 @@ class FormerMembers:
 
     @property
     def may_hand_over(self) -> bool:
-        return any(node.name in self._in_time for node in self.nodes)
+        return self._knows_claims and any(node.name in self._in_time for node in self.nodes)
 
     def have_foreign_peers(self, observation: Observation, members: AbstractSet[str]) -> bool:
         """Return True if linking the former members would also bring in nodes that were never members."""

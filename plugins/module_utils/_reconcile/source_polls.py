@@ -11,12 +11,15 @@ from __future__ import annotations
 import asyncio
 import threading
 from contextlib import suppress
-from typing import AbstractSet, Callable, NamedTuple
+from dataclasses import replace
+from functools import partial
+from typing import AbstractSet, Callable, NamedTuple, Sequence
 
 from .._io.sharing import get_shared_instance
 from .._io.threads import to_thread
 from .._model.errors import ClusterError
 from .._model.names import is_basename_pattern
+from .._model.nodes import Node
 from .._model.options import Source
 from .._strategies.registry import discover
 from .timing import Backoff
@@ -71,18 +74,28 @@ async def poll_for_new_nodes(
     now, slots = asyncio.get_running_loop().time, get_shared_instance(_PollSlots) or _PollSlots()
     gap = _POLL_GAP_WITH_PATTERN if is_basename_pattern(source.config.get("node_basename")) else POLL_GAP
     newcomers: dict[str, _Newcomer] = {}
+    nodes: Sequence[Node] = ()
     while True:
-        await asyncio.sleep(gap - POLL_GAP)
+        if gap > POLL_GAP:
+            await asyncio.sleep(gap - POLL_GAP)
         await asyncio.sleep(slots.reserve(now() + POLL_GAP) - now())
-        names: AbstractSet[str] = frozenset()
+        polled, nodes = _with_types_of(nodes, source), ()
         with suppress(ClusterError):  # the rounds report it
-            names = (await to_thread(lambda: discover(source))).names
+            nodes = (await to_thread(partial(discover, polled))).nodes
         joined = members()
         newcomers = {
             name: one for name, one in newcomers.items() if name not in joined and now() < one.quiet_until + interval
         }
-        for name in names - joined - listed():
+        for name in {node.name for node in nodes} - joined - listed():
             backoff, quiet_until = newcomers.get(name) or (Backoff(), now())
             if quiet_until <= now():
                 newcomers[name] = _Newcomer(backoff, now() + backoff.pause(False, interval))
                 changed()
+
+
+def _with_types_of(nodes: Sequence[Node], source: Source) -> Source:
+    """Return the source with only the record types that the nodes have. That saves half of the queries for most."""
+    if not (nodes and "types" in source.config):
+        return source
+    types = sorted({"AAAA" if ":" in (node.address or "") else "A" for node in nodes})
+    return replace(source, config={**source.config, "types": types})

@@ -25,6 +25,8 @@ from tests.soak.systems.base import System
 _POLICY = {"absent_for": 3, "max_prune": "100%", "prune_live": True, "drain": True}
 """It lets the cluster shrink within seconds, and as often as a soak makes it shrink."""
 _CHECK_INTERVAL = 2.0
+_ROUNDS_OF_A_REMOVAL = 4
+"""The polls that an absence takes, however short ``absent_for`` is."""
 
 
 class TableLife(Life):
@@ -104,7 +106,7 @@ class TableLife(Life):
             self._set_state(server, STOPPED)
             self.listing.update({server.address: ABSENT})
             self._client.write_to(self._listed)
-            await self._until_healthy()
+            await self._until_healthy(PATIENCE + _ROUNDS_OF_A_REMOVAL * self.settings.interval)
             server.wipe()
         elif len(self._listed) < self._system.most_servers:
             server = self._create()
@@ -151,14 +153,14 @@ class TableLife(Life):
             self.log(f"  {server.address} is {state}")
         self.journal.write("node", node=server.address, state=state, listed=True)
 
-    async def _until_healthy(self) -> None:
+    async def _until_healthy(self, timeout: float = PATIENCE) -> None:
         """Wait for a healthy cluster. Only then does a server that has booted count as up."""
-        await self._until_none("not healthy", lambda: self._system.health_problem(self._listed))
+        await self._until_none("not healthy", lambda: self._system.health_problem(self._listed), timeout)
         for server in self._listed:
             self._set_state(server, UP)
 
-    async def _until_none(self, check: str, find_problem: Callable[[], str]) -> None:
-        deadline = time.monotonic() + PATIENCE
+    async def _until_none(self, check: str, find_problem: Callable[[], str], timeout: float = PATIENCE) -> None:
+        deadline = time.monotonic() + timeout
         while True:
             try:
                 problem = await asyncio.to_thread(find_problem)
@@ -167,5 +169,5 @@ class TableLife(Life):
             if not problem:
                 return
             if time.monotonic() > deadline:
-                self.fail(check, f"after {PATIENCE:g} s: {problem}")
+                self.fail(check, f"after {timeout:g} s: {problem}")
             await asyncio.sleep(_CHECK_INTERVAL)

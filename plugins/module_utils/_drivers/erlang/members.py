@@ -7,17 +7,14 @@ from __future__ import annotations
 
 import asyncio
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from functools import partial
 from typing import Any, Callable, Mapping, Optional, Sequence
 
-from ..._erldist.calls import CallResult, RemoteCall
-from ..._erldist.connection import NodeConnection
+from ..._erldist.calls import RemoteCall
 from ..._erldist.errors import BadRpc
-from ..._erldist.terms import parse_node_names
 from ..._model.errors import UnreachableError
 from ..._model.findings import Code
-from ..._model.member_table import EmbeddedDatabaseReport
 from ..._model.nodes import Node
 from ..._model.observation import Observation, Unreachable, View
 from ..._model.options import Topology
@@ -25,19 +22,12 @@ from ..._model.outcomes import Failed
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
 from ..common.beam.paths import explain_failed_link
-from ..common.beam.query import PeerListQuery, result_or_raise
 from .fence import FencedNodeOpener
 from .link_status import READ_UPTIME, build_call_to_find_silent_peers, build_call_to_report_lost_links
 from .mfa import CustomFunction
+from .peer_query import ClusterKernelSettings, PeersAndSettingsQuery
 from .retries import NodeRetries
-from .table_probe import build_call_to_read_member_table, parse_table_report
-from .view import ConnectionsAndSettingsQuery, MemberState, peer_list_from_reported_connections
 
-_SERVER_TIMEOUT = 2.0
-"""Seconds to wait for a member's ``global`` name server or RabbitMQ to respond.
-
-After a timeout, the member is read without that service's data, and still counts as responding.
-"""
 _NONE: frozenset[str] = frozenset()
 _PEER_TIMEOUT = 1.0
 """Seconds after which a linked node that does not respond to a member counts as silent."""
@@ -45,22 +35,6 @@ _MEMBER_TEST_INTERVAL = 10.0
 """Seconds after which a member tests again whether it can reach a node that the driver cannot reach."""
 _PROOFS_OF_NO_PATH = (Code.CONNECT_TIMEOUT, Code.NO_ROUTE, Code.PORT_CLOSED)
 """The failures of a member's test after which no connect is tried. The test may be wrong about the later stages."""
-
-
-@dataclass
-class ClusterKernelSettings:
-    """The Erlang kernel settings that a cluster's members have reported. A flag is true if any member has it set.
-
-    ``global_mesh``: nodes automatically connect to the peers of their peers.
-    ``exclusive``: nodes also have ``prevent_overlapping_partitions`` set.
-    ``by_hand``: nodes do not restore lost connections automatically.
-    ``rejoined``: the nodes that were made to leave and rejoin during this run.
-    """
-
-    global_mesh: bool = False
-    exclusive: bool = False
-    by_hand: bool = False
-    rejoined: set[str] = field(default_factory=set)
 
 
 class ErlangMembers(BeamMembers):
@@ -74,7 +48,7 @@ class ErlangMembers(BeamMembers):
     def __init__(self, topology: Topology, list_nodes: Optional[CustomFunction]) -> None:
         self.fencing = FencedNodeOpener(topology) if topology.policy.fence else None
         self.mesh = ClusterKernelSettings()
-        query = partial(_PeersAndSettingsQuery, self.mesh, topology.driver_config, list_nodes)
+        query = partial(PeersAndSettingsQuery, self.mesh, topology.driver_config, list_nodes)
         super().__init__(topology.driver_config, self.fencing or ConnectionOpener(topology), query)
         self._has_own_links = list_nodes is None
         self._uptimes: Mapping[str, float] = {}
@@ -210,74 +184,3 @@ def _lacks_links(observation: Observation) -> bool:
 
 def _find_linked_member(name: str, views: Mapping[str, View]) -> str:
     return next((member for member, view in views.items() if name in view.peers), "")
-
-
-class _PeersAndSettingsQuery(PeerListQuery):
-    """The query that reads a member's kernel settings and peers.
-
-    The peers are the connected nodes, or the result of the user's ``list_nodes`` function if one is configured.
-    """
-
-    def __init__(
-        self,
-        mesh: ClusterKernelSettings,
-        config: Mapping[str, Any],
-        list_nodes: Optional[CustomFunction],
-        desired: frozenset[str],
-    ) -> None:
-        self.desired = desired
-        self._mesh = mesh
-        self._list_nodes = list_nodes
-        self._timeout: float = config["timeout"]
-        self._server_timeout = min(_SERVER_TIMEOUT, self._timeout / 2)
-        self._mesh_only: bool = config["mesh_only"]
-        self._query = query = ConnectionsAndSettingsQuery(desired, self._server_timeout)
-        self.calls = (query.without_global, list_nodes.build_remote_call()) if list_nodes else (query.with_global,)
-
-    async def build_view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> View:
-        if self._list_nodes:
-            return await self._peer_list_from_custom_function(connection, self._list_nodes, *answers)
-        busy = isinstance(answers[0], BadRpc)
-        if busy:
-            answers = await connection.call_all([self._query.without_global], self._timeout)
-        state = self._record_kernel_settings(answers[0])
-        if connection.name in self._mesh.rejoined:
-            state = state._replace(rejoined=False)
-        table = await self._read_member_table_report(connection, state)
-        return peer_list_from_reported_connections(
-            connection.name, state, self.desired, connection.own_name, table, busy
-        )
-
-    async def _peer_list_from_custom_function(
-        self, connection: NodeConnection, list_nodes: CustomFunction, answer: CallResult, listing: CallResult
-    ) -> View:
-        state = self._record_kernel_settings(answer)
-        if isinstance(listing, BadRpc):
-            raise UnreachableError(
-                evidence=list_nodes.describe_failure(connection.name, list_nodes.build_remote_call(), listing),
-                code=Code.REQUEST_REFUSED,
-            )
-        peers = parse_node_names(listing, "list_nodes") - {connection.own_name, connection.name}
-        return View(
-            connection.name,
-            peers,
-            stopping=state.stopping,
-            table=await self._read_member_table_report(connection, state),
-        )
-
-    def _record_kernel_settings(self, answer: CallResult) -> MemberState:
-        state = self._query.parse_member_state(result_or_raise(answer))
-        self._mesh.global_mesh |= state.global_mesh
-        self._mesh.exclusive |= state.exclusive
-        self._mesh.by_hand |= state.by_hand
-        return state
-
-    async def _read_member_table_report(
-        self, connection: NodeConnection, state: MemberState
-    ) -> Optional[EmbeddedDatabaseReport]:
-        if not state.may_have_table:
-            return None
-        call = build_call_to_read_member_table(self._server_timeout, self._mesh_only)
-        (answer,) = await connection.call_all([call], self._timeout)
-        report = parse_table_report(result_or_raise(answer))
-        return report._replace(is_ignored=self._mesh_only) if report else None

@@ -206,10 +206,9 @@ def query_records(
     servers = choose_nameservers(config, attempt)
     deadline = time.monotonic() + config["timeout"]
     types = list(dict.fromkeys(types))
-    futures = [
-        start_daemon_thread(partial(_query_servers, servers, name, rdtype, deadline, config["tcp"])) for rdtype in types
-    ]
-    results = [future.result() for future in futures]
+    queries = [partial(_query_servers, servers, name, rdtype, deadline, config["tcp"]) for rdtype in types]
+    futures = list(map(start_daemon_thread, queries[1:]))  # starting a thread costs as much as a query
+    results = [*(query() for query in queries[:1]), *(future.result() for future in futures)]
     received = {
         rdtype: result for rdtype, result in zip(types, results) if isinstance(result, DnsAnswerWithServerAndTime)
     }
