@@ -190,11 +190,13 @@ class EventCollector:
                 yield {**build_event("held", node, hold.loss), "operation": hold.operation}
 
     def _refusal_events(self) -> Iterator[RunEvent]:
+        """Yield an event for each refusal, unless ``connect_failed`` or ``added`` reports it, or it is premature."""
+        omitted = self._yet_to_respond.union(self._added)
         for action in sorted(self._plan.refusals, key=lambda action: action.node):
             step = action._replace(observer=None)
             if action.refused == PRUNE:
                 yield build_event("prune_refused", action.node, action.reason.value, step)
-            elif action.reason != Reason.NO_PATH and action.node not in self._yet_to_respond:
+            elif action.reason != Reason.NO_PATH and action.node not in omitted:
                 yield build_event("connect_refused", action.node, f"{action.reason}: {action.detail}", step)
 
 
