@@ -26,7 +26,15 @@ from .._model.findings import Code
 from . import epmd
 from .calls import CallBatch, CallResult, PendingCalls, RemoteCall
 from .decoder import MAX_BYTES
-from .errors import CallTimeout, ConnectionLost, EpmdUnreachable, NodeUnreachable, ProtocolError, TlsFailed
+from .errors import (
+    CallTimeout,
+    ConnectionLost,
+    CookieRejected,
+    EpmdUnreachable,
+    NodeUnreachable,
+    ProtocolError,
+    TlsFailed,
+)
 from .handshake import Handshake
 from .terms import Pid, TermError
 from .tls_session import TlsStream
@@ -126,6 +134,9 @@ class NodeConnection(asyncio.Protocol):
                 return connection
             except (EpmdUnreachable, NodeUnreachable) as error:
                 failure = error
+            except CookieRejected:
+                await _check_still_listening(name, dial, target, member_port, address_deadline)
+                raise
         raise failure
 
     @property
@@ -340,3 +351,13 @@ class NodeConnection(asyncio.Protocol):
                 future.exception()  # marks it as retrieved, in case no task awaits the future
         if self._transport:
             self._transport.abort()
+
+
+async def _check_still_listening(name: str, dial: Dial, target: Address, port: int, deadline: float) -> None:
+    """Raise ConnectionLost if a node has exited. Both an exit and a rejected cookie just close the connection."""
+    try:
+        (await dial(target, port, deadline)).close()
+    except ConnectionRefusedError:
+        raise ConnectionLost(evidence=f"{name} stopped during the handshake") from None
+    except (OSError, DeadlinePassed, UnreachableError):
+        return

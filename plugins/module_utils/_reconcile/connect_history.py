@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from typing import AbstractSet, Iterable, Mapping, NamedTuple
+from typing import AbstractSet, Iterable, Mapping, NamedTuple, Optional
 
 from .._model.observation import Observation
 from .._model.policy import REJOIN_WINDOW
@@ -19,6 +19,7 @@ class _Connect(NamedTuple):
     at: float
     until: float
     node: str
+    incarnation: Optional[str]
     running: frozenset[tuple[str, str]]
 
 
@@ -28,16 +29,22 @@ class ConnectHistory:
 
     def record(self, nodes: Iterable[str], before: Observation) -> None:
         now = asyncio.get_running_loop().time()
-        self._connects += [_Connect(now, now + REJOIN_WINDOW, node, before.processes) for node in nodes]
+        self._connects += [
+            _Connect(now, now + REJOIN_WINDOW, node, before.incarnations.get(node), before.processes) for node in nodes
+        ]
 
     def count_recent(self, observation: Observation) -> Mapping[str, int]:
         """Return how often each node was connected recently.
 
-        A node's last connect is forgotten if an ordinary event may have undone it: a node has stopped, restarted or
-        become silent since. The connects before it were undone by an unknown cause, and keep counting.
+        The count restarts when the node does. Its last connect is also forgotten if another node has stopped, restarted
+        or become silent since. The connects before that one were undone by an unknown cause, and keep counting.
         """
         now = asyncio.get_running_loop().time()
-        self._connects = [one for one in self._connects if one.until > now]
+        self._connects = [
+            one
+            for one in self._connects
+            if one.until > now and one.incarnation == observation.incarnations.get(one.node)
+        ]
         for last in {one.node: one for one in self._connects}.values():
             if last.running - observation.processes:
                 self._connects.remove(last)

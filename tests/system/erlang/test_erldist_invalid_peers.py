@@ -9,6 +9,7 @@ import asyncio
 import contextlib
 import itertools
 import ssl
+import struct
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 
@@ -19,6 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connecti
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import (
     CallTimeout,
     ConnectionLost,
+    CookieRejected,
     EpmdUnreachable,
     ProtocolError,
     TlsFailed,
@@ -242,3 +244,26 @@ class TestTls:
         opening = NodeConnection.open(f"app@{'x' * 64}.net", "127.0.0.1", cookie=COOKIE, port=1, timeout=20, tls=tls)
         with pytest.raises(TlsFailed, match="not a valid TLS server name"):
             asyncio.run(opening)
+
+
+@pytest.mark.parametrize(("exits", "error"), [(True, ConnectionLost), (False, CookieRejected)])
+def test_node_that_exits_during_the_login_has_not_rejected_the_cookie(exits: bool, error: type[Exception]) -> None:
+    name = b"app@127.0.0.1"
+    status = b"snamed:" + struct.pack(">H", len(name)) + name + struct.pack(">I", 1)
+    challenge = b"N" + struct.pack(">QIIH", 0x0D07DF7FBD, 1, 1, len(name)) + name
+
+    async def run() -> None:
+        async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+            if await reader.read(100):
+                writer.write(b"".join(struct.pack(">H", len(frame)) + frame for frame in (status, challenge)))
+                await reader.read(100)
+            if exits:
+                server.close()
+            writer.close()
+
+        server = await asyncio.start_server(serve, "127.0.0.1", 0)
+        with contextlib.closing(server):
+            await NodeConnection.open(name.decode(), cookie=COOKIE, port=server.sockets[0].getsockname()[1], timeout=20)
+
+    with pytest.raises(error):
+        asyncio.run(run())

@@ -12,6 +12,7 @@ import re
 import signal
 import threading
 import time
+from dataclasses import replace
 from unittest.mock import Mock
 
 import pytest
@@ -24,6 +25,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes i
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import loop as _loop
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import runs, source_polls, timing
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import runs as _reconcile
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.connect_history import ConnectHistory
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import Backoff, LoopTiming
 from ansible_collections.selfheal.cluster.plugins.module_utils._results import history as _history
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.files import StateFiles
@@ -33,7 +35,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_s
 from tests.harness.simulation import virtual_time
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 
-from .._planner.plans import discovered, name, names
+from .._planner.plans import discovered, mesh, name, names
 
 FAILED = Discovery.failed(["SERVFAIL"])
 
@@ -333,6 +335,19 @@ def test_node_that_is_dropped_after_each_join_is_connected_twice_in_an_interval(
     driver = WatchingDriver(Cluster(names(1, 2), names(3)))
     loop(Scenario(driver, [discovered(1, 2, 3)]), LoopTiming(duration=119, interval=60))
     assert len(driver.started_actions) == 4
+
+
+def test_connects_of_a_node_do_not_count_after_its_restart() -> None:
+    """The driver did not reach the node at the time of the connects, because it was still starting."""
+    before = replace(mesh((1, 2)), incarnations=dict.fromkeys(names(1, 2), "1"))
+    after = replace(mesh((1, 2), (3,)), incarnations=dict.fromkeys(names(1, 2, 3), "1"))
+
+    async def count() -> list[int]:
+        history = ConnectHistory()
+        history.record([name(3)] * 2, before)
+        return [history.count_recent(one).get(name(3), 0) for one in (before, after)]
+
+    assert virtual_time.run(count()) == [2, 0]
 
 
 def test_first_node_of_a_new_cluster_has_not_joined_while_it_is_alone(loop) -> None:
