@@ -18,5 +18,5 @@ bugfixes:
   - A join that waits for an unresponsive Erlang member no longer fails the run or stores a hold.
   - The verdict is ``changing``, not ``not_whole``, while the only members left to remove are running and not yet due.
   - A loop whose application was scaled to zero reports ``empty``, not ``no_node_answers``.
-  - In a loop, a dead address no longer delays other joins, and ``joined`` is emitted as soon as a node has all its links.
+  - In a loop, a dead address no longer delays other joins, and ``joined`` is emitted once a node has all its links.
   - A partition of Mnesia gives the verdict ``partitioned``, also with ``mesh_only``.
