@@ -50,9 +50,9 @@ def refuse_harmful_connects(actions: Iterable[Action], observation: Observation,
 
 def describe_embedded_database_faults(observation: Observation, rules: Rules) -> Iterator[str]:
     """Yield a message for each problem, such as a partition, of a clustered database that runs on the mesh's nodes."""
-    partitioned = observation.partitioned_database_nodes.values()
+    partitioned = list(observation.partitioned_database_nodes.values())
     if partitioned:
-        system = next(iter(partitioned)).system
+        system = partitioned[0].system
         sides = sorted({abbreviate_names(report.side) for report in partitioned})
         yield f"{system.name} is partitioned into {' and '.join(f'({side})' for side in sides)}: {system.to_heal}"
     elif observation.embedded_database_reports and "list_nodes" in rules.by_link:
