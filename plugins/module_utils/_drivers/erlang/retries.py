@@ -28,7 +28,7 @@ class _Retry(NamedTuple):
 class NodeRetries:
     """One task for each node that does not respond. The task ends when its node responds.
 
-    ``changed``: set when a node responds, or is no longer down for the members.
+    ``changed``: set when a node responds, or when a member can reach a node that the driver cannot.
 
     :param query: queries a node, and returns why that failed, or None.
     """
