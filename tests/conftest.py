@@ -7,7 +7,9 @@ from __future__ import annotations
 
 import gc
 import os
+import sys
 
+import pytest
 from hypothesis import settings
 from hypothesis.internal.conjecture import providers
 from hypothesis.internal.constants_ast import Constants
@@ -22,3 +24,13 @@ settings.load_profile("inputs")
 if _IS_SEEDED:
     # Hypothesis also draws the literals of all imported modules, so any edit or import would change the inputs.
     providers._get_local_constants = Constants
+
+
+@pytest.fixture(autouse=True)
+def _forget_tracked_secrets(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Keep one test's secrets out of the next test's messages. From 2.22, Ansible tracks them for the whole process."""
+    module = sys.modules.get("ansible.module_utils._internal._secrets")
+    if module:
+        empty = {"_matcher": module._Fixed4Matcher(), "_secrets": set(), "_forms": set()}
+        for name, value in empty.items():
+            monkeypatch.setattr(module._secret_masker, name, value)

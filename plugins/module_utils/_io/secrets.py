@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Masks secrets in a module's results, files and messages.
 
-Ansible's own masking is not enough: from ansible-core 2.22, it covers printed output but not a registered result.
+Ansible's own masking is not enough: from ansible-core 2.22, it covers printed output but not a registered result
+or a file that the collection writes.
 """
 
 from __future__ import annotations
@@ -12,11 +13,25 @@ import re
 from collections.abc import Collection, Mapping
 from typing import Any
 
+try:
+    from ansible.module_utils import secrets as _ansible_secrets  # type: ignore[attr-defined, unused-ignore]
+except ImportError:  # ansible-core tracks secrets from 2.22
+    _ansible_secrets = None  # type: ignore[assignment, unused-ignore]
+
 MASK = "********"
 
 
+def mask_tracked_secrets(text: str) -> str:
+    """Mask the secrets that Ansible tracks, such as Vault values, whichever option or program they came through."""
+    return str(_ansible_secrets.mask_secrets(text, mask_placeholder=MASK)) if _ansible_secrets else text
+
+
 def mask(value: Any, secrets: Collection[str]) -> Any:
-    """Return a copy of ``value`` with the secrets masked in every string. Dictionary keys are not masked."""
+    """Return a copy of ``value`` with the secrets masked in every string. Dictionary keys are not masked.
+
+    The secrets that Ansible tracks are masked too, but only in messages, which are the strings with a space. Ansible
+    tracks every value of an encrypted file, such as the user name ``rabbit``, and hooks need the node ``rabbit@mq1``.
+    """
     texts = {text for secret in secrets if secret for text in secret_variants(secret)}
     # Longest first, because one secret may contain another.
     return _mask_recursively(value, sorted(texts, key=len, reverse=True))
@@ -26,7 +41,7 @@ def _mask_recursively(value: Any, secrets: Collection[str]) -> Any:
     if isinstance(value, str):
         for secret in secrets:
             value = value.replace(secret, MASK)
-        return value
+        return mask_tracked_secrets(value) if " " in value else value
     if isinstance(value, Mapping):
         return {key: _mask_recursively(item, secrets) for key, item in value.items()}
     if isinstance(value, (list, tuple)):

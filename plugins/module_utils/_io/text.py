@@ -9,10 +9,12 @@ import codecs
 import re
 from typing import Iterable
 
-from .secrets import MASK
+from .secrets import MASK, mask_tracked_secrets
 
 MAX_LINE_LENGTH = 400
 _MAX_SCANNED_LENGTH = 4 * MAX_LINE_LENGTH
+MAX_MASKED_LENGTH = 16384
+"""How much of a program's output is searched for secrets, which are not recognised once cut or reformatted."""
 _MIN_SECRET_LENGTH = 6
 """Secrets shorter than this are not masked, because masking them would make the text unreadable."""
 # Patterns that look like a credential: an authorization header, the userinfo of a URL, a JSON Web Token, a value whose
@@ -45,7 +47,8 @@ def truncate_to_one_line(text: str) -> str:
 
 def summarize_output(output: bytes) -> str:
     """Shorten a command's output to one printable line, for use in a message."""
-    lines = (line.strip() for line in output[:4096].decode(errors="replace").split("\n"))
+    text = mask_tracked_secrets(output[:MAX_MASKED_LENGTH].decode(errors="replace"))
+    lines = (line.strip() for line in text.split("\n"))
     return make_printable(" ".join(filter(None, lines))[:200])
 
 

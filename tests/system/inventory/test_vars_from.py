@@ -9,6 +9,7 @@ import json
 import sys
 import textwrap
 from collections.abc import Iterator, Mapping
+from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
@@ -88,6 +89,38 @@ def test_converge_uses_the_vault_value_and_shows_it_nowhere(
     assert COOKIE not in run.output
     files = [file for file in project.rglob("*") if file.is_file()]
     assert [file for file in files if COOKIE.encode() in file.read_bytes() or file.name == "evaluated"] == []
+
+
+@pytest.mark.skipif(not find_spec("ansible.module_utils.secrets"), reason="this ansible-core does not track secrets")
+@pytest.mark.parametrize("together", [True, False])
+def test_vault_value_that_a_command_repeats_reaches_no_output(ansible: Ansible, tmp_path: Path, together: bool) -> None:
+    topology = {
+        "strategy": "command",
+        "config": {"argv": ["sh", "-c", 'echo "$0 is not accepted" >&2; exit 1', "--as={{ phrase }}"]},
+        "vars_from": "chat",
+        "driver_config": {"cookie": COOKIE},
+        "events_file": "events",
+        "memory": "state",
+        "duration": 1,
+    }
+    files = {
+        "prod.cluster.yml": json.dumps({"plugin": "selfheal.cluster.nodes", "topologies": {"talk": topology}}),
+        "password": PASSWORD,
+        "inventory/hosts.ini": "[chat]",
+        "inventory/group_vars/chat.yml": encrypt('phrase: "open  sesame\\nand\\tsalt"'),
+    }
+    write(tmp_path, files)
+    (tmp_path / "health").mkdir()
+    arguments = "-i", "inventory", "-i", "prod.cluster.yml", "--vault-password-file", "password", "-vvv"
+    environment = {"SELFHEAL_CLUSTER_HEALTH": str(tmp_path / "health"), "SELFHEAL_CLUSTER_DISCOVER": "false"}
+    run = ansible.playbook(
+        "selfheal.cluster.converge", *arguments, "-e", f"converge_together={together}", **environment
+    )
+    written = {str(one.relative_to(tmp_path)): one.read_text() for one in tmp_path.rglob("*") if one.is_file()}
+    outputs = {**written, "log": run.output}
+    assert [name for name, text in outputs.items() if "sesame" in text] == []
+    quoting = {name.partition("/")[0] for name, text in outputs.items() if "--as=******** is not accepted" in text}
+    assert quoting >= {"log", "events", "health"}
 
 
 def test_inventory_holds_no_value_and_needs_no_password(ansible: Ansible, project: Path) -> None:

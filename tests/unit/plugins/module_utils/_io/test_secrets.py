@@ -5,7 +5,10 @@
 
 from __future__ import annotations
 
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.programs import sanitize_program_message
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import summarize_output
 
 
 def test_secret_is_masked_in_nested_strings() -> None:
@@ -20,3 +23,19 @@ def test_secret_that_contains_another_secret_is_masked_completely() -> None:
 def test_booleans_numbers_and_none_are_not_masked() -> None:
     data = {"changed": True, "rounds": 3, "verdict": None}
     assert mask(data, {"True", "3", "None", ""}) == data
+
+
+def test_secret_that_ansible_tracks_is_masked_in_messages_and_names_stay_usable() -> None:
+    pytest.importorskip("ansible.module_utils.secrets").register_secret("rabbit")
+    event = {"node": "rabbit@mq1", "reason": "the user rabbit is unknown"}
+    assert mask(event, ()) == {"node": "rabbit@mq1", "reason": "the user ******** is unknown"}
+
+
+@pytest.mark.parametrize("padding", [0, 190, 390])
+def test_secret_that_ansible_tracks_is_masked_before_the_output_of_a_program_is_reformatted_or_cut(
+    padding: int,
+) -> None:
+    secret = pytest.importorskip("ansible.module_utils.secrets").register_secret("open  sesame\nand salt")
+    text = f"{'.' * padding} {secret}"
+    shown = sanitize_program_message(text), summarize_output(text.encode())
+    assert "open" not in str(shown)
