@@ -6,12 +6,14 @@
 from __future__ import annotations
 
 import itertools
+import re
 import threading
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 
 import redis
 
+from tests.harness.paths import ROOT
 from tests.harness.redis_cluster import (
     PATIENCE,
     Cluster,
@@ -24,6 +26,8 @@ from tests.harness.redis_cluster import (
 )
 from tests.harness.waiting import wait_until
 
+PASSWORD = "s3cret-of-the-driver"
+GUIDE = (ROOT / "docs/docsite/rst/redis_cluster.rst").read_text()
 FIRST_BATCH = range(536, 600)
 """The slots that ``cheap_drain`` moves first."""
 _FIRST_ACL = (
@@ -34,6 +38,16 @@ _FIRST_ACL = (
 """The rule that accounts of the earliest releases have."""
 BEFORE_SCAN = "+config|get +acl|users +memory|usage +function|list +function|load +asking +del"
 """What the manual's rule had in addition, before it had +scan."""
+
+
+def guide_acl(user: str = "selfheal", reads_only: bool = False) -> str:
+    """Return the guide's ACL rule for the server under test, without its first word and with this test's password."""
+    (rule,) = re.findall(r"^   user selfheal (on (?:.+\n)+)", GUIDE, flags=re.MULTILINE)
+    words = (rule.splitlines()[0] if reads_only else rule).replace(">PASSWORD", f">{PASSWORD}").split()
+    for name, version, text in re.findall(r"^- (Redis|Valkey) ([\d.]+) and newer: (.+)", GUIDE, flags=re.MULTILINE):
+        if name.lower() in server_program() and server_version() >= tuple(map(int, version.split("."))):
+            words += re.findall(r"``(\+\S+)``, also for" if reads_only else r"``(\+\S+)``", text)
+    return " ".join([user, *words])
 
 
 def has_redis_imports() -> bool:

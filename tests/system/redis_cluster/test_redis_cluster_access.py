@@ -26,25 +26,12 @@ from tests.harness.redis_cluster import (
     messages,
     redis_cluster,
     server_program,
-    server_version,
     wait_healthy,
 )
+from tests.harness.redis_migration import GUIDE, PASSWORD, guide_acl
 from tests.harness.waiting import wait_until
 
 pytestmark = pytest.mark.long
-
-PASSWORD = "s3cret-of-the-driver"
-GUIDE = (ROOT / "docs/docsite/rst/redis_cluster.rst").read_text()
-
-
-def guide_acl(user: str = "selfheal", reads_only: bool = False) -> str:
-    """Return the guide's ACL rule for the server under test, without its first word and with this test's password."""
-    (rule,) = re.findall(r"^   user selfheal (on (?:.+\n)+)", GUIDE, flags=re.MULTILINE)
-    words = (rule.splitlines()[0] if reads_only else rule).replace(">PASSWORD", f">{PASSWORD}").split()
-    for name, version, text in re.findall(r"^- (Redis|Valkey) ([\d.]+) and newer: (.+)", GUIDE, flags=re.MULTILINE):
-        if name.lower() in server_program() and server_version() >= tuple(map(int, version.split("."))):
-            words += re.findall(r"``(\+\S+)``, also for" if reads_only else r"``(\+\S+)``", text)
-    return " ".join([user, *words])
 
 
 def test_acl_in_the_guide_allows_exactly_the_cluster_commands_that_the_driver_sends() -> None:

@@ -85,7 +85,7 @@ def test_all_nodes_lost_their_configuration_and_the_advice_keeps_every_key() -> 
         restart_without_configuration(cluster, cluster)
 
         result = cluster.heal(cluster, create=True)
-        assert (result["verdict"], result["changed"]) == ("no_node_answers", False)
+        assert (result["verdict"], result["changed"]) == ("no_quorum", False)
         assert "none of the 6 desired nodes can be used" in result["msg"]
         advice = remedies(result)
         assert advice.keys() == {node.name for node in cluster}, messages(result)
@@ -106,7 +106,7 @@ def test_all_nodes_lost_their_configuration_and_the_advice_keeps_every_key() -> 
         advice = remedies(cluster.heal(cluster, policy, replicas=1))
         assert advice.keys() == {node.name for node in others}
         for node in others:
-            assert re.search("--rdb FILE, and run FLUSHALL and CLUSTER RESET HARD", advice[node.name])
+            assert re.search("--rdb .*, and run FLUSHALL and CLUSTER RESET HARD", advice[node.name])
             empty(node)
         cluster.heal_until_whole(cluster, policy, replicas=1)
         assert cluster.heal(cluster, replicas=1)["verdict"] == "whole"

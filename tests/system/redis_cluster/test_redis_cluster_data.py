@@ -170,7 +170,7 @@ def test_key_with_different_data_on_both_primaries_keeps_both_copies(cluster: Cl
     assert (target.call("LLEN", on_both), target.call("EXISTS", *others), cluster.missing()) == (2, 299, [])
 
 
-def test_copy_that_a_timed_out_call_left_behind_is_replaced_by_the_next_run(cluster: Cluster) -> None:
+def test_copy_that_a_timed_out_call_left_behind_is_kept_by_the_next_run(cluster: Cluster) -> None:
     source, target = cluster[:2]
     (key,) = fill_slot_with_lists(source, 599, 1)
     with at_call("MIGRATE", target.freeze, is_after=False):
@@ -179,6 +179,8 @@ def test_copy_that_a_timed_out_call_left_behind_is_replaced_by_the_next_run(clus
     cluster.wait_served()
     source.call("RPUSH", key, "second")
     assert target.pipeline([("ASKING",), ("LRANGE", key, 0, -1)])[1] == ["first"]
+    assert "1 keys are on both" in messages(cluster.heal(cluster[1:], LIVE))
+    assert target.pipeline([("ASKING",), ("DEL", key)])[1] == 1
     cluster.heal_until_whole(cluster[1:], LIVE)
     assert target.call("LRANGE", key, 0, -1) == ["first", "second"]
 

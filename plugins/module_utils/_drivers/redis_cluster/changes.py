@@ -179,7 +179,7 @@ class ClusterChanger:
             if len(holders) > 1:
                 return Failed(
                     f"{' and '.join(holders)} each hold keys in {describe_slots(slots)}, so the migration cannot "
-                    "be resumed. Run redis-cli --cluster fix"
+                    f"be resumed. Run {self._shards.fix_command}"
                 )
             if not primaries or not (holders or self._may_change_migration_target(migration)):
                 return Failed(

@@ -28,11 +28,12 @@ from ..common.polling import poll_until
 from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver
 from .bus_links import read_bus_links
 from .changes import GOSSIP, ClusterChanger
+from .clones import find_clones
 from .connection import ANSWER, CONNECTION, CommandRefusedError, NotConnectedError
 from .layout import get_layout
 from .lost_configuration import describe_lost_configurations
 from .maintenance import build_maintenance_readiness
-from .misdirected import find_misdirection, why_reconnect_would_lose_keys
+from .misdirected import describe_unproven_reconnects, find_misdirection, why_reconnect_would_lose_keys
 from .move_checks import describe_unknown_capacity, find_likely_receivers
 from .newcomers import is_half_joined
 from .nodes import NodeEndpoint, RedisNodes
@@ -133,6 +134,10 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         return [*announced, *(node._replace(port=min(ports)) for node in announced if node.port not in ports)]
 
     async def complete_snapshot(self, snapshot: ClusterSnapshot[NodeReport]) -> ClusterSnapshot[NodeReport]:
+        clones = find_clones({**snapshot.reports, **snapshot.foreign_nodes})
+        inside = {name: report for name, report in snapshot.reports.items() if name not in clones}
+        endpoints = {**snapshot.endpoints, **{report.id: self.desired[name] for name, report in inside.items()}}
+        snapshot = replace(snapshot, reports=inside, endpoints=endpoints if clones else snapshot.endpoints)
         everyone = [*snapshot.responding_reports.values(), *snapshot.foreign_nodes.values()]
         links = LinkReader(snapshot.responding, everyone, self.read_member, self._nodes.connection_to_node)
         ports = {
@@ -143,7 +148,8 @@ class RedisClusterDriver(TableDriver[NodeReport]):
             name: replace(report, blank=True) if is_half_joined(report, snapshot.main.member_ids) else report
             for name, report in snapshot.foreign_nodes.items()
         }
-        return replace(snapshot.with_reports(await links.complete_reports()), ports=ports, foreign_nodes=outside)
+        completed = snapshot.with_reports(await links.complete_reports())
+        return replace(completed, ports=ports, foreign_nodes={**outside, **clones})
 
     def read_peer_links(self, snapshot: ClusterSnapshot[NodeReport]) -> Optional[PeerLinks]:
         return read_bus_links(snapshot, bool(self._nodes.access.tls))
@@ -152,7 +158,11 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         table = TableBuilder(snapshot, self.desired, self._rules).build_table(table)
         layout = get_layout(table)
         receivers = self._mover.receivers | find_likely_receivers(layout, self._rules.drain, self._rules.rebalance)
-        notes = describe_unknown_capacity(layout, receivers), *self._mover.warnings
+        notes = (
+            describe_unknown_capacity(layout, receivers),
+            *describe_unproven_reconnects(layout),
+            *self._mover.warnings,
+        )
         return replace(table, notes=table.notes + findings_with_code(Code.CHECK_SKIPPED, *notes))
 
     async def explain_failed_query(
@@ -168,7 +178,14 @@ class RedisClusterDriver(TableDriver[NodeReport]):
     ) -> ClusterReading[NodeReport]:
         reading = await super().read_cluster(desired, in_scope)
         self._nodes.close_connections_except(node for node, _report in reading.responding.values())
-        return reading
+        if reading.observation.member_table:
+            return reading
+        # Servers that have all lost their nodes.conf do answer. They lack a majority, because each is alone.
+        unreachable = {
+            name: replace(why, lacks_quorum=why.code == Code.CONFIGURATION_LOST)
+            for name, why in reading.observation.unreachable.items()
+        }
+        return replace(reading, observation=replace(reading.observation, unreachable=unreachable))
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         self._planned_on = self._planned_on or self.table
@@ -281,6 +298,8 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         if action.kind == PRUNE:
             return await changes.remove_member(name)
         if action.operation == RedisOperation.MEET and action.reason == Reason.REPAIR:
+            for warning in describe_unproven_reconnects(get_layout(table), is_under_way=True):
+                self._mover.warn(warning)
             return await changes.reconnect_members()
         if action.operation == RedisOperation.MEET:
             outcome = await changes.join_empty_node(name)

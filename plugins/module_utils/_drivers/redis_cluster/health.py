@@ -12,11 +12,9 @@ from ..._model.member_table import RUNS, MemberEntry, quorum_size
 from ..._model.names import abbreviate_names
 from .layout import Layout
 from .misdirected import find_misdirection
-from .replies import BEHIND, COPYING, DOWN, WRONG_PRIMARY, counted_memory
+from .replies import BEHIND, COPYING, DOWN, WRONG_PRIMARY
 from .server import Server, describe_missing_users, why_data_cannot_be_loaded
 from .shards import ShardMember, describe_slots
-
-FIX = "run redis-cli --cluster fix"
 
 
 def count_tolerated_failures(layout: Layout) -> int:
@@ -79,7 +77,7 @@ def describe_faults(layout: Layout, entries: Sequence[MemberEntry], replicas: Op
     if not layout.slot_counts_by_primary:
         return
     if layout.unassigned:
-        yield f"no primary claims {describe_slots(layout.unassigned)}. To assign them, {FIX}"
+        yield f"no primary claims {describe_slots(layout.unassigned)}. To assign them, run {layout.fix_command}"
     for entry in entries:
         name, member = entry.name, layout.members[entry.name]
         if entry.state != RUNS and member.slots:
@@ -106,8 +104,13 @@ def _describe_shard_faults(layout: Layout, name: str, replicas: int) -> Iterator
     if count < replicas:
         advice = "" if layout.newcomers else ". Add another empty node to the discovery source"
         yield f"primary {name} has {count} replicas, and driver_config.replicas is {replicas}{advice}"
-    if server.disk_problem:
-        yield f"primary {name} refuses writes: {server.disk_problem}"
+    if server.write_problem:
+        yield f"primary {name} refuses writes: {server.write_problem}"
+    if server.is_out_of_memory:
+        yield (
+            f"primary {name} refuses writes, because it has reached maxmemory and may evict no key. Raise that limit, "
+            "delete keys, or add a shard"
+        )
     if server.number("min_slaves_good_slaves") < server.min_replicas:
         yield (
             f"primary {name} refuses writes, because it has fewer working replicas than its min-replicas-to-write. "
@@ -167,9 +170,11 @@ def advise_promotion(layout: Layout, primaries: Sequence[str], mode: str) -> str
     """Advise promoting the replicas that are known to hold the data of these unresponsive primaries, if any do."""
     names = list(filter(None, (layout.members[one].heir or layout.older_copies.get(one) for one in primaries)))
     ages = [_describe_age_of_copy(layout.servers[name]) for name in names]
+    commands = " and ".join(layout.servers[name].report.cli.command("CLUSTER", "FAILOVER", mode) for name in names)
     advice = (
         "Start a primary only if it still has its data, as with appendonly yes, because its replica copies it. "
-        f"Otherwise make sure that it has stopped, and first run CLUSTER FAILOVER {mode} on {' and '.join(names)}"
+        f"Otherwise make sure that it has stopped, and first run CLUSTER FAILOVER {mode} on {' and '.join(names)} "
+        f"({commands})"
     )
     return ". ".join(filter(None, (advice, *ages))) if names else ""
 
@@ -203,8 +208,6 @@ def describe_warnings(layout: Layout) -> Iterator[str]:
     if any(one.min_replicas and one.setting("min-replicas-to-write") is None for one in servers):
         yield "min-replicas-to-write is set, and is assumed to be 1. To read it, the driver's user needs +config|get"
     for server in servers:
-        if not server.evicts and 0 < server.number("maxmemory") < counted_memory(server.report.info):
-            yield f"primary {server.name} has reached maxmemory, and refuses writes. Raise that limit, or add a shard"
         for name in layout.synced_replicas_of_primary(server.name):
             if _automatic_successors(layout, server.name):  # otherwise this is a fault
                 yield layout.why_replica_cannot_take_over(name)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import math
 from contextlib import suppress
-from typing import Awaitable, Callable, Iterator, Mapping, Optional, Sequence
+from typing import AbstractSet, Iterator, Mapping, Optional, Sequence
 
 from ..._model.errors import ClusterError
 from ..common.polling import poll_until
@@ -24,9 +24,6 @@ _RECOVERY = 30.0
 _REPLICATION = 2.0
 """Seconds to wait for the receiver's replicas."""
 _ATTEMPTS = 3
-
-MayReplace = Callable[[], Awaitable[bool]]
-"""Returns True if the sender's copy of a key that both primaries have is known to be the newer one."""
 
 
 class KeyMover:
@@ -53,12 +50,13 @@ class KeyMover:
             raise CommandRefusedError(f"the migration to {self._receiver.server.name} was stopped: {problem}")
 
     async def empty_slots(
-        self, slots: Sequence[int], may_replace: Optional[MayReplace], measured: Sequence[Key] = ()
+        self, slots: Sequence[int], replaceable: AbstractSet[int], measured: Sequence[Key] = ()
     ) -> None:
         """Move keys until the sender reports the slots as empty in every database.
 
         The slots cannot fill up again, because Redis creates the new keys of an open slot on the other primary.
 
+        :param replaceable: the slots in which the sender is known to have the newer copy of a key that both nodes have.
         :param measured: keys of the slots that have just been measured and checked.
         :raises CommandRefusedError: keys remain. If both primaries have a key, all other keys have been moved.
         """
@@ -67,7 +65,7 @@ class KeyMover:
         while True:
             try:
                 keys = keys if keys is measured else await self.transfer.measure(keys)
-                refused = await self._send_in_rounds(keys, may_replace)
+                refused = await self._send_in_rounds(keys, replaceable)
             except CommandRefusedError as error:
                 failures += 1
                 is_stall = error.code == "IOERR" and all(key.size < BYTES_PER_CALL for key in keys)
@@ -109,7 +107,7 @@ class KeyMover:
             with suppress(ClusterError):
                 self.do_replicas_lag = not await poll_until(have_all_caught_up, _REPLICATION, 0.005)
 
-    async def _send_in_rounds(self, keys: Sequence[Key], may_replace: Optional[MayReplace]) -> list[Key]:
+    async def _send_in_rounds(self, keys: Sequence[Key], replaceable: AbstractSet[int]) -> list[Key]:
         """Send keys that have just been measured. Return the keys of each call that met a key on both primaries."""
         refused: list[Key] = []
         for number, part in enumerate(_split_into_rounds(keys)):
@@ -121,14 +119,14 @@ class KeyMover:
                 part = await self.transfer.measure(part)  # noqa: PLW2901 - the same keys, with new sizes
                 await self._check_round(part)
             for call in split_into_calls(part):
-                if not await self._send(call, may_replace):
+                if not await self._send(call, may_replace=call[0].slot in replaceable):
                     refused += call
         return refused
 
     async def _check_round(self, keys: Sequence[Key]) -> None:
         await self.check_keys(sum(key.size for key in keys), max(keys, key=lambda key: key.size))
 
-    async def _send(self, keys: Sequence[Key], may_replace: Optional[MayReplace]) -> bool:
+    async def _send(self, keys: Sequence[Key], may_replace: bool) -> bool:
         """Run one MIGRATE. Return False if a key stays behind because the receiver has it too.
 
         REPLACE is never the first attempt: a call that has timed out can still arrive, after clients have written.
@@ -140,18 +138,21 @@ class KeyMover:
         except CommandRefusedError as error:
             if "BUSYKEY" not in str(error):
                 raise
-            if not (may_replace and await may_replace()):
+            if not may_replace:
                 return False
             await self.transfer.send(keys, "REPLACE")
         return True
 
     def _describe_keys_on_both(self, counts: Mapping[int, int]) -> str:
-        sender, receiver, slot = self._sender.server.name, self._receiver.server.name, max(counts)
+        sender, receiver, slot = self._sender.server, self._receiver.server, max(counts)
+        here, there = sender.report.cli, receiver.report.cli
         return (
-            f"{sum(counts.values()):,} keys are on both {sender} and {receiver}, and each copy may have data that the "
-            f"other lacks. CLUSTER GETKEYSINSLOT {slot} {counts[slot]} on {sender} lists the keys of slot {slot}. "
-            "Merge the two copies of each key into one, and delete the other. On the node that imports the slot, "
-            "send ASKING before each command"
+            f"{sum(counts.values()):,} keys are on both {sender.name} and {receiver.name}. Each copy may have data "
+            f"that the other lacks, so both are kept. Save them with {here.save_command} and {there.save_command}. "
+            f"List the keys of slot {slot} with {here.command('CLUSTER', 'GETKEYSINSLOT', slot, counts[slot])}. Then "
+            f"choose or merge the copies of each key, and delete the other copy, in the sessions "
+            f"{here.admin_command()} and {there.admin_command()}. On the node that imports the slot, send ASKING "
+            "before each command"
         )
 
     def _why_keys_do_not_fit(self, size: int, largest: Key) -> str:
@@ -172,9 +173,9 @@ class KeyMover:
             seconds = math.ceil(key.size * transfer.node_timeout / transfer.size_limit)
             return (
                 f"a key in slot {key.slot} takes {key.size:,} bytes, and moving it could block both primaries for "
-                f"longer than cluster-node-timeout ({transfer.node_timeout:g} s). Split or delete the key (redis-cli "
-                f"--memkeys finds it), or raise cluster-node-timeout to {seconds * 1000} on all nodes and allow the "
-                "driver's user +config|get"
+                f"longer than cluster-node-timeout ({transfer.node_timeout:g} s). Split or delete the key, which "
+                f"{self._sender.server.report.cli.admin_command('--memkeys')} finds, or raise cluster-node-timeout to "
+                f"{seconds * 1000} on all nodes and allow the driver's user +config|get"
             )
         if receiver.number("connected_slaves") and 0 < receiver.replica_buffer_limit < key.size:
             return (

@@ -55,6 +55,11 @@ class Layout:
         """Whether the cluster is still being created: it has slots without an owner, and no keys."""
         return bool(self.unassigned) and not any(member.has_keys for member in self.members.values())
 
+    @property
+    def fix_command(self) -> str:
+        """The command with which redis-cli assigns and closes slots."""
+        return self.servers[min(self.members.keys() & self.servers.keys())].report.cli.fix_command
+
     def is_half_joined(self, newcomer: str) -> bool:
         """Return True if a node that may join already lists members, after a join that did not finish."""
         return len(self.servers[newcomer].report.lines) > 1

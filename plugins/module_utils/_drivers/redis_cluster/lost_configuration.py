@@ -10,6 +10,7 @@ deletes its keys of that slot. So the advice introduces only nodes whose claims 
 
 from __future__ import annotations
 
+import re
 from functools import reduce
 from itertools import combinations
 from operator import or_
@@ -17,15 +18,19 @@ from typing import Iterable, Mapping, Optional, Sequence
 
 from ..._model.findings import Code, Finding
 from ..._model.names import abbreviate_names, natural_sorted
+from .cli import Cli
 from .replies import ClusterNodesLine, NodeReport, info_number
 from .shards import ALL_SLOTS, format_slot_ranges
 
 _CAUSE = "the node has keys and no cluster configuration, as after a start without its nodes.conf"
 _GUIDE = "See 'A lost nodes.conf' in docs/docsite/rst/redis_cluster.rst"
-_EMPTY = "save its keys with redis-cli --rdb FILE, and run FLUSHALL and CLUSTER RESET HARD on it. A run then adds it"
+_EMPTY = (
+    "save its keys with {save}, and run FLUSHALL and CLUSTER RESET HARD in the session {session}. A run then adds it"
+)
+"""In each remedy, ``{save}``, ``{session}`` and ``{fix}`` stand for the commands that reach the finding's node."""
 _BY_HAND = (
-    "Its keys do not match one shard, so a CLUSTER MEET could delete keys. Save the keys of every node with "
-    f"redis-cli --rdb FILE, and choose the copies to keep by hand. {_GUIDE}"
+    "Its keys do not match one shard, so a CLUSTER MEET could delete keys. Save the keys of every node, this "
+    f"one with {{save}}, and choose the copies to keep by hand. {_GUIDE}"
 )
 
 
@@ -76,9 +81,19 @@ def describe_lost_configurations(reports: Mapping[str, NodeReport], absent: Sequ
             unowned.append(best)
     remedies.update(dict.fromkeys(unowned, _advise_on_unowned_slots(natural_sorted(unowned), members, absent)))
     return {
-        name: Finding(_CAUSE, Code.CONFIGURATION_LOST, remedies[name], (f"found {report.keys:,} keys and no peer",))
+        name: Finding(
+            _CAUSE,
+            Code.CONFIGURATION_LOST,
+            _insert_commands(remedies[name], report.cli),
+            (f"found {report.keys:,} keys and no peer",),
+        )
         for name, report in lost.items()
     }
+
+
+def _insert_commands(remedy: str, cli: Cli) -> str:
+    commands = {"{save}": cli.save_command, "{session}": cli.admin_command(), "{fix}": cli.fix_command}
+    return re.sub("|".join(map(re.escape, commands)), lambda found: commands[found[0]], remedy)
 
 
 def _advise_on_served_slots(group: Mapping[str, NodeReport], serving: Iterable[NodeReport]) -> str:
@@ -87,7 +102,7 @@ def _advise_on_served_slots(group: Mapping[str, NodeReport], serving: Iterable[N
         return f"{start}. Instead, {_EMPTY}"
     return (
         f"{start}. Keep its keys, because those members have far fewer, and it may have the only copy. Save the keys "
-        f"with redis-cli --rdb FILE, and copy the missing ones into the cluster before you empty the node. {_GUIDE}"
+        f"with {{save}}, and copy the missing ones into the cluster before you empty the node. {_GUIDE}"
     )
 
 
@@ -97,8 +112,8 @@ def _advise_on_unowned_slots(names: Sequence[str], members: Mapping[str, NodeRep
     introduce = ", ".join([*names, *sorted(members)[:1]])
     return (
         f"To keep the keys, introduce only these nodes to each other with CLUSTER MEET: {introduce}. When each lists "
-        "all of them, run redis-cli --cluster fix, which assigns the slots without keys. Then run converge once with "
-        f"policy.allow_new_cluster: true. {_GUIDE}"
+        "all of them, run {fix} once, which assigns the slots without keys. Then run converge once with "
+        f"policy.allow_new_cluster: true. To reach this node, run {{session}}. {_GUIDE}"
     )
 
 
@@ -115,8 +130,9 @@ def _advise_on_owned_slots(
     if replica:
         return (
             f"Keep its keys, and do not introduce it with CLUSTER MEET. Replica {replica} has its own copy of the "
-            f"shard, with {copies[replica].keys:,} keys. If that replica does not take over by itself, run CLUSTER "
-            "FAILOVER TAKEOVER on it. To use this node's keys instead, stop the replica and run status again"
+            f"shard, with {copies[replica].keys:,} keys. If that replica does not take over by itself, run "
+            f"{copies[replica].cli.command('CLUSTER', 'FAILOVER', 'TAKEOVER')}. To use this node's keys instead, stop "
+            "the replica and run status again"
         )
     if all(line.flags.isdisjoint(("fail", "fail?", "noaddr")) for line in views):
         return f"Keep its keys. The members still reach primary {owner.id}, which owns its slots: list that primary"
@@ -124,7 +140,8 @@ def _advise_on_owned_slots(
     first = f"First bring back {abbreviate_names(absent)} if you can, which may have a newer copy. " if absent else ""
     return first + (
         f"This node may have the only copy of its shard. If primary {owner.id} can start with its nodes.conf, start "
-        f"it. Otherwise run on this node, in this order: CLUSTER SET-CONFIG-EPOCH {epoch}; CLUSTER ADDSLOTS for "
+        f"it. Otherwise open the session {{session}}, and run in this order: CLUSTER SET-CONFIG-EPOCH {epoch}; "
+        "CLUSTER ADDSLOTS for "
         f"each of the slots {', '.join(format_slot_ranges(owner.slots))} that it lacks; CLUSTER MEET with "
         f"{min(members)}. Without the first command, the node would delete its keys. {_GUIDE}"
     )

@@ -16,7 +16,7 @@ from typing import Callable, Mapping, NamedTuple, NoReturn, Optional, Sequence
 
 from ..._model.errors import ClusterError
 from .connection import Command, CommandRefusedError, ConnectionSettings, NoReplyError
-from .key_mover import KeyMover, MayReplace
+from .key_mover import KeyMover
 from .key_transfer import Key, KeyTransfer, MigrationEndpoint
 from .layout import Layout
 from .move_audit import MoveAudit
@@ -171,8 +171,10 @@ class KeyMigration:
             if hidden:
                 await self._return_hidden_keys(lines, hidden)
             await self._set_slots(self._source, owned, "MIGRATING", self._target.id)
-            is_new = closed == owned and not slots & lines.target.slots
-            await mover.empty_slots(owned, self._rule_for_replacing(is_new), keys)
+            # In a slot that the target has had no key of, only this run's own MIGRATE can leave a key on both nodes.
+            # In any other slot, the source may have loaded an old copy of a key that had moved.
+            replaceable = {slot for slot in owned if slot in hidden or not arrived[slot]}
+            await mover.empty_slots(owned, replaceable.difference(slot_list(slots & lines.target.slots)), keys)
             mover.audit.shortfall += max(0, expected - await self._target.count_keys(owned))
         except CommandRefusedError as error:
             await self.give_up(error, slots, expected)
@@ -183,20 +185,8 @@ class KeyMigration:
 
     async def _return_hidden_keys(self, lines: _Lines, slots: Sequence[int]) -> None:
         back = await self._create_mover(lines, is_backward=True)
-        await back.empty_slots(slots, may_replace=None)
+        await back.empty_slots(slots, replaceable=frozenset())
         await back.check_keys(0, None)
-
-    def _rule_for_replacing(self, is_new: bool) -> MayReplace:
-        """Return the test of whether a key on both primaries stems from a MIGRATE that got no reply.
-
-        Clients have then used only the source's copy. But a source that has restarted or failed over since the slots
-        were opened can have an old copy of a key that had moved. Its error counters are then empty.
-        """
-
-        async def may_replace() -> bool:
-            return is_new or "errorstat_IOERR" in await self._source.read_info("errorstats")
-
-        return may_replace
 
     async def _assign_to_target(self, slots: int, is_last: bool) -> None:
         """Make the target the owner of slots. ``is_last``: whether the source has no other slots."""

@@ -66,16 +66,17 @@ def find_misdirection(layout: Layout, name: str) -> Optional[Misdirection]:
     if top not in layout.servers:
         return Misdirection(None, cause, f"Start the primary {top}, and a run attaches the replica to it")
     primary = layout.servers[top]
-    command = f"run CLUSTER REPLICATE {primary.report.id} on {name}"
+    command = f"run {replica.format_command('CLUSTER', 'REPLICATE', primary.report.id)}"
     obstacle = why_data_cannot_be_loaded(replica, primary)
     if obstacle:
         return Misdirection(None, cause, obstacle.detail)
     if not _may_drop_copy(layout, replica, primary):
-        keep = f"run CLUSTER FAILOVER TAKEOVER on {name}, which discards the primary's keys"
+        keep = f"run {replica.format_command('CLUSTER', 'FAILOVER', 'TAKEOVER')}, which discards the primary's keys"
+        keep = f"first {_advise_copy(replica)}" if is_chained else keep
         remedy = (
             f"The replica may have keys that {top} lacks (it has {replica.report.keys:,}, and the primary has "
             f"{primary.report.keys:,}), so no run repairs it. To keep the primary's keys and discard the replica's, "
-            f"{command}. To keep the replica's, {'first save them with redis-cli --rdb' if is_chained else keep}"
+            f"{command}. To keep the replica's, {keep}"
         )
         return Misdirection(None, cause, remedy, may_have_only_copy=True)
     if name not in layout.desired:
@@ -94,10 +95,44 @@ def why_reconnect_would_lose_keys(layout: Layout) -> str:
     return ". ".join(
         f"primary {name} is not reconnected, because its replica {replica.name} would copy it, and may "
         f"have writes that the primary lacks (it has {replica.report.keys:,} keys, and the primary has "
-        f"{layout.servers[name].report.keys:,}). To keep the replica's data, run CLUSTER FAILOVER TAKEOVER on "
-        f"{replica.name}. To keep the primary's, list {' and '.join(_name_slots(layout, name))} in policy.accept_loss"
+        f"{layout.servers[name].report.keys:,}{_describe_surplus(replica)}). To keep the replica's data, run "
+        f"{replica.format_command('CLUSTER', 'FAILOVER', 'TAKEOVER')}. To keep the primary's, list "
+        f"{' and '.join(_name_slots(layout, name))} in policy.accept_loss"
         for name, replica in _find_endangered_replicas(layout).items()
     )
+
+
+def _advise_copy(replica: Server) -> str:
+    """Return how to save a replica's keys. While its link is down, a replica refuses redis-cli --rdb."""
+    return f"run {replica.report.cli.admin_command('SAVE')}, and copy the RDB file out of the replica's directory"
+
+
+def _describe_surplus(replica: Server) -> str:
+    surplus = replica.report.surplus_keys
+    return f", but lacks at least {surplus:,} of the replica's" if surplus else ""
+
+
+def describe_unproven_reconnects(layout: Layout, is_under_way: bool = False) -> list[str]:
+    """Return a warning for each replica that a reconnect overwrites, although it may be ahead of its primary.
+
+    :param is_under_way: whether the run is reconnecting the members, so that it is too late for advice.
+    """
+    members, warnings = find_members_to_reconnect(layout) if layout.cut_off else [], []
+    for name in members:
+        for replica in (layout.servers[one] for one in layout.replicas_of_primary(name) if one in members):
+            if not _is_reconnect_harmless(layout, replica, layout.servers[name]):
+                outcome = (
+                    "The run reconnects them, so the replica loses any such writes"
+                    if is_under_way
+                    else f"A run reconnects them, and the replica loses any such writes. To keep a copy, first "
+                    f"{_advise_copy(replica)}"
+                )
+                warnings.append(
+                    f"it is unknown whether primary {name} has all writes of its replica {replica.name}, because an "
+                    f"append-only file stores no replication offset. After a power loss, the file can lack the last "
+                    f"writes. {outcome}"
+                )
+    return warnings
 
 
 def find_members_to_reconnect(layout: Layout) -> list[str]:
@@ -152,14 +187,19 @@ def _find_endangered_replicas(layout: Layout) -> dict[str, Server]:
     return found
 
 
-def _may_reconnect(layout: Layout, replica: Server, primary: Server) -> bool:
-    """Return True if a replica may learn its primary's address, which makes the replica copy the primary."""
+def _is_reconnect_harmless(layout: Layout, replica: Server, primary: Server) -> bool:
+    """Return True if a reconnect is known to cost a replica nothing, or if the user accepts the loss."""
     # A link to an old address also shows as connected, until the attempt to connect times out.
     knows_address = _has_link(layout, replica.name, primary.name) and (
         replica.report.lines[primary.report.id].ip == primary.report.peer_ip
         or _connects_to_old_address(replica, primary)
     )
-    if knows_address or _may_drop_copy(layout, replica, primary):
+    return knows_address or _may_drop_copy(layout, replica, primary)
+
+
+def _may_reconnect(layout: Layout, replica: Server, primary: Server) -> bool:
+    """Return True if a replica may learn its primary's address, which makes the replica copy the primary."""
+    if _is_reconnect_harmless(layout, replica, primary):
         return True
     # An append-only file stores no replication id, so nothing can prove that it is complete. As in a restart at the
     # same address, it is trusted unless there is a sign that it is behind. Only the primary deletes expired keys.
@@ -167,6 +207,7 @@ def _may_reconnect(layout: Layout, replica: Server, primary: Server) -> bool:
         bool(primary.number("aof_enabled") and primary.report.keys)
         and not _is_ahead(replica.report, primary.report)
         and _count_lasting_keys(primary.report) >= _count_lasting_keys(replica.report)
+        and replica.report.surplus_keys <= replica.report.expiring_keys
     )
 
 
@@ -249,6 +290,4 @@ def _has_all_writes(primary: NodeReport, replica: NodeReport) -> bool:
 
 
 def _count_lasting_keys(report: NodeReport) -> int:
-    databases = [text for key, text in report.info.items() if key[:2] == "db"]
-    fields = [dict(field.partition("=")[::2] for field in text.split(",")) for text in databases]
-    return report.keys - sum(info_number(one, "expires") for one in fields)
+    return report.keys - report.expiring_keys

@@ -72,7 +72,7 @@ def _why_receiver_is_unfit(layout: Layout, move: SlotMove, new_replicas: int) ->
     obstacle = why_data_cannot_be_loaded(target, source)
     if obstacle:
         return obstacle
-    problem = target.disk_problem or source.disk_problem or describe_missing_users(target, source)
+    problem = target.write_problem or source.write_problem or describe_missing_users(target, source)
     if target.number("search_number_of_indexes") < source.number("search_number_of_indexes"):
         problem = problem or f"it lacks search indexes that {source.name} has. Create them there with FT.CREATE"
     if problem:

@@ -44,6 +44,8 @@ def is_empty_primary(report: NodeReport) -> bool:
 def why_node_may_not_join(report: NodeReport) -> ReasonToRefuse:
     """Return why a node that is neither blank nor half joined is not added."""
     peers, slots = len(report.lines) - 1, report.own_cluster_nodes_line.slots
+    if report.clone:
+        return ReasonToRefuse(Reason.OTHER_CLUSTER, report.clone.reason)
     if is_empty_primary(report) and not peers:
         return ReasonToRefuse(
             Reason.CHANGING,
@@ -62,5 +64,6 @@ def why_node_may_not_join(report: NodeReport) -> ReasonToRefuse:
     return ReasonToRefuse(
         Reason.OTHER_CLUSTER,
         f"the node is not a member, and it {found}. Adding it could merge two clusters and lose data. Remove it from "
-        f"the discovery source, or, if its data is not needed, run {flush}CLUSTER RESET HARD on it",
+        f"the discovery source, or, if its data is not needed, run {flush}CLUSTER RESET HARD on it, in the session "
+        f"{report.cli.admin_command()}",
     )

@@ -18,6 +18,7 @@ from ..._model.errors import UnreachableError
 from ..._model.findings import Code
 from ..._model.nodes import Node, node_host
 from ..common.tls_config import load_tls
+from .cli import Cli, build_cli
 from .connection import (
     CommandRefusedError,
     ConnectionSettings,
@@ -43,7 +44,7 @@ _LOCK_PREFIX = "selfheal-cluster-"
 _LOCK_HOLDER = re.compile(rf" addr=(\S+) .* name=({_LOCK_PREFIX}[0-9a-f]+) ")
 _LOCK_WAIT = 2.0
 READS = (
-    ("INFO", "server", "replication", "keyspace", "memory", "persistence", "stats", "errorstats", "modules"),
+    ("INFO", "server", "replication", "keyspace", "memory", "persistence", "stats", "errorstats", "modules", "clients"),
     ("CLUSTER", "NODES"),
     ("CLUSTER", "INFO"),
     (
@@ -75,6 +76,7 @@ class RedisNodes:
         password = config["password"] and config["password"].rstrip("\r\n")
         self.access = ConnectionSettings(config["timeout"], load_tls(config), config["username"], password)
         self._config = config
+        self._cli = build_cli(config)
         self._connections: dict[NodeEndpoint, NodeConnection] = {}
         self._lock_name = _LOCK_PREFIX + secrets.token_hex(8)
         self._locked: set[NodeConnection] = set()
@@ -102,12 +104,12 @@ class RedisNodes:
         try:
             if connection.is_open:
                 try:
-                    return await _read_node_report(connection)
+                    return await _read_node_report(connection, self._cli)
                 except NoReplyError as error:  # the node may have restarted, or closed an idle connection
                     if error.silent:
                         raise
             await connection.open()
-            return await _read_node_report(connection)
+            return await _read_node_report(connection, self._cli)
         except CommandRefusedError as error:
             connection.close()
             if error.code == "LOADING":
@@ -168,7 +170,7 @@ class RedisNodes:
         return next((address for address, name in holders if name != self._lock_name), None)
 
 
-async def _read_node_report(connection: NodeConnection) -> NodeReport:
+async def _read_node_report(connection: NodeConnection, cli: Cli) -> NodeReport:
     *required, settings, users = await connection.try_pipeline(READS)
     try:
         text, nodes, state = raise_first_refusal(required)
@@ -182,11 +184,16 @@ async def _read_node_report(connection: NodeConnection) -> NodeReport:
     problem = why_server_is_unsupported(info)
     if problem:
         raise _close_unsupported_server(connection, problem)
+    # Newer servers answer while they load their files. A replica then has the role of a primary, and too few keys.
+    if info.get("loading") == "1" and info.get("role") == "master":
+        raise CommandRefusedError(f"{connection} is loading its data", "LOADING")
     command = command_to_list_migrations(info) if info.get("role") == "master" else None
     jobs = await connection.call(*command) if command else []
     report = build_node_report(info, nodes, state, jobs, connection.peer_ip)
     is_locked = await _is_locked(connection) if report.own_cluster_nodes_line.migrating else None
-    report = replace(report, settings=parse_settings(settings), users=parse_users(users), is_locked=is_locked)
+    program = "valkey-cli" if "valkey_version" in info else "redis-cli"
+    cli = cli._replace(host=connection.host, port=connection.port, program=program)
+    report = replace(report, settings=parse_settings(settings), users=parse_users(users), is_locked=is_locked, cli=cli)
     return mark_stalled_links(report, Server("", report).node_timeout or DEFAULT_NODE_TIMEOUT)
 
 

@@ -15,6 +15,7 @@ from ..._model.endpoints import Endpoint
 from ..._model.findings import Finding
 from ..._model.member_table import MemberDetails
 from ..common.member_lists import Member, MemberReport
+from .cli import Cli
 from .shards import SLOT_COUNT, slot_count, slot_set
 
 _LINE = re.compile(
@@ -114,6 +115,10 @@ class NodeReport(MemberReport):
     ``link_problem``: for a replica whose link is down, the cause and the remedy, as far as the servers show them.
     ``has_keys_of_shard``: for a replica whose primary does not respond, whether the replica's keys are in that
     primary's slots. None if that is unknown.
+    ``surplus_keys``: for a replica that is cut off from a primary with an append-only file, how many more keys than the
+    primary it has, summed over the slots in which it has more.
+    ``clone``: the finding that another server has the same node id.
+    ``cli``: formats the commands with which the user reaches the node.
     ``is_locked``: for a primary, whether a controller holds the lock. It is read only while slots are open.
     """
 
@@ -127,6 +132,9 @@ class NodeReport(MemberReport):
     link: str = ""
     link_problem: Optional[Finding] = None
     has_keys_of_shard: Optional[bool] = None
+    surplus_keys: int = 0
+    clone: Optional[Finding] = None
+    cli: Cli = Cli()  # noqa: RUF009 - it is immutable
     is_locked: Optional[bool] = None
 
     @cached_property
@@ -141,6 +149,12 @@ class NodeReport(MemberReport):
     @property
     def own_cluster_nodes_line(self) -> ClusterNodesLine:
         return self.lines[self.id]
+
+    @property
+    def expiring_keys(self) -> int:
+        """The number of keys that have an expiry."""
+        databases = [text for key, text in self.info.items() if key[:2] == "db"]
+        return sum(int(count) for text in databases for count in re.findall(",expires=([0-9]+)", text))
 
     @property
     def replication_offset(self) -> int:

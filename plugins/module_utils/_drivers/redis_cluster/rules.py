@@ -438,7 +438,7 @@ class ShardedRules(ReplaceableMemberRules):
             and shards.members[name].has_keys
         ):
             detail = (
-                "the member has keys but no slots. Run redis-cli --cluster fix to keep the keys, or delete them if "
+                f"the member has keys but no slots. Run {shards.fix_command} to keep the keys, or delete them if "
                 "they are not needed"
             )
             return ReasonToRefuse(Reason.DATA, detail)

@@ -37,6 +37,8 @@ _NOT_DATA = (
     "mem_aof_buffer",
 )
 _BUILT_IN_MODULES = frozenset({"lua"})
+_LONGEST_ORDINARY_PAUSE = 15
+"""Seconds. A failover, a shutdown and an atomic migration each pause the writes for up to 10 s."""
 _REDIS_7_2, _REDIS_7_4, _REDIS_8_2 = (7, 2), (7, 4), (8, 2)
 
 
@@ -53,6 +55,10 @@ class Server(NamedTuple):
     def number(self, field: str) -> int:
         """Return a numeric field of INFO, or 0 if the server has no such field."""
         return info_number(self.report.info, field)
+
+    def format_command(self, *words: str) -> str:
+        """Return a command that the driver's user may run on this server, followed by its form for a shell."""
+        return f"{' '.join(words)} on {self.name} ({self.report.cli.command(*words)})"
 
     @property
     def data_bytes(self) -> int:
@@ -93,13 +99,24 @@ class Server(NamedTuple):
         return self.setting("save") == "" and not self.number("aof_enabled")
 
     @property
-    def disk_problem(self) -> str:
-        """Why a failed write to disk makes the server refuse writes as a primary (MISCONF), or an empty string."""
-        info = self.report.info
+    def is_out_of_memory(self) -> bool:
+        """Whether the server is above maxmemory and has no key that it may evict, so that it refuses writes (OOM)."""
+        is_volatile = self.report.info.get("maxmemory_policy", "").startswith("volatile")
+        can_evict = self.evicts and (self.report.expiring_keys if is_volatile else self.report.keys)
+        return 0 < self.number("maxmemory") < counted_memory(self.report.info) and not can_evict
+
+    @property
+    def write_problem(self) -> str:
+        """Why a failed write to disk or a pause keeps the server from taking writes as a primary, if it does."""
+        info, pause = self.report.info, self.number("paused_timeout_milliseconds") // 1000
+        if pause > _LONGEST_ORDINARY_PAUSE:  # only Valkey reports a pause
+            unpause = self.report.cli.admin_command("CLIENT", "UNPAUSE")
+            return f"{self.name} has paused its clients (CLIENT PAUSE). Wait until the pause ends, or run {unpause}"
         stops = self.setting("stop-writes-on-bgsave-error") != "no" and self.setting("save") != ""
         if info.get("rdb_last_bgsave_status") == "err" and stops:
             unread = "" if self.report.settings else ". If that setting is off, allow the driver's user +config|get"
-            return f"{self.name} could not save (stop-writes-on-bgsave-error). Repair its disk, and run BGSAVE{unread}"
+            save = self.report.cli.admin_command("BGSAVE")
+            return f"{self.name} could not save (stop-writes-on-bgsave-error). Repair its disk, and run {save}{unread}"
         if info.get("aof_last_write_status") == "err" and self.number("aof_enabled"):
             return f"{self.name} could not write its append-only file. Repair its disk"
         return ""
@@ -191,7 +208,8 @@ def why_replica_cannot_take_over(replica: Server, primary: Server, accept_evicti
             f"replica {replica.name} would {'evict keys' if replica.evicts else 'refuse writes'} as a primary, because "
             f"{primary.name} uses more than the replica's maxmemory of {limit:,} bytes. Raise the replica's maxmemory"
         )
-    return replica.disk_problem and f"replica {replica.name} would refuse writes as a primary: {replica.disk_problem}"
+    problem = replica.write_problem
+    return problem and f"replica {replica.name} would refuse writes as a primary: {problem}"
 
 
 def describe_missing_users(successor: Server, server: Server) -> str:

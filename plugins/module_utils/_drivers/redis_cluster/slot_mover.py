@@ -33,7 +33,7 @@ class SlotMover:
     """Moves slots in parts of about two seconds.
 
     ``failure``: why the current step cannot go on. The step reports the slots that have moved before it fails.
-    ``warnings``: what the migrations of this run could not check, or did in another way than usual.
+    ``warnings``: what the steps of this run could not check, or did in another way than usual.
     ``receivers``: the primaries to which this run has sent keys.
     """
 

@@ -21,8 +21,8 @@ from ..._model.findings import Code, Finding, findings_with_code
 from ..._model.member_table import DEAD, RUNS, SILENT, MemberEntry, MemberTable, quorum_size
 from ..._model.nodes import Node
 from ..common.member_lists import ClusterSnapshot
+from .clones import choose_report_for_each_id
 from .health import (
-    FIX,
     count_tolerated_failures,
     describe_faults,
     describe_missing_quorum,
@@ -62,7 +62,7 @@ def merge_member_lists(reports: Iterable[NodeReport]) -> Optional[NodeReport]:
 
     :returns: None if no node responded, or if two clusters have equally many nodes.
     """
-    by_id = {report.id: report for report in reports}
+    by_id = choose_report_for_each_id(reports)
     groups = _group_nodes_by_cluster({number: report for number, report in by_id.items() if not report.blank})
     if not groups:
         return by_id[min(by_id)] if by_id else None
@@ -169,8 +169,13 @@ class TableBuilder:
             **{self._names[number]: one for number, one in self._reports.items()},
             **self._snapshot.foreign_nodes,
         }
-        lost = describe_lost_configurations(everyone, sorted(self._desired - everyone.keys()))
-        foreign = {name: lost.get(name) or Finding(why.detail, Code.FOREIGN_NODE) for name, why in refused.items()}
+        clones = {name: one.clone for name, one in everyone.items() if one.clone}
+        originals = {name: one for name, one in everyone.items() if name not in clones}
+        causes = {**describe_lost_configurations(originals, sorted(self._desired - everyone.keys())), **clones}
+        # A clone that knows the members poses as one of them, so no command may be sent to either server.
+        impostors = [name for name in clones if everyone[name].id in self._reports and len(everyone[name].lines) > 1]
+        rivalry = f"{impostors[0]} has the node id of a member, so nothing is changed" if impostors else ""
+        foreign = {name: causes.get(name) or Finding(why.detail, Code.FOREIGN_NODE) for name, why in refused.items()}
         # A member that no other member lists may have been forgotten, and meeting it could bring back its old slots.
         known = {
             number
@@ -178,6 +183,7 @@ class TableBuilder:
             if self._peer_lines_about_member(number)
             or not (report.keys or any(line.slots for line in report.lines.values()))
         }
+        may_reconnect = known == self._reports.keys() and not rivalry
         machines = self._snapshot.locate_machines(table, self._nodes)
         shards = Layout(
             members={entry.name: self._build_shard_member(entry, machines[entry.name]) for entry in entries},
@@ -186,7 +192,7 @@ class TableBuilder:
             uncovered=ALL_SLOTS
             & ~_union_of_slot_sets(report.own_cluster_nodes_line.slots for report in self._reports.values()),
             unassigned=ALL_SLOTS & ~_union_of_slot_sets(self._slots_by_member_id.values()),
-            cut_off=tuple(sorted({self._names[one] for _by, one in pairs})) if known == self._reports.keys() else (),
+            cut_off=tuple(sorted({self._names[one] for _by, one in pairs})) if may_reconnect else (),
             interrupted=interrupted,
             resharding=resharding,
             unsettled=next(self._describe_disagreements(), ""),
@@ -203,10 +209,11 @@ class TableBuilder:
         return replace(
             table,
             entries=tuple(entry._replace(role=roles[entry.name]) for entry in entries),
-            blocker=why_reconnect_would_lose_keys(shards)
+            blocker=rivalry
+            or why_reconnect_would_lose_keys(shards)
             or self._describe_partition(pairs)
             or describe_missing_quorum(entries, shards),
-            is_partitioned=bool(pairs),
+            is_partitioned=bool(pairs or rivalry),
             missing=table.missing.difference(blank).union(joinable.values()),
             joinable=frozenset(joinable.values()),
             foreign_nodes=foreign,
@@ -417,9 +424,10 @@ class TableBuilder:
         for number in primaries:
             for job in self._reports[number].jobs:
                 if job.is_failing:
+                    cancel = self._reports[number].cli.command("CLUSTER", "MIGRATION", "CANCEL", "ID", job.name)
                     return None, (
                         f"{self._names[number]} keeps retrying an import of slots that fails: {job.message}. Fix the "
-                        f"cause, or run CLUSTER MIGRATION CANCEL ID {job.name} on that node"
+                        f"cause, or run {cancel}"
                     )
         for number in primaries:
             if any(job.is_active for job in self._reports[number].jobs):
@@ -439,11 +447,11 @@ class TableBuilder:
             if are_highest and (slot_count(slots) > 1 or self._names[source] not in self._desired):
                 return Migration(self._names[source], self._names.get(target, target), slots), ""
         where = " and ".join(sorted(self._names[number] for number in sources | running))
+        fix = self._reports[min(sources | running)].cli.fix_command
         return None, (
             f"another tool is migrating {describe_slots(slots)} on {where}. Nothing is changed until the migration "
-            f"ends. If the tool has stopped, {FIX}, without --cluster-replace. If that fails because a key is on "
-            "both nodes, first move the key from the migrating node, with MIGRATE and REPLACE. If that node has "
-            "restarted or failed over, compare the two copies first"
+            f"ends. If the tool has stopped, run {fix}, without --cluster-replace. If that fails because a key is on "
+            "both nodes, compare the two copies, and delete the one that you do not need"
         )
 
 

@@ -397,6 +397,70 @@ def test_shard_is_reconnected_only_if_its_primary_is_not_behind(replica, primary
 
 
 @pytest.mark.parametrize(
+    ("replica", "primary", "surplus", "is_reconnected", "is_warned_of"),
+    [
+        pytest.param({}, RESTARTED, 0, True, False, id="the offsets are proof"),
+        pytest.param(AOF, AOF, 0, True, True, id="equal counts are no proof"),
+        pytest.param(AOF, AOF, 1, False, False, id="the replica has another key"),
+        pytest.param({"db0": "keys=12,expires=3"}, AOF, 3, True, True, id="its other keys may have expired"),
+    ],
+)
+def test_reconnect_without_proof_is_warned_of(replica, primary, surplus, is_reconnected, is_warned_of, monkeypatch):
+    async def count_surplus_keys(*_arguments):
+        return surplus
+
+    monkeypatch.setattr(replication, "_CATCH_UP", 0.0)
+    monkeypatch.setattr(replication.LinkReader, "_count_surplus_keys", count_surplus_keys)
+    nodes = {**healthy(), 1: Fake(THIRDS[0], flags="fail?", keys=9, info=primary)}
+    nodes[4].info = {**STALE, **replica}
+    assert planned(nodes, range(1, 7)) == [("meet", 1)] * is_reconnected
+    assert ("has all writes" in str(observed(nodes, range(1, 7), {}, {})[3].member_table.notes)) == is_warned_of
+
+
+FULL = {"maxmemory": "100", "used_memory": "101"}
+
+
+@pytest.mark.parametrize(
+    ("number", "info", "is_fault"),
+    [
+        (1, {**FULL, "maxmemory_policy": "noeviction"}, True),
+        (1, {**FULL, "maxmemory_policy": "noeviction", "mem_not_counted_for_evict": "5"}, False),
+        (1, {**FULL, "maxmemory_policy": "allkeys-lru"}, False),
+        (1, {**FULL, "maxmemory_policy": "volatile-lru"}, True),
+        (1, {**FULL, "maxmemory_policy": "volatile-lru", "db0": "keys=9,expires=1"}, False),
+        (1, {"paused_timeout_milliseconds": "10000"}, False),
+        (1, {"paused_timeout_milliseconds": "60000"}, True),
+        (4, {"paused_timeout_milliseconds": "60000"}, True),
+        (1, {**AOF, "aof_last_write_status": "err"}, True),
+        (4, {**AOF, "aof_last_write_status": "err"}, True),
+    ],
+)
+def test_shard_that_takes_no_writes_now_or_after_a_failover_is_a_fault(number, info, is_fault):
+    nodes = healthy()
+    nodes[number].info = info
+    assert bool(observed(nodes, range(1, 7), {}, {})[3].member_table.faults) == is_fault
+
+
+@pytest.mark.parametrize(
+    ("run_id", "advice"), [("original", "list each server once"), ("another", "CLUSTER RESET HARD")]
+)
+def test_empty_clone_of_a_member_is_refused_and_holds_up_nothing(run_id, advice):
+    nodes = healthy()
+    nodes[2].info = {"run_id": "original"}
+    second = report_of(2, nodes if run_id == "original" else {2: Fake(info={"run_id": run_id})})
+    _topology, driver, desired, _observation = observed(nodes, range(1, 7), {}, {})
+    read, other = driver.read_member, Node(name(7), "10.0.0.7", port=6379)
+
+    async def read_member(node):
+        return second if node == other else await read(node)
+
+    driver.read_member = read_member
+    observation = asyncio.run(driver.observe([*desired, other], lambda _name: True))
+    assert (list(observation.unreachable), advice in observation.unreachable[name(7)].reason) == ([name(7)], True)
+    assert (observation.member_table.blocker, observation.member_table.faults) == ("", ())
+
+
+@pytest.mark.parametrize(
     ("reachable", "info", "factor", "is_reconnected"),
     [
         pytest.param(None, LOADED, "10", True, id="all have moved"),

@@ -15,6 +15,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cl
     NodeConnection,
     NoReplyError,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.nodes import RedisNodes
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 
 MEASURE = ("MEMORY", "USAGE", b"key")
 
@@ -133,3 +135,15 @@ def test_truncated_or_invalid_reply_is_reported(command, data: bytes, problem: s
             await connection.call(*command)
 
     run(scenario)
+
+
+def test_server_that_answers_while_it_loads_its_files_is_not_running(monkeypatch):
+    async def answer(_self, _commands):
+        return [b"redis_version:7.2.4\r\nserver_mode:cluster\r\nloading:1\r\nrole:master", b"", b"", [], []]
+
+    monkeypatch.setattr(NodeConnection, "is_open", True)
+    monkeypatch.setattr(NodeConnection, "try_pipeline", answer)
+    nodes = RedisNodes({**dict.fromkeys(("password", "username", "tls", "port")), "timeout": 1})
+
+    with pytest.raises(NoReplyError, match="is loading its data"):
+        asyncio.run(nodes.read_node_report(Node("10.0.0.1")))

@@ -1,0 +1,61 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Formats the redis-cli commands that messages give to the user. A command prompts for the password. No I/O."""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+from typing import Any, Mapping, NamedTuple, Optional, Union
+
+_ADMINISTRATOR = '"${REDIS_ADMIN:-default}"'
+"""The user for the commands that the manual's ACL rule does not allow to the driver's user."""
+
+
+class Cli(NamedTuple):
+    """How redis-cli reaches one node, with the driver's own TLS settings and login."""
+
+    host: str = ""
+    port: int = 0
+    program: str = "redis-cli"
+    tls_options: tuple[str, ...] = ()
+    username: Optional[str] = None
+    has_login: bool = False
+
+    def command(self, *words: Union[str, int]) -> str:
+        """Return a command that the driver's user may run."""
+        return self._format(shlex.quote(self.username or ""), *words)
+
+    def admin_command(self, *words: Union[str, int]) -> str:
+        """Return a command that needs more permissions. Without ``words``, it opens a session."""
+        return self._format(_ADMINISTRATOR, *words)
+
+    @property
+    def fix_command(self) -> str:
+        return self.admin_command("--cluster", "fix", f"{self.host}:{self.port}")  # Redis 7.0 takes no brackets
+
+    @property
+    def save_command(self) -> str:
+        """The command that downloads the node's keys. The file name keeps a later download from overwriting it."""
+        name = re.sub(r"[^\w.]", "_", self.host)
+        return f"{self.admin_command('--rdb', f'{name}-{self.port}')[:-1]}-$(date +%s).rdb`"
+
+    def _format(self, user: str, *words: Union[str, int]) -> str:
+        parts = [self.program, *map(shlex.quote, ("-h", self.host, "-p", str(self.port), *self.tls_options))]
+        parts += ["--user", user] if self.username else []
+        parts += ["--askpass"] if self.has_login else []
+        return f"`{' '.join([*parts, *(shlex.quote(str(word)) for word in words)])}`"
+
+
+def build_cli(config: Mapping[str, Any]) -> Cli:
+    """Return the settings that all nodes share. ``config``: the option ``driver_config``."""
+    tls, options = config["tls"], []
+    if tls is not None:
+        cert = tls.get("client_cert")
+        files = {"--cacert": tls.get("ca_cert"), "--cert": cert, "--key": tls.get("client_key") or cert}
+        options = ["--tls", *(word for flag, path in files.items() if path for word in (flag, os.path.abspath(path)))]
+        options += [] if tls.get("validate_certs", True) else ["--insecure"]
+    has_login = bool(config["username"] or config["password"])
+    return Cli(tls_options=tuple(options), username=config["username"], has_login=has_login)

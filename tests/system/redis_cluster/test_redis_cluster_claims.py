@@ -1,0 +1,223 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a run says about real Redis servers is true: after timeouts and power losses, of clones, and of full servers."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import subprocess
+from pathlib import Path
+from typing import Any
+
+import pytest
+import redis
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import key_transfer, replication
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.connection import (
+    CommandRefusedError,
+    NodeConnection,
+)
+
+from tests.harness.certificates import CertificateAuthority
+from tests.harness.redis_cluster import (
+    AT_ONCE,
+    LIVE,
+    NODE_TIMEOUT,
+    PATIENCE,
+    RedisNode,
+    cheap_drain,
+    empty_nodes,
+    has_atomic_migration,
+    keys_in_slots,
+    messages,
+    redis_cluster,
+    steps,
+    wait_healthy,
+)
+from tests.harness.redis_migration import PASSWORD, fill_slot_with_lists, guide_acl, open_slots
+from tests.harness.waiting import wait_until
+
+pytestmark = pytest.mark.long
+
+
+def test_timeout_replaces_only_the_copies_that_this_run_has_made(monkeypatch: pytest.MonkeyPatch) -> None:
+    with cheap_drain(keys=0) as cluster:
+        source, target = cluster[:2]
+        moved, (waiting,) = fill_slot_with_lists(source, 599, 200), fill_slot_with_lists(source, 598, 1)
+        source.call("SAVE")
+        open_slots(source, target, [598, 599])
+        source.call("MIGRATE", target.address, target.port, "", 0, 60000, "KEYS", *moved)
+        target.pipeline([command for key in moved for command in (("ASKING",), ("RPUSH", key, "second"))])
+        source.kill()
+        source.start()
+        cluster.wait_served()
+        pipeline, slow = NodeConnection.try_pipeline, [{waiting.encode()}, {key.encode() for key in moved}]
+
+        async def time_out_once_in_each_slot(self: NodeConnection, commands: Any, timeout: float | None = None) -> Any:
+            if not (slow and commands and commands[0][0] == "MIGRATE" and commands[0][-1] in slow[-1]):
+                return await pipeline(self, commands, timeout)
+            slow.pop()
+            target.freeze()
+            (reply,) = await pipeline(self, [(*commands[0][:5], 50, *commands[0][6:])], timeout)
+            target.thaw()
+            assert (isinstance(reply, CommandRefusedError), reply.code) == (True, "IOERR")
+            source.call("RPUSH", waiting, "later")
+            return [reply]
+
+        monkeypatch.setattr(NodeConnection, "try_pipeline", time_out_once_in_each_slot)
+        result = cluster.heal(cluster[1:], LIVE)
+        lengths = target.pipeline([one for key in (*moved, waiting) for one in (("ASKING",), ("LLEN", key))])[1::2]
+        assert (lengths, source.call("DBSIZE"), slow) == ([2] * 200 + [3], 200, []), messages(result)
+        assert (result["verdict"], "200 keys are on both" in messages(result)) == ("not_whole", True)
+
+
+def test_primary_after_a_power_loss_does_not_silently_overwrite_its_replica(monkeypatch) -> None:
+    monkeypatch.setattr(replication, "_CATCH_UP", 0.0)
+    settings = {"appendonly": "yes", "appendfsync": "always"}
+    with redis_cluster(keys=30, configure=lambda node: node.options.update(settings)) as cluster:
+        for node in cluster:
+            wait_until(lambda one=node: not one.number("aof_rewrite_in_progress"), PATIENCE, "the append-only file")
+        renamed, changed = cluster[:2]
+        (old,), (new,), (counter,) = keys_in_slots([1], 1), keys_in_slots([2], 1), keys_in_slots(changed.slots, 1)
+        renamed.call("SET", old, old)
+        changed.call("SET", counter, 1)
+        on_disk = {file: file.read_bytes() for node in cluster[:2] for file in node.directory.glob("*/*.incr.aof")}
+        renamed.pipeline([("DEL", old), ("SET", new, new)])
+        changed.call("INCR", counter)
+        cluster.wait_replicated()
+        for node in cluster:
+            node.kill()
+        for file, content in on_disk.items():
+            file.write_bytes(content)
+        for node in cluster:
+            node.address = next(cluster.addresses)
+            node.start()
+
+        status = messages(cluster.status())
+        assert f"primary {renamed.name} is not reconnected" in status, status
+        assert f"primary {changed.name} has all writes of its replica {cluster[4].name}" in status
+        result = cluster.heal(cluster, {**AT_ONCE, "accept_loss": ["slots:0-5460"]})
+        assert steps(result)[0][0] == "meet", messages(result)
+        assert messages(result).count(f"primary {changed.name} has all writes") == 1, messages(result)
+        assert "has all writes" not in messages(cluster.status())
+
+
+def clone(node: RedisNode, original: RedisNode) -> None:
+    node.kill()
+    shutil.copy(original.directory / "nodes.conf", node.directory)
+    node.start()
+
+
+def test_clones_are_told_from_a_server_that_is_listed_twice_and_full_primaries_from_healthy_ones() -> None:
+    with empty_nodes(3) as cluster:
+        for node in cluster[1:]:
+            clone(node, cluster[0])
+        result = cluster.heal(cluster, create=True)
+        assert (result["changed"], "each server once" in messages(result)) == (False, False), messages(result)
+        for name in sorted(node.name for node in cluster)[1:]:
+            paste(*find_commands(result["unreachable_nodes"][name]))
+        assert cluster.heal(cluster, create=True)["verdict"] == "whole"
+
+        primary, copy = cluster[0], cluster.newcomer()
+        (key,) = keys_in_slots(primary.slots, 1)
+        primary.call("SET", key, key)
+        for policy in ("noeviction", "volatile-lru"):
+            primary.configure(maxmemory_policy=policy, maxmemory=1)
+            with pytest.raises(redis.OutOfMemoryError):
+                primary.call("SET", key, key)
+            result = cluster.status()
+            assert (result["verdict"], "reached maxmemory" in messages(result)) == ("not_whole", True), policy
+        primary.configure(maxmemory=0)
+
+        if has_atomic_migration():  # Redis does not report a pause
+            for seconds, verdict in ((10, "whole"), (600, "not_whole")):
+                primary.call("CLIENT", "PAUSE", seconds * 1000, "WRITE")
+                assert (result := cluster.status())["verdict"] == verdict
+            paste(*find_commands(messages(result)))
+            assert cluster.status()["verdict"] == "whole"
+
+        clone(copy, primary)
+        result = cluster.heal([copy, *cluster], LIVE)
+        assert (result["verdict"], result["changed"]) == ("partitioned", False), messages(result)
+        assert "different servers with the same node id" in messages(result)
+
+
+def find_commands(text: str) -> list[str]:
+    return list(dict.fromkeys(re.findall("`(.*?)`", text)))
+
+
+def paste(command: str, directory: Path | None = None) -> str:
+    """Run a command in a bare shell, answer its prompts, and return its output. A session gets the command PING."""
+    password = PASSWORD if "--user selfheal" in command else "admin"
+    is_session = command.endswith("--askpass")
+    pipes: dict[str, Any] = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+    environment = {"PATH": os.environ["PATH"]}
+    with subprocess.Popen(["sh", "-c", command], cwd=directory, env=environment, bufsize=0, **pipes) as shell:
+        assert shell.stdin
+        assert shell.stdout
+        if "--askpass" in command:
+            shell.stdin.write(f"{password}\n".encode() + b"PING\n" * is_session)
+        if is_session:
+            shell.stdin.close()
+        output = ""
+        while more := shell.stdout.read(65536).decode():
+            output += more
+            if output.endswith("to accept): "):
+                shell.stdin.write(b"yes\n")
+    assert (shell.returncode, re.findall("NOPERM|NOAUTH|WRONGPASS|^ERR.*", output)) == (0, []), f"{command}\n{output}"
+    assert "PONG" in output or not is_session
+    return output
+
+
+def test_printed_commands_work_in_a_shell_on_a_cluster_with_tls_and_a_login(tmp_path: Path, monkeypatch) -> None:
+    (tmp_path / "my $certificates").mkdir()
+    authority = CertificateAuthority(tmp_path / "my $certificates")
+    ca, client = str(authority.certificate), str(authority.issue("controller"))
+
+    def configure(node: RedisNode) -> None:
+        own = f'"{authority.issue(node.address)}"'
+        files = {"tls-cert-file": own, "tls-key-file": own, "tls-ca-cert-file": f'"{ca}"'}
+        node.options |= {"port": 0, "tls-port": node.port, "tls-cluster": "yes", "tls-replication": "yes", **files}
+        node.options |= {"requirepass": "admin", "masterauth": "admin", "user": guide_acl()}
+        node.access = {"password": "admin", "ssl_ca_certs": ca, "ssl_certfile": client, "ssl_check_hostname": False}
+
+    def follow_advice(result: dict[str, Any], count: int) -> str:
+        commands = find_commands(messages(result))
+        assert (len(commands), PASSWORD in str(result)) == (count, False), messages(result)
+        assert not re.search("(redis|valkey)-cli", re.sub("`.*?`", "", messages(result)))
+        return "".join(paste(command, tmp_path) for command in commands)
+
+    with empty_nodes(4, configure) as cluster:
+        cluster.form(3, first_slots=600)
+        tls = {"ca_cert": ca, "client_cert": client}
+        cluster.driver_config = {"username": "selfheal", "password": PASSWORD, "tls": tls, "min_primaries": 2}
+        source, target, other, replica = cluster
+
+        target.call("CLUSTER", "SETSLOT", 0, "IMPORTING", source.id)
+        follow_advice(cluster.status(), 1)  # --cluster fix
+        assert target.open_slots == []
+        wait_healthy(cluster)
+
+        (key,) = fill_slot_with_lists(source, 599, 1)
+        with monkeypatch.context() as patch:
+            patch.setattr(key_transfer, "_BYTES_PER_SECOND", 1)
+            assert key in follow_advice(cluster.heal([target, other], {**LIVE, "max_prune": 2}), 1)  # --memkeys
+
+        open_slots(source, target, [598, 599])
+        target.pipeline([("ASKING",), ("RPUSH", key, "other")])
+        assert key in follow_advice(cluster.heal(cluster), 5)  # --rdb and a session for each node, and the list
+        assert len(list(tmp_path.glob("*.rdb"))) == 2
+        target.pipeline([("ASKING",), ("DEL", key)])
+        assert cluster.heal(cluster)["verdict"] == "whole"
+
+        lost = cluster.newcomer(cluster_enabled="no")
+        lost.pipeline([("SET", key, key), ("SAVE",)])
+        lost.kill()
+        del lost.options["cluster-enabled"]
+        follow_advice(cluster.status([*cluster, lost.start()]), 2)  # --rdb and a session
+
+        source.kill()
+        follow_advice(cluster.status(), 1)  # CLUSTER FAILOVER FORCE
+        wait_until(lambda: bool(replica.slots), NODE_TIMEOUT, "the failover")
