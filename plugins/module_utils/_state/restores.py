@@ -12,6 +12,7 @@ from __future__ import annotations
 import os
 import stat
 import struct
+from functools import lru_cache
 from typing import Any, Mapping, Optional
 
 from .._kubernetes.names import FIELD_MANAGER
@@ -93,13 +94,20 @@ def _was_created_after_saving(state: State, created: float, now: ClockReading) -
     )
 
 
+@lru_cache(maxsize=1)
+def _load_c_library() -> Any:
+    import ctypes
+
+    return ctypes.CDLL(None)
+
+
 def _read_birth_time(file: int) -> Optional[float]:
     """Return when an open file was created, or None if Linux or the file system does not report that."""
     try:
         import ctypes  # some builds of Python lack it
 
         result = ctypes.create_string_buffer(_STATX_SIZE)
-        if ctypes.CDLL(None).statx(file, b"", _AT_EMPTY_PATH, _STATX_BTIME, result):
+        if _load_c_library().statx(file, b"", _AT_EMPTY_PATH, _STATX_BTIME, result):
             return None
     except (ImportError, AttributeError, OSError):
         return None
