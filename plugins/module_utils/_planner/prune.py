@@ -29,6 +29,8 @@ OVERRIDABLE_REFUSALS = (Reason.MAX_PRUNE, Reason.NO_MEMORY, Reason.NOT_YET, Reas
 """The refusals that may not apply to a member which a person names for removal."""
 _MOOT_DURING_DELAY = (Reason.MAX_PRUNE, Reason.PRUNE_OFF)
 """The refusals that a member of a mesh gets in an ordinary deploy, and that end when the member stops."""
+_LONGEST_DRAIN = 3600.0
+"""Seconds for which the old side of a blue/green deploy, which is too large to be pruned, may take to stop."""
 
 
 def prune_actions(
@@ -110,12 +112,13 @@ def prune_actions(
 def mark_if_draining(
     action: Action, observation: Observation, policy: Policy, rules: Rules, absence: AbsenceEvidence
 ) -> Action:
-    """Mark the refused prune of a running member that would stay anyway, because its delay is not over."""
+    """Mark the refused prune of a running member that has left the source, and may still stop by itself."""
     is_ordinary = action.reason == Reason.NOT_YET or (rules.is_mesh and action.reason in _MOOT_DURING_DELAY)
     if not (is_ordinary and absence.clock and action.node in observation.responding_or_linked_nodes):
         return action
     absent = absence.seconds_absent(observation.name_in_source(action.node, absence.known))
-    return action._replace(is_draining=absent < policy.absent_for_live)
+    drain = _LONGEST_DRAIN if action.reason == Reason.MAX_PRUNE else 0.0
+    return action._replace(is_draining=absent < max(drain, policy.absent_for_live))
 
 
 def undesired_members(discovery: Discovery, observation: Observation) -> frozenset[str]:

@@ -73,11 +73,16 @@ def while_draining(discovery, observation, seconds=0.0, **policy):
     return find_verdicts(discovery, observation, planned, find_islands(observation, planned))[0]
 
 
-@pytest.mark.parametrize("listed", [(1, 2, 3), (1, 2)], ids=["within max_prune", "half of the members"])
-@pytest.mark.parametrize("prune", [True, False])
+@pytest.mark.parametrize(("listed", "prune"), [((1, 2, 3), True), ((1, 2, 3), False), ((1, 2), False)])
 def test_verdict_is_changing_until_the_delay_of_draining_members_is_over(listed, prune) -> None:
     assert while_draining(discovered(*listed), mesh((1, 2, 3, 4)), 299.0, prune=prune) == "changing"
     assert while_draining(discovered(*listed), mesh((1, 2, 3, 4)), 300.0, prune=prune) == "not_whole"
+
+
+def test_old_side_that_is_too_large_to_prune_may_drain_for_an_hour() -> None:
+    assert while_draining(discovered(1, 2), mesh((1, 2, 3, 4)), 3599.0) == "changing"
+    assert while_draining(discovered(1, 2), mesh((1, 2, 3, 4)), 3600.0) == "not_whole"
+    assert while_draining(discovered(1, 2), mesh((1, 2, 3, 4)), absent_for_live=0.0) == "changing"
 
 
 def test_draining_member_hides_no_other_problem() -> None:
