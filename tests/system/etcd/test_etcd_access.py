@@ -6,6 +6,8 @@
 from __future__ import annotations
 
 import asyncio
+import os
+import re
 import socketserver
 import subprocess
 import threading
@@ -14,14 +16,15 @@ from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from typing import Any
 
+import pexpect
 import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.gateway import AccessSettings, Gateway
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 
 from tests.harness.certificates import CertificateAuthority
-from tests.harness.etcd import Member, etcds, hex_ids
-from tests.harness.etcd_runs import heal, operations, refusals, start_options, warnings
+from tests.harness.etcd import Member, etcds, hex_ids, peer_urls
+from tests.harness.etcd_runs import LIVE, heal, operations, refusals, start_options, warnings
 from tests.harness.http_service import Handler, HttpService, running
 from tests.harness.loopback import loopback_addresses
 from tests.harness.waiting import wait_until
@@ -60,6 +63,46 @@ def test_dead_member_is_replaced_with_authentication_and_tls(tmp_path: Path) -> 
         assert (operations(result["steps"]), result["verdict"]) == (["promote"], "whole"), warnings(result)
         assert not heal(wanted, driver_config=config)["changed"]
         assert PASSWORD not in str(result)
+
+
+def _paste(result: dict[str, Any], words: str, **variables: str) -> None:
+    """Paste the printed command that has these words into a shell, and type the password at its prompt."""
+    assert PASSWORD not in str(result)
+    (command,) = {one for one in re.findall("`(.*?)`", warnings(result)) if words in one}
+    shell = pexpect.spawn("sh", ["-c", command], env={"PATH": os.environ["PATH"], **variables}, encoding="utf-8")
+    if not shell.expect(["Password:", pexpect.EOF]):
+        shell.sendline(PASSWORD)
+        shell.expect(pexpect.EOF)
+    assert shell.wait() == 0, shell.before
+
+
+def test_printed_commands_work_with_authentication_and_tls(tmp_path: Path) -> None:
+    (tmp_path / "the keys").mkdir()
+    authority = CertificateAuthority(tmp_path / "the keys")
+    tls = {"ca_cert": str(authority.certificate), "client_cert": str(authority.issue("us", common_name=False))}
+    config = {**ROOT, "tls": tls, "timeout": 30}
+    with etcds(3, authority) as members:
+        members.enable_authentication(PASSWORD)
+        leader, moved, unlisted = sorted(members, key=lambda member: not member.leads())
+        other = {"ETCDCTL_ENDPOINTS": members.newcomer().url, "ETCDCTL_USER": "other", "ETCDCTL_CACERT": "/dev/null"}
+        for variables in ({}, other):
+            leader.call("maintenance/alarm", action="ACTIVATE", alarm="NOSPACE", memberID=str(int(leader.id, 16)))
+            _paste(heal(members, driver_config=config), "alarm disarm", **variables)
+            assert "alarms" not in leader.call("maintenance/alarm", action="GET")
+
+        moved.kill()
+        moved.peer_url = f"http://{moved.address}:2390"
+        moved.start()
+        moved.wait_until_healthy()
+        listed = {**config, "peer_addresses": {moved.name: moved.peer_url}}
+        _paste(heal(members, driver_config=listed), "member update", **other)
+        assert moved.peer_url in peer_urls(leader)
+
+        number = unlisted.id
+        unlisted.kill()
+        result = heal([leader], driver_config=config, policy={**LIVE, "max_prune": "2"})
+        _paste(result, f"member remove {number}", **other)
+        assert number not in hex_ids(leader)
 
 
 def test_login_during_an_election_is_not_taken_for_a_lost_quorum() -> None:

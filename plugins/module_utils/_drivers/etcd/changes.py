@@ -133,7 +133,7 @@ async def transfer_leadership(members: EtcdMembers, step: MembershipChange, succ
         if _NOT_LEADER_TEXT not in str(error):
             return Failed(
                 f"the member stays, because it could not transfer its leadership to {successor.name}: {error}. "
-                "Run again, or choose another leader with: etcdctl move-leader"
+                "Run again, or restart the member, so that another voter is elected"
             )
     return None
 

@@ -158,7 +158,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
         return read_member_links(snapshot)
 
     def annotate_member_table(self, table: MemberTable, snapshot: Snapshot) -> MemberTable:
-        self._stop_risks = tuple(SettingsRisks(table, snapshot).stop_risks())
+        self._stop_risks = tuple(SettingsRisks(table, snapshot, self._layout.config).stop_risks())
         return annotate_table(table, snapshot, self._layout, self.desired)
 
     async def explain_failed_query(

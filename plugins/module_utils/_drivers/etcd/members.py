@@ -11,7 +11,6 @@ import re
 from dataclasses import replace
 from typing import NamedTuple, Optional, Sequence
 
-from ..._model.addresses import canonical_ip, usable_addresses
 from ..._model.endpoints import HTTPS
 from ..._model.errors import UnreachableError
 from ..._model.findings import Code
@@ -22,7 +21,7 @@ from ..common.tls_config import load_tls
 from .connection import ClosedWithoutReplyError, NoReplyError, PortRefusedError
 from .gateway import UNAVAILABLE, AccessSettings, EtcdRefusedError, Gateway, LoginRefusedError
 from .layout import GrpcAndHttpPorts, node_host_name
-from .ports import CLIENT_PORT, node_client_port
+from .ports import CLIENT_PORT, is_loopback_host, node_client_port
 from .replies import Alarm, MemberStatus, Status, parse_alarms, parse_connected_peers, parse_member_list
 from .settings import QUOTA, MemberSettings, parse_command_line, parse_quota, parse_quota_metric
 
@@ -92,7 +91,7 @@ class EtcdMembers:
         # A client URL on localhost would lead to this host, not to the member's.
         hosts = [
             first,
-            *(one for one in hosts_in_urls(member.clients) if _is_loopback_host(first) or not _is_loopback_host(one)),
+            *(one for one in hosts_in_urls(member.clients) if is_loopback_host(first) or not is_loopback_host(one)),
         ]
         return [Node(member.name, host, port=port, scheme=scheme) for host in hosts for port in sorted(ports)]
 
@@ -240,9 +239,3 @@ def _should_read_peer_metrics(status: Status, members: Sequence[Member]) -> bool
     Metrics are expensive, so only the first two voters are read. If one of the two is cut off, the other reports that.
     """
     return len(members) > 1 and status.member in [member.id for member in members if member.voter][:2]
-
-
-def _is_loopback_host(host: str) -> bool:
-    return host in ("localhost", "::1") or bool(
-        canonical_ip(host) and (host.startswith("127.") or not usable_addresses([host]))
-    )

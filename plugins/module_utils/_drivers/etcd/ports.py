@@ -87,3 +87,10 @@ def _parse_peer_endpoints(option: str, given: Any) -> list[Endpoint]:
         if "%" in host or why_host_is_invalid(host) or (canonical_ip(host) and not usable_addresses([host])):
             raise OptionError(option, f"the address has no host that other members can connect to: {_PEER_FORMS}")
     return endpoints
+
+
+def is_loopback_host(host: str) -> bool:
+    """Return True if a host leads to the machine that connects to it."""
+    return host in ("localhost", "::1") or bool(
+        canonical_ip(host) and (host.startswith("127.") or not usable_addresses([host]))
+    )

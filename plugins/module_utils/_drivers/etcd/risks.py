@@ -7,12 +7,13 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from typing import Iterator, Mapping, Optional
+from typing import Any, Iterator, Mapping, Optional
 
 from ..._model.member_table import MemberTable
 from ..._model.nodes import Node
 from ..._model.readiness import FORCE, StopRisk
 from ..._model.reasons import Reason
+from .etcdctl import format_etcdctl
 from .replies import Snapshot
 from .settings import FORCE_NEW_CLUSTER, NO_FSYNC, QUOTA, SHARED_FLAGS, find_service_flags, format_quota
 
@@ -26,9 +27,10 @@ FREE_SPACE = f"compact the database and defragment each member in turn, or raise
 class SettingsRisks:
     """The risks that follow from the settings of the members that responded in one observation."""
 
-    def __init__(self, table: MemberTable, snapshot: Snapshot) -> None:
+    def __init__(self, table: MemberTable, snapshot: Snapshot, config: Mapping[str, Any]) -> None:
         self._table = table
         self._snapshot = snapshot
+        self._config = config
         reports = snapshot.responding_reports
         by_name = {snapshot.member_names_by_id[member_id]: report for member_id, report in reports.items()}
         self._reports = dict(sorted(by_name.items()))
@@ -133,7 +135,7 @@ class SettingsRisks:
         if target:
             yield (
                 f"a downgrade to etcd {target} is in progress, so start new members with that version: finish the "
-                "downgrade, or run: etcdctl downgrade cancel"
+                f"downgrade, or run: {format_etcdctl(self._snapshot, self._config, 'downgrade', 'cancel')}"
             )
         elif len(set(self._releases.values())) > 1:
             versions = _format_values({name: _format_release(one) for name, one in self._releases.items()})

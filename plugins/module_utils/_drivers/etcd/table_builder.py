@@ -5,10 +5,9 @@
 
 from __future__ import annotations
 
-import shlex
 from dataclasses import replace
 from itertools import permutations
-from typing import Iterator, Mapping, Optional
+from typing import Any, Iterator, Mapping, Optional
 
 from ..._model.findings import Code, Finding, findings_with_code
 from ..._model.member_table import DEAD, SILENT, UNSTARTED, MemberEntry, MemberTable
@@ -16,6 +15,7 @@ from ..._model.nodes import Node
 from ..._model.reasons import Reason
 from ..common.forks import find_fork
 from ..common.member_lists import Member, describe_responding_voters
+from .etcdctl import format_etcdctl
 from .foreign_nodes import advise_on_lost_data, describe_foreign_node
 from .layout import GuessedPeerUrls, MemberUrlGuesser
 from .ports import node_peer_addresses
@@ -33,7 +33,8 @@ def annotate_table(
     :param nodes: the desired nodes, by name.
     """
     members = snapshot.main.members
-    risks = SettingsRisks(table, snapshot)
+    risks = SettingsRisks(table, snapshot, layout.config)
+    disarm = format_etcdctl(snapshot, layout.config, "alarm", "disarm")
     fork = find_fork(snapshot, lambda report: report.revision, "revision")
     table = replace(table, fork_peer=fork.peer)
     split = _describe_split_brain(snapshot) or (
@@ -55,7 +56,7 @@ def annotate_table(
             _add_member_advice(entry, member, snapshot, layout, nodes.get(entry.name))
             for entry, member in zip(table.entries, members)
         ),
-        blocker=split or _why_changes_are_blocked(table, snapshot),
+        blocker=split or _why_changes_are_blocked(table, snapshot, disarm),
         is_partitioned=bool(split),
         foreign_nodes={
             name: Finding(split, Code.FOREIGN_NODE)
@@ -67,7 +68,7 @@ def annotate_table(
             **dict(_nodes_without_peer_url([nodes[name] for name in sorted(table.missing)], layout)),
             **dict(risks.refused_joins()),
         },
-        faults=(*filter(None, [_describe_full_database(snapshot)]), *risks.faults()),
+        faults=(*filter(None, [_describe_full_database(snapshot, disarm)]), *risks.faults()),
         notes=notes,
         driver_data={
             name: one.urls for name, one in moves.items() if one.is_certain and layout.config["update_peer_urls"]
@@ -75,20 +76,10 @@ def annotate_table(
     )
 
 
-def _format_etcdctl(snapshot: Snapshot, *arguments: str, about: str = "") -> str:
-    """Return an ``etcdctl`` command for this cluster. Without an endpoint, it would go to any etcd on localhost.
-
-    :param about: the id of the member that the command changes, which is not asked to make the change.
-    """
-    voters = (one for one in snapshot.main.members if one.voter and one.id in snapshot.responding_reports)
-    url = min((one.clients[0] for one in voters if one.clients and one.id != about), default="")
-    return shlex.join(["etcdctl", *arguments, *([f"--endpoints={url}"] if url else [])])
-
-
 def _add_member_advice(
     entry: MemberEntry, member: Member, snapshot: Snapshot, layout: MemberUrlGuesser, node: Optional[Node]
 ) -> MemberEntry:
-    command = "run: " + _format_etcdctl(snapshot, "member", "remove", member.id, about=member.id)
+    command = "run: " + format_etcdctl(snapshot, layout.config, "member", "remove", member.id, about=member.id)
     if member.id in snapshot.responding_reports:
         entry = entry._replace(to_remove=f"To remove the member by hand, {command}")
     else:
@@ -120,7 +111,7 @@ def _add_member_advice(
     if entry.peer_problem:
         move = layout.guess_new_peer_urls(node, member) if node else GuessedPeerUrls()
         link = next((one for one in snapshot.broken_links if one.nodes == (entry.name,)), None)
-        return entry._replace(peer_problem=_describe_peer_problem(member, snapshot, move, link))
+        return entry._replace(peer_problem=_describe_peer_problem(member, snapshot, layout.config, move, link))
     return entry
 
 
@@ -128,7 +119,9 @@ def _listeners(urls: str) -> set[str]:
     return {url.partition("://")[2] for url in urls.split(",")}
 
 
-def _describe_peer_problem(member: Member, snapshot: Snapshot, move: GuessedPeerUrls, link: Optional[Finding]) -> str:
+def _describe_peer_problem(
+    member: Member, snapshot: Snapshot, config: Mapping[str, Any], move: GuessedPeerUrls, link: Optional[Finding]
+) -> str:
     """Explain why the other members cannot reach a member that responds, and how to fix it."""
     role = "member" if member.voter else "learner"
     problem = f"{role} {member.id} is running, but its peers cannot reach it at {','.join(member.peers)}"
@@ -142,7 +135,7 @@ def _describe_peer_problem(member: Member, snapshot: Snapshot, move: GuessedPeer
             f"{member.id} to driver_config.lost"
         )
     urls = f"--peer-urls={','.join(move.urls) or 'URL'}"
-    command = _format_etcdctl(snapshot, "member", "update", member.id, urls, about=member.id)
+    command = format_etcdctl(snapshot, config, "member", "update", member.id, urls, about=member.id)
     if move.is_certain:
         return (
             f"{problem}. The member's address has changed: set driver_config.update_peer_urls: true, or run: {command}"
@@ -177,14 +170,14 @@ def _describe_split_brain(snapshot: Snapshot) -> str:
     return ""
 
 
-def _why_changes_are_blocked(table: MemberTable, snapshot: Snapshot) -> str:
+def _why_changes_are_blocked(table: MemberTable, snapshot: Snapshot, disarm: str) -> str:
     if not any(report.proven for report in snapshot.responding_reports.values()):
         return f"etcd cannot commit requests: {describe_responding_voters(table.entries)}. Bring back enough voters"
     damaged = _members_with_alarm("CORRUPT", snapshot)
     if damaged:
         return (
             f"the data of {damaged} differs from the other members' data (CORRUPT). No member is added or removed "
-            f"until the data is repaired and you have run: {_format_etcdctl(snapshot, 'alarm', 'disarm')}"
+            f"until the data is repaired and you have run: {disarm}"
         )
     diverged = sorted(
         f"{snapshot.member_names_by_id[one.id]} has revision {one.revision}"
@@ -227,9 +220,9 @@ def _warn_about_stale_options(snapshot: Snapshot, layout: MemberUrlGuesser, node
         yield f"driver_config.peer_addresses: discovery found no node named {', '.join(unlisted)}"
 
 
-def _describe_full_database(snapshot: Snapshot) -> str:
+def _describe_full_database(snapshot: Snapshot, disarm: str) -> str:
     full = _members_with_alarm("NOSPACE", snapshot)
-    remedy = f"{FREE_SPACE}, and then run: {_format_etcdctl(snapshot, 'alarm', 'disarm')}"
+    remedy = f"{FREE_SPACE}, and then run: {disarm}"
     problem = f"etcd refuses all writes, because the database of {full} has reached its quota (NOSPACE)"
     return f"{problem}: {remedy}" if full else ""
 

@@ -99,7 +99,9 @@ def risks(*statuses: dict[str, Any], flags: str = "--listen-peer-urls=http://kv:
         for one in parsed
     }
     snapshot = ClusterSnapshot(reports["kv1"], reports)
-    return SettingsRisks(snapshot.build_member_table("etcd", {*reports, "new"}), snapshot)
+    return SettingsRisks(
+        snapshot.build_member_table("etcd", {*reports, "new"}), snapshot, {"tls": None, "username": None}
+    )
 
 
 def test_flag_of_a_shared_service_definition_is_named_in_a_warning_and_not_repeated_as_a_variable() -> None:

@@ -15,6 +15,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.m
     Member,
     choose_trusted_report,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.etcdctl import format_etcdctl
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.foreign_nodes import (
     advise_on_isolated_member,
     describe_foreign_node,
@@ -325,3 +326,24 @@ def test_founding_member_with_data_of_another_cluster_is_told_how_to_start() -> 
     alone = report(9, (listed(9, "10.0.0.3"),), OTHER_CLUSTER)
     remedy = describe_foreign_node(alone, report(1, (*THREE[:2], awaited)), None).remedy
     assert remedy.endswith("start it with this cluster's initial-cluster and initial-cluster-state existing")
+
+
+@pytest.mark.parametrize(
+    ("name", "advertised", "tls", "expected"),
+    [
+        ("kv1", "http://localhost:2379", None, "http://10.0.0.1:2379"),
+        ("kv1", "http://kv1.internal:2379", None, "http://10.0.0.1:2379"),
+        ("kv1", "http://10.0.0.1:2479", None, "http://10.0.0.1:2479"),
+        ("kv1", "http://10.0.0.1:2479", {}, "https://10.0.0.1:2379"),
+        ("kv1.example.net", "https://kv1.example.net:2379", {}, "https://kv1.example.net:2379"),
+        ("kv1", "https://kv1.internal:2379", {"check_hostname": False}, "https://kv1.internal:2379"),
+        ("kv1", "https://127.0.0.1:2379", {"check_hostname": False}, "https://10.0.0.1:2379"),
+    ],
+)
+def test_printed_command_uses_an_advertised_url_only_if_it_leads_to_the_member(
+    name: str, advertised: str, tls: dict[str, bool] | None, expected: str
+) -> None:
+    member = Member("1", "kv1", ("http://10.0.0.1:2380",), (advertised,), True, True)
+    snapshot = snapshot_of({name: report(1, (member,))}, endpoints={"1": Node(name, "10.0.0.1")})
+    command = format_etcdctl(snapshot, {**dict.fromkeys(OPTIONS.names), "tls": tls}, "alarm", "disarm")
+    assert command == f"`ETCDCTL_ENDPOINTS={expected} etcdctl alarm disarm`"
