@@ -94,6 +94,8 @@ def test_primary_after_a_power_loss_does_not_silently_overwrite_its_replica(monk
         for node in cluster:
             node.address = next(cluster.addresses)
             node.start()
+        # While a node dials an old address, it shows the link as connected.
+        wait_until(lambda: "fail?" in cluster[-1].flags_of(renamed), PATIENCE, "the nodes to miss each other")
 
         status = messages(cluster.status())
         assert f"primary {renamed.name} is not reconnected" in status, status
@@ -116,8 +118,8 @@ def test_clones_are_told_from_a_server_that_is_listed_twice_and_full_primaries_f
             clone(node, cluster[0])
         result = cluster.heal(cluster, create=True)
         assert (result["changed"], "each server once" in messages(result)) == (False, False), messages(result)
-        for name in sorted(node.name for node in cluster)[1:]:
-            paste(*find_commands(result["unreachable_nodes"][name]))
+        for why in result["unreachable_nodes"].values():
+            paste(*find_commands(why))
         assert cluster.heal(cluster, create=True)["verdict"] == "whole"
 
         primary, copy = cluster[0], cluster.newcomer()

@@ -197,7 +197,8 @@ def test_frozen_receiver_blocks_the_sender_for_only_one_call() -> None:
         cluster[1].thaw()
         cluster.wait_served()
         # The call has arrived late, and the next run cannot know which copies are newer.
-        for key in cluster[1].call("CLUSTER", "GETKEYSINSLOT", 599, 100):
+        late = cluster[1].pipeline([("CLUSTER", "GETKEYSINSLOT", slot, 100) for slot in FIRST_BATCH])
+        for key in (key for keys in late for key in keys):
             cluster[1].pipeline([("ASKING",), ("DEL", key)])
         cluster.heal_until_whole(cluster[1:], LIVE)
         assert cluster.missing() == []

@@ -157,7 +157,8 @@ def test_restarted_replica_with_its_own_shard_is_advised_as_an_older_copy() -> N
         dead.kill()
         replica.start()
         cluster.wait_failed(dead)
-        result = cluster.status_when(f"FORCE on {replica.name}. Replica {replica.name} has an older copy", cluster[1:])
+        result = cluster.status_when(f"Replica {replica.name} has an older copy", cluster[1:])
+        assert f"FORCE on {replica.name}" in messages(result)
         assert refusals(result) == {dead.name: "last_copy"}
 
 

@@ -25,7 +25,6 @@ def choose_report_for_each_id(reports: Iterable[NodeReport]) -> dict[str, NodeRe
 
 def find_clones(reports: Mapping[str, NodeReport]) -> dict[str, NodeReport]:
     """Return the servers that have the id of another server, by name, each marked as a clone that may not join."""
-    reports = dict(sorted(reports.items()))
     chosen, found = choose_report_for_each_id(reports.values()), {}
     for name, report in reports.items():
         first = chosen[report.id]
