@@ -258,11 +258,14 @@ def _align_columns(headings: Sequence[str], rows: Sequence[dict[str, str]]) -> l
 def _wrap_text(text: str, width: int) -> list[str]:
     if not width:
         return [f"  {text}"]
-    return textwrap.wrap(
-        text,
+    # A command in backticks stays on one line, so that it can be pasted into a shell.
+    parts = (part.replace(" ", "\0") if number % 2 else part for number, part in enumerate(text.split("`")))
+    wrapped = textwrap.wrap(
+        "`".join(parts),
         max(width, 40),
         initial_indent="  ",
         subsequent_indent="    ",
         break_long_words=False,
         break_on_hyphens=False,
     )
+    return [line.replace("\0", " ") for line in wrapped]

@@ -134,6 +134,12 @@ def test_status_table_shows_three_reasons_and_moves_the_rest_to_a_warning() -> N
     assert warning == f"topology 'chat': {'; '.join(partial['reasons'][3:])}"
 
 
+def test_wrapping_does_not_split_a_command() -> None:
+    command = "`redis-cli -h 10.0.0.4 -p 6379 --tls --askpass CLUSTER RESET HARD`"
+    given = result([], desired=names(1), unreachable=dict.fromkeys(names(1), f"run {command} first"))
+    assert any(command in line for line in lines(parse_result("chat", given), width=60))
+
+
 def test_wrapping_does_not_split_node_names() -> None:
     silent = dict.fromkeys(names(40), "a reason that is rather long, and that has to be wrapped on a small terminal")
     shown = lines(parse_result("chat", result([], desired=names(40), unreachable=silent)), width=60)[2:]
