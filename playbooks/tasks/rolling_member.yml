@@ -18,6 +18,8 @@
         wait_timeout: "{{ omit if rolling_wait_timeout | default('') == '' else rolling_wait_timeout }}"
         expires_after: "{{ omit if rolling_expires_after | default('') == '' else rolling_expires_after }}"
         force: "{{ rolling_force | default(omit) }}"
+        leader_first: "{{ __rolling_plan.leader_first }}"
+        will_return: "{{ __rolling_plan.will_return }}"
         take_over: "{{ rolling_take_over | default(omit) }}"
       become: false
       timeout: 0

@@ -11,6 +11,7 @@ from typing import Any
 
 from ansible import constants as C
 from ansible.errors import AnsibleError
+from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
@@ -91,7 +92,14 @@ class ActionModule(ActionBase):
         groups, skip = self._variables["groups"], resolve_list("rolling_skip", self._variables, self._templar)
         machines = describe_user_hosts(self._variables, self._templar)
         planner = RollingPlanner(self._topology_name, info, nodes, machines, set(groups["all"]))
-        plan = {**planner.plan(skip, self._resolve_variable("rolling_unit") == "machine"), "skip": skip}
+        by_machine, leader_first = self._resolve_variable("rolling_unit") == "machine", self._is_leader_first()
+        will_return = resolve_list("rolling_will_return", self._variables, self._templar)
+        plan = {**planner.plan(skip, by_machine, leader_first, will_return), "skip": skip}
+        if leader_first and not plan["leader_first"]:
+            Display().warning(
+                f"topology {self._topology_name!r}: rolling_leader_first has no effect, because the cluster does not "
+                "report that its leader can and must restart first. The leader hands over its role and restarts last"
+            )
         for name, why in sorted(plan["left_out"].items()):
             if "rolling_skip" not in why:
                 Display().warning(f"topology {self._topology_name!r}: {name} is {why}")
@@ -105,6 +113,12 @@ class ActionModule(ActionBase):
             plan["without_host"] = without_host
             plan["host_advice"] = make_printable(describe_missing_hosts(without_host, self._variables, self._templar))
         return {"plan": plan, **self._record_progress(plan, [])}
+
+    def _is_leader_first(self) -> bool:
+        try:
+            return bool(boolean(self._resolve_variable("rolling_leader_first") or False))
+        except TypeError:
+            raise OptionError("rolling_leader_first", "must be true or false") from None
 
     def _record_progress(self, plan: Result, visits: list[Result]) -> Result:
         """Return the run's new state, and keep its report ready in case that no further task runs."""
@@ -138,6 +152,8 @@ class ActionModule(ActionBase):
                 f"topology {self._topology_name!r}: the tasks did not restart {abbreviate_names(missed)}. If a restart "
                 "is due, run again with a task that always restarts: Ansible forgets the handlers of a failed run"
             )
+        for message in progress.describe_pending_restarts():
+            Display().warning(f"topology {self._topology_name!r}: {message}")
         stop = progress.describe_stop()
         return {"failed": True, "msg": f"topology {self._topology_name!r}: {stop}"} if stop else {}
 

@@ -85,6 +85,19 @@ options:
         (O(memory)). Set this only if that run has ended, because this task cannot check that.
     type: bool
     default: false
+  leader_first:
+    description:
+      - Stop the leader without a hand-over if a changed setting needs that, as a lower C(max_connections) does in
+        Patroni. The cluster takes no writes until the leader is back. All other checks still apply.
+    type: bool
+    default: false
+  will_return:
+    description:
+      - The names of the members that may stop despite the refusal V(cannot_return), because you have corrected their
+        configuration file since they started.
+    type: list
+    elements: str
+    default: []
   events_file:
     description:
       - A file to which the progress of a wait is appended, as JSON lines. The progress is also shown on the terminal if
@@ -175,7 +188,7 @@ members:
   type: list
   elements: dict
   sample:
-    - {name: rabbit@mq2, previous_name: rabbit@mq2, run_id: "1764079387.212.0", version: 4.2.5}
+    - {name: rabbit@mq2, previous_name: rabbit@mq2, run_id: "1764079387.212.0", version: 4.2.5, pending_restart: null}
   contains:
     name:
       description: The member's name.
@@ -188,6 +201,9 @@ members:
       type: str
     version:
       description: The server's version, or V(none) if it is unknown.
+      type: str
+    pending_restart:
+      description: A message about the changed settings that the server does not use yet, or V(none).
       type: str
 node:
   description: The name of the member in results and messages, or V(none) if the cluster was not read.
@@ -269,6 +285,8 @@ def run_module(request: CommandRequest) -> ModuleResult:
         _parse_machines(params["machines"]),
         params["batch"],
         params["take_over"],
+        params["leader_first"],
+        params["will_return"] or (),
     )
     locate_state(params["memory"], topology)  # other modules only warn about a relative path
     state = open_state(topology, params["memory"])
@@ -294,6 +312,8 @@ COMMAND = Command(
         "expires_after": {"type": "str", "default": "1h"},
         "force": {"type": "bool", "default": False},
         "take_over": {"type": "bool", "default": False},
+        "leader_first": {"type": "bool", "default": False},
+        "will_return": {"type": "list", "elements": "str", "default": []},
         "events_file": {"type": "path"},
         "unit": {"type": "str", "default": "member", "choices": ["member", "machine"]},
         "holder": {"type": "str", "default": ""},

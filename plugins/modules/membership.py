@@ -507,6 +507,12 @@ table:
         weight:
           description: With O(driver=external), the number of the member's votes, if the votes are unequal.
           type: int
+        pending_restart:
+          description: With O(driver=external), a message about the changed settings that the member does not use yet.
+          type: str
+        restart_first:
+          description: With O(driver=external), whether those settings need this leader to restart before the others.
+          type: bool
         raft_term:
           description: Its Raft term (etcd).
           type: int

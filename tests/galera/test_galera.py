@@ -5,6 +5,9 @@
 
 from __future__ import annotations
 
+import re
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 import pytest
@@ -12,7 +15,17 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.etcd_runs import warnings
-from tests.harness.galera import PASSWORD, Node, galera_cluster, held_transfers, wait_until_synced, writes
+from tests.harness.firewall import both_ways, dropping
+from tests.harness.galera import (
+    BOOTSTRAP_ADDRESS,
+    PASSWORD,
+    Node,
+    galera_cluster,
+    held_transfers,
+    wait_until_synced,
+    writes,
+)
+from tests.harness.paths import ROOT
 from tests.harness.rolling import column
 from tests.harness.shipped_programs import Shipped
 from tests.harness.waiting import wait_until
@@ -129,3 +142,66 @@ def test_nothing_stops_during_a_state_transfer_or_a_backup(tmp_path):
             other.sql("INSERT INTO shop.numbers VALUES (-1)")
             assert gate(nodes).may_stop("lagging") == ["db2"]
         donor.sql("SET GLOBAL wsrep_desync = OFF")
+
+
+def test_node_with_the_address_of_its_bootstrap_stays_until_its_file_is_fixed(tmp_path):
+    with galera_cluster(tmp_path, 3, first_options=[BOOTSTRAP_ADDRESS]) as nodes, writes(nodes):
+        assert gate(nodes).may_stop("bootstrap_address") == ["db2", "db3"]
+        run, order = gate(nodes).roll(tmp_path, Node.restart)
+        assert (bool(run.code), order, "-e rolling_will_return=db1" in run.output) == (True, [], True)
+        nodes[0].options.clear()
+        run, order = gate(nodes).roll(tmp_path, Node.restart, "-e", "rolling_will_return=db1")
+        assert (run.ok().code, order) == (0, ["db1", "db2", "db3"])
+
+
+def test_settings_that_keep_a_node_from_taking_writes_are_named(tmp_path):
+    with galera_cluster(tmp_path, 3) as nodes:
+        nodes[1].sql("SET GLOBAL read_only = ON, GLOBAL wsrep_sst_donor = 'retired'")
+        assert gate(nodes).check()["verdict"] == "whole"
+        nodes[2].sql("SET GLOBAL read_only = ON")
+        assert gate(nodes).may_stop("one_writer") == ["db2", "db3"]
+        assert "wsrep_sst_donor" in str(gate(nodes).stops()["db2"])
+        nodes[0].sql("SET GLOBAL read_only = ON")
+        assert gate(nodes).may_stop("read_only") == ["db1", "db2", "db3"]
+        for node in nodes:
+            node.sql("SET GLOBAL read_only = OFF")
+
+        nodes[2].sql("SET GLOBAL wsrep_reject_queries = ALL")
+        assert gate(nodes).may_stop("rejecting") == ["db3"]
+        assert "db3: it refuses queries. Run: SET GLOBAL wsrep_reject_queries" in warnings(gate(nodes).check())
+        nodes[2].sql("SET GLOBAL wsrep_reject_queries = NONE")
+
+        with nodes[2].connect() as reader, ThreadPoolExecutor() as threads:
+            reader.query("SET SESSION wsrep_on = OFF")
+            reader.query("LOCK TABLES shop.numbers WRITE")
+            threads.submit(lambda: [nodes[0].sql("INSERT INTO shop.numbers VALUES (%s)", n) for n in range(100)])
+            try:
+                wait_until(lambda: nodes[0].status("flow_control_active") == "true", 60, "flow control")
+                assert gate(nodes).may_stop("flow_control") == ["db3"]
+                assert "db3: it does not apply writes" in warnings(gate(nodes).check())
+            finally:
+                reader.query("UNLOCK TABLES")
+
+
+@pytest.mark.isolated
+def test_stop_of_a_relaying_node_is_reported_as_an_outage_and_the_documented_steps_work(tmp_path):
+    page = (ROOT / "docs" / "docsite" / "rst" / "galera.rst").read_text()
+    check, bootstrap = (re.search(text, page)[0] for text in ("ss -Htn .*", "SET GLOBAL .*YES'"))
+
+    def count_links(one, other):
+        lines = subprocess.run(["sh", "-c", check], capture_output=True, text=True, check=True).stdout.splitlines()
+        return sum(f"{one.address}:" in line and f"{other.address}:" in line for line in lines)
+
+    with galera_cluster(tmp_path, 3) as nodes:
+        assert count_links(*nodes[1:])
+        with dropping(both_ways(nodes[1].address, [nodes[2].address]), cuts_connections=True):
+            wait_until(lambda: not count_links(*nodes[1:]), 60, "the link to close")
+            wait_until_synced(nodes)
+            run, order = gate(nodes).roll(tmp_path, lambda one: one.process.stop(), "-e", "rolling_wait_timeout=30")
+            assert (order, column(run.output, "OUTCOME")["db1"]) == (["db1"], "not back, cluster down")
+            assert "the whole cluster takes no writes" in run.output
+        wait_until(lambda: nodes[1].status("cluster_size") == "2", 60, "the two nodes to meet")
+        nodes[1].sql(bootstrap)
+        wait_until_synced(nodes[1:])
+        nodes[0].start()
+        wait_until_synced(nodes)

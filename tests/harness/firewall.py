@@ -13,16 +13,21 @@ from contextlib import contextmanager
 
 @contextmanager
 def dropping(
-    pairs: Iterable[tuple[str, str]], prefix: Sequence[str] = (), spare_port: int = 0, verdict: str = "drop"
+    pairs: Iterable[tuple[str, str]],
+    prefix: Sequence[str] = (),
+    spare_port: int = 0,
+    verdict: str = "drop",
+    cuts_connections: bool = False,
 ) -> Iterator[None]:
     """Drop new TCP connections from the first address of each pair to the second. Existing connections keep working.
 
     :param prefix: runs a command in the namespace. Without it, the test must be marked ``isolated``.
     :param spare_port: a port that stays open.
     :param verdict: what nftables does with the first packet.
+    :param cuts_connections: also drop the packets of existing connections.
     """
     assert prefix or "TEST_IS_ISOLATED" in os.environ, "this would change the firewall of the machine"
-    first_packet = f"tcp dport != {spare_port} tcp flags == syn"
+    first_packet = f"tcp dport != {spare_port}{'' if cuts_connections else ' tcp flags == syn'}"
     rules = [
         f"add rule ip test drops ip saddr {source} ip daddr {target} {first_packet} {verdict}"
         for source, target in pairs

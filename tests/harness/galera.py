@@ -22,6 +22,7 @@ from tests.harness.sandbox import Sandbox
 from tests.harness.waiting import wait_until
 
 PASSWORD = "pä'ss word"
+BOOTSTRAP_ADDRESS = "--wsrep-cluster-address=gcomm://"
 _LIGHT = ("--innodb-buffer-pool-size=16M", "--innodb-log-file-size=8M", "--innodb-flush-log-at-trx-commit=0")
 _RSYNC = """#!/bin/sh
 case "$*" in *--daemon*) ;; *) while [ -e "$0.hold" ]; do sleep 0.1; done ;; esac
@@ -87,6 +88,10 @@ class Node:
             return self.sql("SHOW GLOBAL STATUS LIKE %s", f"wsrep_{name}")[0][1]
         return ""
 
+    def provider_option(self, name: str) -> str:
+        options = self.sql("SELECT @@wsrep_provider_options")[0][0]
+        return dict(one.strip().partition(" = ")[::2] for one in options.split(";"))[name]
+
     def set_weight(self, weight: int) -> None:
         self.sql("SET GLOBAL wsrep_provider_options = %s", f"pc.weight={weight}")
 
@@ -114,7 +119,7 @@ def held_transfers(home: Path) -> Iterator[None]:
 
 @contextmanager
 def galera_cluster(
-    home: Path, count: int, spare: int = 0, tls: CertificateAuthority | None = None
+    home: Path, count: int, spare: int = 0, tls: CertificateAuthority | None = None, first_options: Sequence[str] = ()
 ) -> Iterator[list[Node]]:
     """Yield ``count`` Synced nodes, and then ``spare`` nodes that have not started. The user selfheal can read them."""
     (home / "bin").mkdir()
@@ -123,6 +128,7 @@ def galera_cluster(
     addresses = loopback_addresses(count + spare)
     nodes = [Node(f"db{n}", address, home, addresses) for n, address in enumerate(addresses, 1)]
     first = nodes[0]
+    first.options += first_options
     install = [
         "mariadb-install-db",
         "--no-defaults",

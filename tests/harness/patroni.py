@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import base64
 import json
+import shutil
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing, contextmanager, suppress
@@ -75,6 +76,22 @@ class Patroni:
         if self.process:
             self.process.kill()
 
+    def restart_postgres(self) -> None:
+        """Do what ``patronictl restart`` does. A primary keeps its role."""
+        assert self.call("/restart", "POST") == "restarted successfully"
+
+    def wipe(self) -> None:
+        self.kill()
+        shutil.rmtree(self.directory)
+        self.forget(f"members/{self.name}")
+
+    def forget(self, key: str) -> None:
+        """Delete a key from the DCS, in place of waiting for its ``ttl``."""
+        self.etcd.call("kv/deleterange", key=base64.b64encode(f"/service/shop/{key}".encode()).decode())
+
+    def timeline(self) -> int | None:
+        return self.status().get("timeline")
+
     def call(self, path: str, method: str = "GET", body: Any = None) -> Any:
         connection = HTTPConnection(self.address, 8008, timeout=60)
         if self._tls:
@@ -107,11 +124,14 @@ class Patroni:
         self.call("/config", "PATCH", settings)
         wait_until(lambda: all(self.call("/config").get(key) == one for key, one in settings.items()), 60, "a reload")
 
+    def reload(self) -> None:
+        self.config_file.write_text(json.dumps(self.config))
+        self.call("/reload", "POST")
+
     def tag(self, **tags: Any) -> None:
         """Replace the member's tags, and wait until the DCS has them."""
         self.config["tags"] = tags
-        self.config_file.write_text(json.dumps(self.config))
-        self.call("/reload", "POST")
+        self.reload()
         wait_until(lambda: (self.listed("tags")[self.name] or {}) == tags, 60, f"the tags of {self.name}")
 
     def connect(self) -> psycopg.Connection:
@@ -134,6 +154,35 @@ def wait_until_healthy(members: Sequence[Patroni]) -> list[Patroni]:
 
     wait_until(is_healthy, 120, "a leader and its replicas")
     return sorted(members, key=lambda one: not one.leads())
+
+
+def fail_over(primary: Patroni) -> None:
+    primary.kill()
+    primary.forget("leader")
+
+
+def diverge(old: Patroni, follower: Patroni, heir: Patroni) -> None:
+    """Fail over from ``old`` to ``heir``, while ``follower`` stays with ``old`` and both have more WAL than ``heir``.
+
+    The cluster must be asynchronous, and have a large ``maximum_lag_on_failover``.
+    """
+
+    def has_all_wal(replica: Patroni) -> bool:
+        return replica.status()["xlog"]["replayed_location"] >= old.status()["xlog"]["location"]
+
+    follower.tag(replicatefrom=old.name, nofailover=True)
+    wait_until(lambda: has_all_wal(heir), 60, "the replica to catch up")
+    with heir.process.frozen("walreceiver"):
+        old.sql(
+            f"SELECT pg_terminate_backend(pid, 9000) FROM pg_stat_replication WHERE application_name = '{heir.name}'"
+        )
+        old.sql("CREATE TABLE t AS SELECT generate_series(1, 50000); DROP TABLE t")
+        wait_until(lambda: has_all_wal(follower), 60, "the follower to catch up")
+        fail_over(old)
+    wait_until(heir.leads, 90, "the failover")
+    old.start()
+    wait_until(lambda: follower.streams() and old.status().get("replication"), 90, "the follower to stream again")
+    follower.tag(replicatefrom=old.name)
 
 
 @contextmanager

@@ -13,13 +13,15 @@ from importlib import import_module
 from pathlib import Path
 from typing import Any
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external import programs
+from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.request import MaintenanceRequest
 
 from tests.harness import etcd_runs
 from tests.harness.ansible.command import Ansible, Run
 from tests.harness.docs.code_blocks import files, guide
 from tests.harness.paths import ROOT
-from tests.harness.rolling import service_hosts
+from tests.harness.rolling import maintain_once, service_hosts
 
 RECORDINGS = ROOT / "tests" / "unit" / "plugins" / "module_utils" / "_drivers" / "recorded"
 
@@ -31,6 +33,7 @@ class Shipped:
         self._program, self._servers = program, servers
         self._config = {"program": program, "timeout": 20, **config}
         self._options = {"driver": "external", "driver_config": self._config, "policy": dict(policy or {})}
+        self._topology = {"strategy": "static", "config": {"nodes": [one.node for one in servers]}, **self._options}
 
     def stops(self) -> dict[str, Any]:
         """Return ``ok_to_stop``."""
@@ -38,18 +41,24 @@ class Shipped:
 
     def may_stop(self, situation: str = "") -> list[str]:
         """Return the members that may stop. With TEST_RECORD=1, store the servers' replies under this name."""
+        stops = self.stops()  # first, because it waits for a replica that is about to catch up
         if situation and os.environ.get("TEST_RECORD"):
             self._record(situation)
-        return [name for name, one in self.stops().items() if one["ok"]]
+        return [name for name, one in stops.items() if one["ok"]]
 
     def check(self) -> dict[str, Any]:
         """Run ``membership`` in check mode."""
         return etcd_runs.heal(self._servers, check=True, **self._options)
 
+    def maintain(self, name: str, is_present: bool = True, **request: Any) -> dict[str, Any]:
+        """Run the module ``maintenance``. The result has ``msg`` after a failure."""
+        topology = parse_topology({"topology": "kv", **self._topology})
+        memory = self._servers[0].directory.parent / "memory"
+        return maintain_once(topology, memory, MaintenanceRequest(name, is_present, **request))
+
     def roll(self, home: Path, restart: Callable[[Any], object], *options: str) -> tuple[Run, list[str]]:
         """Run the playbook ``rolling``, and return the run and the servers in the order of their restarts."""
-        topology = {"strategy": "static", "config": {"nodes": [one.node for one in self._servers]}, **self._options}
-        content = {"plugin": "selfheal.cluster.nodes", "topologies": {"db": topology}}
+        content = {"plugin": "selfheal.cluster.nodes", "topologies": {"db": self._topology}}
         (home / "db.cluster.yml").write_text(json.dumps(content))
         (home / "restart.yml").write_text(files(guide("rolling"))["restart.yml"])
         hosts = {f"db.{one.name}": lambda one=one: restart(one) for one in self._servers}

@@ -12,7 +12,16 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.etcd_runs import warnings
-from tests.harness.patroni import PASSWORD, QUICK, USERNAME, Patroni, patroni_cluster, wait_until_healthy, writes
+from tests.harness.patroni import (
+    PASSWORD,
+    QUICK,
+    USERNAME,
+    Patroni,
+    diverge,
+    patroni_cluster,
+    wait_until_healthy,
+    writes,
+)
 from tests.harness.rolling import column
 from tests.harness.shipped_programs import Shipped
 from tests.harness.waiting import wait_until
@@ -156,6 +165,94 @@ def test_standby_cluster_restarts_with_its_leader_last(tmp_path):
     with patroni_cluster(tmp_path / "source", 1) as source, writes(source):
         settings = {**QUICK, "standby_cluster": {"host": source[0].address, "port": 5432}}
         with patroni_cluster(tmp_path, 2, settings) as members:
+            wait_until(lambda: members[0].listed("state")["db1"] == "streaming", 60, "the standby leader")
             assert gate(members).may_stop("standby_cluster") == ["db1", "db2"]
             run, order = gate(members).roll(tmp_path, Patroni.restart)
             assert (run.ok().code, order, members[1].leads()) == (0, ["db2", "db1"], True)
+
+
+def test_replicas_of_an_abandoned_timeline_are_not_promoted(tmp_path):
+    with patroni_cluster(tmp_path, 3, {**QUICK, "maximum_lag_on_failover": 10**9}) as members:
+        diverge(*members)
+        with writes(members):
+            assert gate(members).may_stop("diverged") == ["db1", "db2"]
+            assert "db2: it is on timeline 1, and the leader on 2" in warnings(gate(members).check())
+            options = "-e", "rolling_skip=db1,db2 rolling_wait_timeout=5"
+            run, order = gate(members).roll(tmp_path, Patroni.restart, *options)
+            assert (bool(run.code), order, members[2].leads()) == (True, [], True)
+
+
+def change_settings(members, **parameters):
+    members[0].call("/config", "PATCH", {"postgresql": {"parameters": parameters}})
+    for one in members:
+        wait_until(
+            lambda one=one: parameters.keys() <= one.status().get("pending_restart_reason", {}).keys(), 60, "a reload"
+        )
+
+
+def test_lowered_setting_stays_pending_unless_the_primary_restarts_first(tmp_path):
+    first = "-e", "rolling_leader_first=true"
+    with patroni_cluster(tmp_path, 2) as members, writes(members):
+        change_settings(members, max_connections=80, max_wal_senders=12)
+        assert gate(members).may_stop("mixed_settings") == ["db1", "db2"]
+        run, order = gate(members).roll(tmp_path, Patroni.restart_postgres, *first)
+        assert (order, set(column(run.ok().output, "OUTCOME").values())) == (["db2", "db1"], {"restart still pending"})
+        assert "rolling_leader_first has no effect" in run.output
+
+        assert gate(members).may_stop("lowered_setting") == ["db1", "db2"]
+        assert "-e rolling_leader_first=true" in warnings(gate(members).check())
+        run, order = gate(members).roll(tmp_path, Patroni.restart_postgres, *first)
+        assert (order, set(column(run.ok().output, "OUTCOME").values())) == (["db2", "db1"], {"done"})
+        assert members[1].leads()
+        assert [one.sql("SHOW max_connections") for one in members] == [[("80",)]] * 2
+
+
+def test_standby_cluster_is_not_whole_if_the_wal_that_it_needs_is_gone(tmp_path):
+    (tmp_path / "source").mkdir()
+    no_wal_kept = {**QUICK, "postgresql": {"parameters": {"wal_keep_size": "16MB"}}}
+    with (
+        patroni_cluster(tmp_path / "source", 1, no_wal_kept) as (source,),
+        patroni_cluster(tmp_path, 2, {**QUICK, "standby_cluster": {"host": source.address, "port": 5432}}) as members,
+    ):
+        wait_until(lambda: gate(members).check()["verdict"] == "whole", 60, "the standby cluster")
+        with members[0].process.frozen("walreceiver"):
+            source.sql("SELECT pg_terminate_backend(pid, 9000) FROM pg_stat_replication")
+            for statement in ("INSERT INTO numbers VALUES (1)", "SELECT pg_switch_wal()", "CHECKPOINT") * 5:
+                source.sql(statement)
+        wait_until(lambda: "has already been removed" in (tmp_path / "db1.log").read_text(), 60, "the error")
+        assert gate(members).may_stop("standby_without_wal") == []
+        result = gate(members).check()
+        assert (result["verdict"], "db1: it gets no WAL from the source" in warnings(result)) == ("not_whole", True)
+
+
+def announce(member, address):
+    member.config["restapi"]["connect_address"] = address
+    member.reload()
+    wait_until(lambda: address in member.listed("api_url")[member.name], 60, "the new address")
+
+
+def test_settings_that_defeat_a_failover_or_a_commit_are_named(tmp_path):
+    with patroni_cluster(tmp_path, 2) as members:
+        primary, replica = members
+        for one in members:
+            announce(one, "127.0.0.1:8008")
+        assert gate(members).may_stop("shared_address") == []
+        run, order = gate(members).roll(tmp_path, Patroni.restart, "-e", "rolling_wait_timeout=1")
+        assert (order, "restapi.connect_address is 127.0.0.1:8008 on db1, db2" in run.output) == ([], True)
+        assert "one machine" not in run.output
+        for one in members:
+            announce(one, f"{one.address}:8008")
+
+        at = "2099-01-01T00:00:00+00:00"
+        replica.call("/restart", "POST", {"schedule": at})
+        primary.call("/switchover", "POST", {"leader": "db1", "candidate": "db2", "scheduled_at": at})
+        wait_until(lambda: primary.listed("scheduled_restart")["db2"], 60, "the schedule")
+        assert gate(members).may_stop("scheduled") == ["db1", "db2"]
+        assert f"db2 restarts at {at}; this cancels the switchover" in str(gate(members).stops()["db1"])
+
+        for name, value in (("default_transaction_read_only", "on"), ("synchronous_standby_names", "barman")):
+            primary.call("/config", "PATCH", {"postgresql": {"parameters": {name: value}}})
+            wait_until(lambda name=name, value=value: primary.sql(f"SHOW {name}") == [(value,)], 60, "the setting")
+            result = gate(members).check()
+            assert (result["verdict"], name in warnings(result)) == ("not_whole", True)
+        assert gate(members).may_stop("no_commits") == ["db1", "db2"]

@@ -12,6 +12,7 @@ from .._model.findings import Code, Finding, findings_with_code
 from .._model.names import abbreviate_names
 from .._model.reasons import Reason
 from .._rules.base import ReasonToRefuse
+from .._rules.stopping import StopDecision
 from .ownership import refuse_if_other_play_holds
 from .poll import ClusterPoll
 from .request import MaintenanceRequest
@@ -50,9 +51,10 @@ class Beginning:
                 outcome.findings += findings_with_code(Code.STOP_RISK, *warnings)
                 is_recorded = True
             session.state.lock.release()
-            active = [name for name in members.names if name in poll.readiness.active]
+            in_place = poll.readiness.restart_first.intersection(members.names if request.leader_first else ())
+            active = [name for name in members.names if name in poll.readiness.active - in_place]
             if not obstacles:  # before a hand-over, which can remove the cause of a warning
-                outcome.findings += findings_with_code(Code.STOP_RISK, *poll.rules.may_stop(*members.names).warnings)
+                outcome.findings += findings_with_code(Code.STOP_RISK, *self._decide(poll, members).warnings)
             if active and not obstacles:
                 is_first = not self._handed_over.issuperset(active)
                 problems = {name: await self._hand_over(name, members) for name in active}
@@ -69,7 +71,7 @@ class Beginning:
                 if not await self._is_restarting_after_hand_over():
                     return
                 await asyncio.sleep(POLL_SECONDS)
-            elif self._cannot_hand_over:
+            elif self._cannot_hand_over or any(one.reason == Reason.CANNOT_RETURN for one in obstacles):
                 consequence = await self._roll_back(poll, members)
                 raise RoundAborted(f"{members.subject} may not stop: {format_obstacles(obstacles)}. {consequence}")
             elif not await session.waiter.wait_for_next_poll(f"{members.subject} may not stop yet", obstacles):
@@ -97,7 +99,10 @@ class Beginning:
 
     def _reasons_not_to_stop(self, poll: ClusterPoll, members: Selection) -> list[ReasonToRefuse]:
         held = refuse_if_other_play_holds(members.own_records(poll.records), self._session.request, self._session.state)
-        return held + self._apply_force_option(list(poll.rules.may_stop(*members.names).obstacles))
+        return held + self._apply_force_option(list(self._decide(poll, members).obstacles))
+
+    def _decide(self, poll: ClusterPoll, members: Selection) -> StopDecision:
+        return poll.rules.may_stop(*members.names, will_return=self._session.request.will_return)
 
     def _apply_force_option(self, obstacles: list[ReasonToRefuse]) -> list[ReasonToRefuse]:
         """Return the obstacles that still block stopping the member, after applying the option ``force``.

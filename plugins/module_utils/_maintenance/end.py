@@ -21,6 +21,8 @@ from .waiting import POLL_SECONDS, format_obstacles
 
 _GOOD_POLLS = 2
 """The consecutive polls in which a member must be back. One poll could catch it just before it stops."""
+_FOLLOWER_WAIT = 30.0
+"""Seconds for which the other members may catch up with a leader that has restarted, and replay its new settings."""
 _FORCED_WAIT = 5.0
 """Seconds for which a forced end of maintenance waits for its own change to show."""
 
@@ -31,7 +33,7 @@ async def end_maintenance(session: Session, reconnector: Reconnector, poll: Clus
     if not members.own_records(poll.records):  # only the drain shows that a neighbour was in maintenance
         drained = poll.readiness.drained.difference(poll.records)
         members = outcome.members = members.including(name for name in members.neighbours if name in drained)
-    good_polls = 0
+    good_polls, back_at = 0, 0.0
     while True:
         obstacles = refuse_if_other_play_holds(members.own_records(poll.records), request, session.state)
         away = members.names
@@ -42,8 +44,15 @@ async def end_maintenance(session: Session, reconnector: Reconnector, poll: Clus
             obstacles += [ReasonToRefuse(Reason.CHANGING, detail) for detail in details]
         outcome.obstacles = obstacles
         subject = f"{' and '.join(away)} {'are' if len(away) > 1 else 'is'} not back"
-        good_polls = 0 if obstacles else good_polls + 1
-        if good_polls >= (1 if request.check_mode else _GOOD_POLLS):
+        table = poll.observation.member_table
+        if obstacles and table and not table.can_commit_changes:
+            subject = f"the whole cluster takes no writes, and {subject}"
+            outage = table.blocker or "the members that run are too few for a quorum"
+            obstacles += [] if outage in format_obstacles(obstacles) else [ReasonToRefuse(Reason.NO_QUORUM, outage)]
+        good_polls, back_at = (0, waiter.elapsed) if obstacles else (good_polls + 1, back_at)
+        awaits_followers = table and table.leader in members.names and poll.readiness.lag_causes and not request.force
+        is_settled = not awaits_followers or waiter.elapsed >= min(back_at + _FOLLOWER_WAIT, request.wait_timeout)
+        if good_polls and (request.check_mode or (good_polls >= _GOOD_POLLS and is_settled)):
             break
         if not obstacles:
             await asyncio.sleep(POLL_SECONDS)

@@ -23,3 +23,5 @@ class MaintenanceRequest(NamedTuple):
     machines: Mapping[str, Sequence[str]] = MappingProxyType({})
     batch: Optional[Sequence[str]] = None
     take_over: bool = False
+    leader_first: bool = False
+    will_return: Sequence[str] = ()

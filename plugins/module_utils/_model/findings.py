@@ -72,6 +72,7 @@ class Code(StringEnum):
     UNTESTED_VERSION = "untested_version"
     CHECK_SKIPPED = "check_skipped"
     OPTION_STALE = "option_stale"
+    PENDING_RESTART = "pending_restart"
 
     # The source.
     DISCOVERY_FAILED = "discovery_failed", "the source could not be read"

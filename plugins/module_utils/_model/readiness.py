@@ -78,6 +78,7 @@ class ReplicationState:
     ``risks``: the further costs of stopping each running member.
     ``joint_risks``: returns the reasons not to stop several members together that do not apply to any of them alone.
     ``maybe_running``: the unresponsive members whose ``risks`` apply even if they look down.
+    ``restart_first``: the leader, if a changed setting needs its restart before the others, without a hand-over.
     """
 
     groups: tuple[ReplicaGroup, ...] = ()
@@ -90,13 +91,16 @@ class ReplicationState:
     joint_risks: Optional[Callable[[AbstractSet[str]], Iterable[StopRisk]]] = field(default=None, compare=False)
     maybe_running: frozenset[str] = frozenset()
     cut_off_causes: Mapping[str, str] = field(default_factory=dict)
+    restart_first: frozenset[str] = frozenset()
 
 
 class ServerProcess(NamedTuple):
     """The running process of a member. Unknown values are None.
 
     ``run_id``: a text that changes whenever the process restarts.
+    ``pending_restart``: a message about the changed settings that the process does not use yet.
     """
 
     run_id: Optional[str] = None
     version: Optional[str] = None
+    pending_restart: Optional[str] = None

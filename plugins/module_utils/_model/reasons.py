@@ -41,6 +41,7 @@ class Reason(StringEnum):
     # Why a connect or a prune is refused.
     AWAITING_START = "awaiting_start"
     BLOCKED = "blocked"
+    CANNOT_RETURN = "cannot_return"
     CHANGING = "changing"
     CLAIMED = "claimed"
     DATA = "data"

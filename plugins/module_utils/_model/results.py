@@ -160,6 +160,8 @@ class MemberResult(TypedDict):
     db_size: Optional[int]
     caught_up: Optional[bool]
     weight: Optional[int]
+    pending_restart: Optional[str]
+    restart_first: Optional[bool]
     raft_term: Optional[int]
     raft_index: Optional[int]
     memory_used: Optional[int]

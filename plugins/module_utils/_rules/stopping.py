@@ -9,8 +9,9 @@ because the other members may still reach it.
 
 from __future__ import annotations
 
+import shlex
 from functools import cached_property
-from typing import AbstractSet, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
+from typing import AbstractSet, Collection, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
 
 from .._model.graph import find_connected_groups
 from .._model.member_table import DEAD, RUNS, UNSTARTED, MemberTable
@@ -89,8 +90,11 @@ class StopRules:
             return bool(why and (why.is_down or why.refused))
         return name not in observation.responding_or_linked_nodes
 
-    def may_stop(self, *members: str) -> StopDecision:
-        """Decide whether these members may all be stopped at the same time."""
+    def may_stop(self, *members: str, will_return: Collection[str] = ()) -> StopDecision:
+        """Decide whether these members may all be stopped at the same time.
+
+        :param will_return: the members whose configuration file the user has corrected since they started.
+        """
         names = frozenset(members)
         if not self._observation.peer_lists:
             return StopDecision(
@@ -110,7 +114,7 @@ class StopRules:
         risks = [
             *(self._vote_risks(running, table) if table else ()),
             *_replica_risks([self._as_before_drain(one, running) for one in at_risk if not one.is_optional], running),
-            *(risk for risk in self._readiness.risks if risk.member in running),
+            *(_apply_will_return(risk, will_return) for risk in self._readiness.risks if risk.member in running),
             *self._joint_risks(running),
         ]
         risks = [self._apply_accept_loss(risk) for risk in risks]
@@ -346,6 +350,16 @@ class StopRules:
                     f"{name} runs {report.system.name}, but this topology's driver does not check that system's quorum "
                     "and replicas"
                 )
+
+
+def _apply_will_return(risk: StopRisk, will_return: Collection[str]) -> StopRisk:
+    if risk.reason != Reason.CANNOT_RETURN:
+        return risk
+    if risk.member in will_return:
+        return StopRisk(risk.member, f"will_return: {risk.member} stops on your word that it can rejoin")
+    option = shlex.quote(f"rolling_will_return={risk.member}")
+    advice = f"The run cannot read that file, so then confirm the change with -e {option} (or will_return)"
+    return risk._replace(detail=f"{risk.detail}. {advice}")
 
 
 def _describe_votes(running: AbstractSet[str], table: MemberTable) -> str:

@@ -14,6 +14,7 @@ from ...module_utils._model.errors import OptionError
 from ...module_utils._model.machines import Identity, machine_in_source, members_on_same_machine
 from ...module_utils._model.member_table import RUNS
 from ...module_utils._model.names import abbreviate_names, natural_sorted
+from ...module_utils._model.reasons import Reason
 from ...module_utils._reconcile.machines import find_machines
 from .user_hosts import choose_fallback_host
 
@@ -53,14 +54,16 @@ class RollingPlanner:
         placement = asyncio.run(find_machines(self._identities, machines))
         self._matches, self._machines = placement.hosts, placement.machines
 
-    def plan(self, skip: Sequence[str], by_machine: bool) -> dict[str, Any]:
+    def plan(
+        self, skip: Sequence[str], by_machine: bool, leader_first: bool = False, will_return: Sequence[str] = ()
+    ) -> dict[str, Any]:
         """Return the steps in order, why each other node is left out, and the members' names on each inventory host.
 
         Each step is the value of ``rolling_node``. ``resumed`` lists the members that are already in maintenance.
 
-        :raises OptionError: a skipped name is unknown, or a member matches several hosts.
+        :raises OptionError: a given name is unknown, or a member matches several hosts.
         """
-        skipped = {name for query in skip for name in self._find_skipped_members(query)}
+        skipped = {name for query in skip for name in self._find_members("rolling_skip", query)}
         if by_machine:
             skipped = self._whole_machine(skipped)
         left_out = {
@@ -74,13 +77,22 @@ class RollingPlanner:
             if name not in units:
                 unit = natural_sorted(self._whole_machine([name]) & listed) if by_machine else (name,)
                 units.update(dict.fromkeys(unit, unit))
-        steps = [self._build_step(unit) for unit in sorted(dict.fromkeys(units.values()), key=self._rank)]
+        rows = (self._info["table"] or {}).get("members", ())
+        first = {one["name"] for one in rows if leader_first and one["restart_first"]}
+        order = sorted(dict.fromkeys(units.values()), key=lambda unit: self._rank(unit, first))
         machines: dict[str, list[str]] = {}
         for name, hosts in self._matches.items():
             for host in hosts if len(hosts) == 1 or name not in listed else ():
                 machines.setdefault(host, [self._identities[name].address]).append(name)
         resumed = [name for name in units if self._members[name]["maintenance_until"]]
-        return {"steps": steps, "left_out": left_out, "machines": machines, "resumed": resumed}
+        return {
+            "steps": list(map(self._build_step, order)),
+            "left_out": left_out,
+            "machines": machines,
+            "resumed": resumed,
+            "leader_first": bool(first),
+            "will_return": [name for query in will_return for name in self._find_members("rolling_will_return", query)],
+        }
 
     def members_without_host(self) -> list[str]:
         """Return the members that match no inventory host, if other members do."""
@@ -89,7 +101,7 @@ class RollingPlanner:
     def _whole_machine(self, names: Collection[str]) -> set[str]:
         return members_on_same_machine(names, self._machines)
 
-    def _find_skipped_members(self, query: str) -> list[str]:
+    def _find_members(self, option: str, query: str) -> list[str]:
         known = {*self._members, *self._nodes}
         if query in known:
             return [query]
@@ -99,26 +111,32 @@ class RollingPlanner:
             if normalize_host(query) in map(normalize_host, (*member["names"], *self._matches.get(name, ())))
         ]
         if not found:
-            raise OptionError("rolling_skip", f"{query} is not a member. The members are {abbreviate_names(known)}")
+            raise OptionError(option, f"{query} is not a member. The members are {abbreviate_names(known)}")
         return found
 
-    def _rank(self, names: Sequence[str]) -> tuple[bool, ...]:
+    def _rank(self, names: Sequence[str], first: set[str]) -> tuple[bool, ...]:
         """Return the key by which the steps are sorted.
 
         A member that is already in maintenance comes first, then members that are down, because no healthy member may
-        stop until these are back. The leader is last, so that leadership moves only once.
+        stop until these are back. The leader is last, so that leadership moves only once, unless it is in ``first``.
         """
         table = self._info["table"] or {}
         failed = (one["name"] for one in table.get("members", ()) if one["state"] != RUNS)
         return (
             not any(self._members[name]["maintenance_until"] for name in names),
             {*self._info["unreachable_nodes"], *failed}.isdisjoint(names),
+            first.isdisjoint(names),
+            # A member that would not rejoin fails the run, which should happen before anything restarts.
+            not any(one["reason"] == Reason.CANNOT_RETURN for name in names for one in self._members[name]["reasons"]),
             not all(self._members[name]["ok"] for name in names),
             table.get("leader") in names,
         )
 
     def _build_step(self, names: Sequence[str]) -> dict[str, Any]:
-        members = [{**self._nodes[name], "host": self._find_host(name)} for name in names]
+        own = {one["name"]: one["display_name"] for one in (self._info["table"] or {}).get("members", ())}
+        members = [
+            {**self._nodes[name], "host": self._find_host(name), "member": own.get(name, name)} for name in names
+        ]
         host = next((self._matches[name][0] for name in names if self._matches[name]), members[0]["host"])
         return {**members[0], "host": host, "members": members}
 

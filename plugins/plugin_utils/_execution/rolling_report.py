@@ -12,7 +12,8 @@ from typing import Any
 
 from ...module_utils._io.awx_job import current_awx_job
 from ...module_utils._io.text import make_printable
-from ...module_utils._model.names import natural_sorted
+from ...module_utils._model.names import abbreviate_names, natural_sorted
+from ...module_utils._model.reasons import Reason
 
 Result = Mapping[str, Any]
 _HEADINGS = ("MEMBER", "HOST", "RESTARTED", "VERSION", "WAIT TO STOP", "WAIT TO RETURN", "OUTCOME")
@@ -56,6 +57,14 @@ class RollingProgress:
         rows, resumed = self.rows(), self._plan["resumed"]
         others_did = any(row["restarted"] for row in rows)
         return [row["name"] for row in rows if row["restarted"] is False and (others_did or row["name"] in resumed)]
+
+    def describe_pending_restarts(self) -> Iterator[str]:
+        """Yield a message for the changed settings that members did not use after their tasks."""
+        pending: dict[str, list[str]] = {}
+        for row in self.rows():
+            pending.setdefault(row["pending_restart"], []).append(row["name"])
+        for text in filter(None, pending):
+            yield make_printable(f"a restart of {abbreviate_names(pending[text])} is still pending: {text}")
 
     def describe_first_wait(self) -> str:
         """Return why the first member that a real run would wait for may not stop, or an empty string."""
@@ -112,7 +121,8 @@ class RollingProgress:
             "version_after": after.get("version"),
             "wait_to_stop": begin.get("waited"),
             "wait_to_return": end.get("waited"),
-            "outcome": outcome,
+            "pending_restart": after.get("pending_restart"),
+            "outcome": "restart still pending" if outcome == _DONE and after.get("pending_restart") else outcome,
         }
 
 
@@ -147,7 +157,8 @@ def _describe_outcome(visit: Result, check_mode: bool) -> str:
     if not end:
         return "the tasks failed" if visit.get("failure") else "the tasks did not finish"
     if end.get("failed"):
-        return "not back"
+        is_outage = any(one["reason"] == Reason.NO_QUORUM for one in end.get("reasons", ()))
+        return "not back, cluster down" if is_outage else "not back"
     if not check_mode:
         return _DONE
     codes = dict.fromkeys(one["reason"] for one in begin.get("reasons", ()))

@@ -73,7 +73,19 @@ ROLE_VARIABLES: Mapping[str, frozenset[str]] = {
     ),
     "rolling": frozenset(
         f"rolling_{word}"
-        for word in ("expires_after", "force", "hosts", "node", "skip", "take_over", "tasks", "unit", "wait_timeout")
+        for word in (
+            "expires_after",
+            "force",
+            "hosts",
+            "leader_first",
+            "node",
+            "skip",
+            "take_over",
+            "tasks",
+            "unit",
+            "wait_timeout",
+            "will_return",
+        )
     ),
     "schedule": frozenset(f"schedule_{word}" for word in _SCHEDULE_OPTIONS),
 }

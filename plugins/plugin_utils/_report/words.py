@@ -204,6 +204,7 @@ REASONS: dict[str, str] = {
     Reason.PAUSED: "changes are paused",
     Reason.AWAITING_START: "the node was added to the member list and must now be started",
     Reason.BLOCKED: "the program of the driver external reports that no member may stop now",
+    Reason.CANNOT_RETURN: "with its present settings, the member would not rejoin after a restart",
     Reason.CHANGING: "membership changes are made one at a time, and another change must finish first",
     Reason.CLAIMED: "another topology lists the node",
     Reason.DATA: "the change would lose data, or leave it on a node that cannot serve it",

@@ -67,7 +67,7 @@ RUN_BY_PAGE = {
     ("redis_cluster.rst", "shell"): "test_docs_redis_cluster.py::test_guide_creates_repairs_and_resizes_a_cluster",
     ("redis_cluster.rst", "text"): "test_docs_redis_cluster.py::test_guide_creates_repairs_and_resizes_a_cluster",
     ("extending.rst", "json"): "test_external.py::test_documented_messages_follow_the_protocol",
-    ("extending.rst", "python"): "test_external.py::test_documented_program_is_the_shipped_one",
+    ("extending.rst", "python"): "test_external.py::test_documented_programs_exist_and_compile",
     ("galera.rst", "text"): "_drivers/test_shipped_programs.py::test_documented_status_is_that_of_a_real_cluster",
     ("patroni.rst", "text"): "_drivers/test_shipped_programs.py::test_documented_status_is_that_of_a_real_cluster",
     ("awx.rst", "text"): "test_awx_jobs.py::test_workflow_removes_only_what_its_preview_showed",

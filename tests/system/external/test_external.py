@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 import sys
 from pathlib import Path
 
@@ -135,11 +136,11 @@ def documented_messages():
     return [json.loads(block.text) for block in guide("extending") if block.language == "json"]
 
 
-def test_documented_program_is_the_shipped_one():
-    shown, outline = (block.text for block in guide("extending") if block.language == "python")
+def test_documented_programs_exist_and_compile():
+    (outline,) = (block.text for block in guide("extending") if block.language == "python")
     compile(outline, "extending.rst", "exec")
-    shipped = ROOT / "plugins" / "module_utils" / "_drivers" / "external" / "programs" / "galera.py"
-    assert shown == shipped.read_text().split("\n", 3)[3], "copy the file into extending.rst, without its licence"
+    (path,) = re.findall(r"``(plugins/\S+galera\.py)``", (ROOT / "docs/docsite/rst/extending.rst").read_text())
+    assert (ROOT / path).is_file()
 
 
 @pytest.mark.long

@@ -251,7 +251,7 @@ class ExternalDriver(TableDriver[Report]):
 
     async def read_process(self, member: str) -> ServerProcess:
         reply = self._responding[member][1].reply if member in self._responding else {}
-        return ServerProcess(reply.get("run_id"), reply.get("version"))
+        return ServerProcess(reply.get("run_id"), reply.get("version"), reply.get("pending_restart"))
 
     async def hand_over(self, member: str, stopping: AbstractSet[str]) -> None:
         """Offer the leadership to each member that has caught up, until the program accepts one."""

@@ -49,5 +49,6 @@ OPTIONS = DriverOptions(
     columns=(
         Column("Votes", lambda member: member["weight"]),
         Column("Caught up", lambda member: {True: "yes", False: "no", None: None}[member["caught_up"]]),
+        Column("Restart", lambda member: member["pending_restart"] and "pending"),
     ),
 )

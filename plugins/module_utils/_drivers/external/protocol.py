@@ -100,6 +100,10 @@ REPORT_FIELDS = {
     "blocked": _TEXT,
     "members_leave": _FLAG,
     "total_weight": _VOTES,
+    "warning": _TEXT,
+    "cannot_return": _TEXT,
+    "pending_restart": _TEXT,
+    "restart_first": _FLAG,
 }
 ERROR_FIELDS = {"protocol": _PROTOCOL, "error": _TEXT, "refused": _FLAG}
 OUTCOME_FIELDS = {"protocol": _PROTOCOL, "outcome": _one_of(OUTCOMES), "message": _TEXT, "permanent": _FLAG}

@@ -154,6 +154,10 @@ class ExternalRules(VotingRules):
         ]
         maybe_running = frozenset(risk.member for risk in risks)
         risks += [risk for name in sorted(table.by_name) for risk in self._find_stop_risks({name}, table)]
+        risks += [
+            StopRisk(name, f"{name} would not rejoin after a restart: {why}", Reason.CANNOT_RETURN)
+            for name, why in facts.cannot_return.items()
+        ]
         risks += [StopRisk(name, f"stopping {name}: {warning}") for name, warning in facts.warnings.items()]
         leaders = frozenset({table.leader} if table.leader and current - {table.leader} else ())
         if HAND_OVER not in facts.operations:
@@ -170,6 +174,7 @@ class ExternalRules(VotingRules):
             risks=tuple(risks),
             joint_risks=partial(self._find_joint_risks, table),
             maybe_running=maybe_running,
+            restart_first=frozenset(name for name, one in table.details.items() if one.extra.get("restart_first")),
         )
 
     def _find_joint_risks(self, table: MemberTable, names: AbstractSet[str]) -> Iterator[StopRisk]:

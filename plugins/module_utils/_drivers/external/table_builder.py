@@ -10,7 +10,7 @@ from statistics import multimode
 from typing import AbstractSet, Iterable, Iterator, Mapping, NamedTuple, Optional
 
 from ..._model.findings import Code, Finding
-from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberDetails, MemberEntry, MemberTable
+from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberDetails, MemberEntry, MemberTable, quorum_size
 from ..._model.names import abbreviate_names
 from ..._model.readiness import ReplicaGroup
 from ..._model.reasons import Reason, Role
@@ -48,6 +48,7 @@ class Facts(NamedTuple):
     ``groups``: the program's further rules on which members must run.
     ``blocked``: why no member may stop, or an empty string.
     ``warnings``: what it costs to stop a member, by name.
+    ``cannot_return``: why each of these members would not rejoin after a restart, by name.
     ``signs_of_life``: why each of these members may be running although it does not respond, by name.
     """
 
@@ -60,6 +61,7 @@ class Facts(NamedTuple):
     groups: tuple[ReplicaGroup, ...]
     blocked: str
     warnings: Mapping[str, str]
+    cannot_return: Mapping[str, str]
     signs_of_life: Mapping[str, str]
 
 
@@ -262,12 +264,41 @@ def _entries_of_all_replies(snapshot: Snapshot) -> list[Json]:
     return [one for report in snapshot.responding_reports.values() for one in report.reply["members"]]
 
 
+def _collect_own_field(snapshot: Snapshot, field_name: str) -> dict[str, str]:
+    """Return the text that each member's reply has about the member itself in this field, by name."""
+    names, reports = snapshot.member_names_by_id, snapshot.responding_reports
+    return {names[key]: one.reply[field_name] for key, one in reports.items() if one.reply.get(field_name)}
+
+
+def _describe_notes(snapshot: Snapshot) -> Iterator[Finding]:
+    for key in sorted(snapshot.lost & snapshot.responding_reports.keys()):
+        yield Finding(
+            f"driver_config.lost: {snapshot.member_names_by_id[key]} is running",
+            Code.OPTION_STALE,
+            f"Delete {key} from the option, or the member may be removed when it is next down",
+        )
+    pending = _collect_own_field(snapshot, "pending_restart")
+    for text in dict.fromkeys(pending.values()):
+        names = abbreviate_names(name for name in pending if pending[name] == text)
+        yield Finding(f"a restart of {names} is pending: {text}", Code.PENDING_RESTART)
+
+
 def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
     """Add who has caught up, what the program can do, and what stands in the way of each change."""
     lead, names = leading_report(snapshot), snapshot.member_names_by_id
     table = _complete_entries(table, snapshot)
     facts = _collect_facts(table, snapshot)
-    current, behind = facts.current, facts.behind
+    pending = _collect_own_field(snapshot, "pending_restart")
+    is_first = lead.proven and lead.id == lead.leader and lead.reply.get("restart_first", False)
+
+    def add_details(name: str, details: MemberDetails) -> MemberDetails:
+        extra = {
+            "caught_up": name in facts.current if name in facts.current | facts.behind else None,
+            "pending_restart": pending.get(name),
+            "restart_first": is_first and name == table.leader,
+        }
+        return details._replace(extra={**details.extra, **extra})
+
     fork_peer, fork = _find_fork_or_split(snapshot)
     blocker = (table.blocker or describe_contradiction(snapshot)) if lead.proven else _describe_no_quorum(table)
     table = replace(
@@ -278,14 +309,7 @@ def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
         is_partitioned=bool(fork),
         fork_peer=fork_peer,
         cluster_id=lead.cluster,
-        notes=tuple(
-            Finding(
-                f"driver_config.lost: {names[key]} is running",
-                Code.OPTION_STALE,
-                f"Delete {key} from the option, or the member may be removed when it is next down",
-            )
-            for key in sorted(snapshot.lost & snapshot.responding_reports.keys())
-        ),
+        notes=tuple(_describe_notes(snapshot)),
         established=lead.proven and not table.foreign_nodes,
         foreign_nodes={
             name: Finding(fork or _describe_foreign_node(snapshot.foreign_nodes[name], lead), Code.FOREIGN_NODE)
@@ -296,10 +320,7 @@ def annotate_table(table: MemberTable, snapshot: Snapshot) -> MemberTable:
             for one in _entries_of_all_replies(snapshot)
             if one.get("needed") and one["id"] in names
         },
-        details={
-            name: one._replace(extra={**one.extra, "caught_up": name in current if name in current | behind else None})
-            for name, one in table.details.items()
-        },
+        details={name: add_details(name, one) for name, one in table.details.items()},
         is_self_managed=REMOVE not in facts.operations and bool(facts.min_copies or _do_members_leave(snapshot)),
         driver_data=facts,
     )
@@ -361,17 +382,23 @@ def _collect_facts(table: MemberTable, snapshot: Snapshot) -> Facts:
         min_copies=max((one["min_copies"] for one in replies if "min_copies" in one), default=None),
         groups=tuple(dict.fromkeys(_parse_group(one, names, healthy, entries) for one in groups)),
         blocked=next(filter(None, blocks), ""),
-        warnings={
-            names[one["id"]]: one["warning"]
-            for one in _entries_of_all_replies(snapshot)
-            if one.get("warning") and one["id"] in names
-        },
+        warnings=_collect_warnings(snapshot, names),
+        cannot_return=_collect_own_field(snapshot, "cannot_return"),
         signs_of_life={
             one.name: signs[one.id]
             for one in table.entries
             if one.id in signs and one.state == SILENT and one.id not in snapshot.responding_reports
         },
     )
+
+
+def _collect_warnings(snapshot: Snapshot, names: Mapping[str, str]) -> dict[str, str]:
+    """Return the warnings about each member, from the entries of all replies and from the member's own reply."""
+    found: dict[str, dict[str, None]] = {}
+    for one in (*_entries_of_all_replies(snapshot), *(one.reply for one in snapshot.responding_reports.values())):
+        if one.get("warning") and one["id"] in names:
+            found.setdefault(names[one["id"]], {})[one["warning"]] = None
+    return {name: "; ".join(texts) for name, texts in found.items()}
 
 
 def _find_signs_of_life(table: MemberTable, snapshot: Snapshot) -> Iterator[tuple[str, str]]:
@@ -467,10 +494,27 @@ def _find_unjoinable_nodes(table: MemberTable, snapshot: Snapshot) -> Iterator[t
                 )
 
 
+def _describe_weak_layout(table: MemberTable) -> Iterator[str]:
+    """Yield why the cluster would tolerate fewer failures than its size suggests, even if all its members ran."""
+    for group in facts_of(table).groups:
+        if group.excluded and len(group.replicas) <= group.required:
+            causes = ". ".join(f"{name} does not count, because {why}" for name, why in group.excluded)
+            yield f"no member can replace {abbreviate_names(group.replicas)} for {group.name}. {causes}"
+    voters = [entry.name for entry in table.voters if entry.weight]
+    spare, suggested = table.count_spare_voters(voters), len(voters) - quorum_size(len(voters))
+    if table.has_votes and not table.unassigned_votes and 0 <= spare < suggested:
+        yield (
+            f"with their unequal votes, the {len(voters)} voters tolerate {spare} failures, not {suggested}. Give "
+            "them equal weights"
+        )
+
+
 def _describe_faults(table: MemberTable, snapshot: Snapshot) -> Iterator[str]:
     facts = facts_of(table)
     if facts.blocked:
         yield f"no member may stop: {facts.blocked}"
+    if not table.blocker:
+        yield from _describe_weak_layout(table)
     for entry in table.entries:
         report = snapshot.responding_reports.get(entry.id)
         yield from (f"{entry.name}: {problem}" for problem in (report.reply.get("problems", ()) if report else ()))

@@ -23,6 +23,8 @@ except ImportError:
 Json = Dict[str, Any]
 TLS_OPTIONS = ("tls", "ca_cert", "client_cert", "client_key")
 KNOWN = {"options": {"username", "check_hostname", *TLS_OPTIONS}, "secrets": {"password"}}
+WRITES = "writes"
+VARIABLES = "SHOW GLOBAL VARIABLES WHERE Variable_name RLIKE '^(wsrep_|version$|read_only$)'"
 STATUS = "SHOW GLOBAL STATUS LIKE 'wsrep%'"
 VIEW = "SELECT node_uuid, node_name, node_incoming_address FROM mysql.wsrep_cluster_members ORDER BY node_name"
 
@@ -49,8 +51,10 @@ def query(request: Json) -> tuple[Json, list[Any], bool]:
             return list(cursor.fetchall())
 
         rows("SET SESSION wsrep_sync_wait = 0, wsrep_dirty_reads = ON")
-        wsrep = dict(rows("SHOW GLOBAL VARIABLES WHERE Variable_name RLIKE '^(wsrep_|version$)'") + rows(STATUS))
-        view = rows(VIEW) if wsrep["wsrep_on"] == "ON" else []
+        wsrep = dict(rows(VARIABLES) + rows(STATUS))
+        if wsrep["wsrep_on"] != "ON" or wsrep["wsrep_reject_queries"] != "NONE":
+            return wsrep, [], False
+        view = rows(VIEW)
         if wsrep.get("wsrep_ready") == "ON":
             with suppress(pymysql.OperationalError):  # a timeout, or no quorum
                 rows("SET SESSION wsrep_sync_wait = 1, wsrep_dirty_reads = OFF")
@@ -73,6 +77,7 @@ def describe(wsrep: Json, view: list[Any], confirmed: bool) -> Json:
             member["address"] = re.sub(":0$", "", address)
         if key == own:
             member["weight"] = int(re.findall(r"pc\.weight = (\d+)", wsrep["wsrep_provider_options"])[0])
+            member["excluded"] = None if wsrep["read_only"] == "OFF" else {WRITES: "it has read_only set"}
         members.append(member)
     reply = {
         "cluster": wsrep["wsrep_cluster_state_uuid"],
@@ -81,7 +86,7 @@ def describe(wsrep: Json, view: list[Any], confirmed: bool) -> Json:
         "confirmed": confirmed,
         "leader": None,
         "position": int(wsrep["wsrep_last_committed"]),
-        "unreachable": [],  # Galera drops an unreachable node from the view
+        "unreachable": [],  # the view has only nodes that are reached, but perhaps through another node
         "min_copies": 1,
         "members_leave": True,
         "total_weight": int(wsrep["wsrep_cluster_weight"]) if confirmed else None,
@@ -89,13 +94,33 @@ def describe(wsrep: Json, view: list[Any], confirmed: bool) -> Json:
         "version": wsrep["version"].partition("-")[0],
         "run_id": wsrep["wsrep_gcomm_uuid"],
     }
+    servers = [one["id"] for one in members if one["holds_data"]]
+    if confirmed and wsrep["read_only"] == "OFF":  # a cluster that only replicates another has no such node
+        reply["groups"] = [{"name": WRITES, "members": servers, "min": 1, "advice": "Unset read_only on another node"}]
+    if len(members) > 1:
+        reply.update(describe_restart(wsrep, [name for name in names if quote(name) != own]))
     if wsrep["wsrep_cluster_status"] != "Primary":
         reply["problems"] = ["it is outside the primary component, so it refuses queries"]
+    elif wsrep["wsrep_reject_queries"] != "NONE":
+        reply["problems"] = ["it refuses queries. Run: SET GLOBAL wsrep_reject_queries = NONE"]
+    elif not confirmed and wsrep.get("wsrep_flow_control_requested") == "true":
+        reply["problems"] = ["it does not apply writes, so flow control pauses all nodes. Look for a lock on it"]
     elif "Joining" in state or int(wsrep["wsrep_desync_count"]) > (wsrep["wsrep_desync"] == "ON"):
         reply["blocked"] = f"{own} is {state}, as in a state transfer or a backup. Wait until it is Synced"
     elif state != "Synced":
         reply["position"] = None  # only a Synced node can bring a restarted node up to date
         reply["problems"] = [f"it is {state}, so it cannot be a donor (wsrep_desync is {wsrep['wsrep_desync']})"]
+    return reply
+
+
+def describe_restart(wsrep: Json, others: list[str]) -> Json:
+    """Return what would keep the node from rejoining the other nodes after a restart."""
+    reply, donors = {}, wsrep["wsrep_sst_donor"].split(",")
+    peers = wsrep["wsrep_cluster_address"].partition("://")[2].partition("?")[0].split(",")
+    if {re.sub(r":\d+$", "", one.strip()) for one in peers} <= {"", re.sub(r":\d+$", "", wsrep["wsrep_node_address"])}:
+        reply["cannot_return"] = "its wsrep_cluster_address names no other node. List all nodes in its option file"
+    if all(donors) and not set(donors).intersection(others):  # a final comma allows any donor
+        reply["warning"] = "its wsrep_sst_donor names no other member, so it cannot rejoin if it needs a full copy"
     return reply
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 import base64
 import json
 import os
+import re
 import ssl
 import sys
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
@@ -18,7 +19,16 @@ Json = Dict[str, Any]
 TLS_OPTIONS = ("tls", "ca_cert", "client_cert", "client_key")
 KNOWN = {"options": {"username", "check_hostname", *TLS_OPTIONS}, "secrets": {"password"}}
 LEADING = ("primary", "master", "standby_leader")
-PRIMARY_ROLE = "the primary role"
+PRIMARY_ROLE, COMMITS = "the primary role", "synchronous replication"
+LOCAL_ADDRESS = re.compile(r"(127\.[\d.]+|0\.0\.0\.0|localhost|\[?::1?\]?)(:\d+)?$")
+SHARED_MEMORY = {
+    "max_connections",
+    "max_locks_per_transaction",
+    "max_prepared_transactions",
+    "max_wal_senders",
+    "max_worker_processes",
+}
+"""The settings that may not be lower on a replica than on its primary."""
 DENIALS = {401: "options.username and secrets.password", 403: "options.client_cert and Patroni's restapi.allowlist"}
 
 
@@ -49,34 +59,36 @@ def get(request: Json, path: str) -> Any:
     return json.loads(text)
 
 
-def query(request: Json) -> tuple[Json, list[Json], Json]:
-    """Return the node's own status, and the members and the configuration in the DCS if the node can read them."""
+def query(request: Json) -> tuple[Json, Json, Json]:
+    """Return the node's own status, and the cluster and the configuration in the DCS if the node can read them."""
     own = get(request, "/patroni")
     try:
-        return own, get(request, "/cluster")["members"], get(request, "/config")
+        return own, get(request, "/cluster"), get(request, "/config")
     except (OSError, HTTPException):
-        return own, [], {}
+        return own, {}, {}
 
 
-def describe(own: Json, listed: list[Json], config: Json) -> Json:
+def describe(own: Json, cluster: Json, config: Json) -> Json:
     if "name" not in own["patroni"]:
         return {"error": f"Patroni {own['patroni']['version']} does not report its name. Upgrade it to 3.2 or later"}
     if "database_system_identifier" not in own:
         return {"error": f"Patroni runs, but PostgreSQL has no data yet (state: {own['state']})"}
     name, wal, leads = quote(own["patroni"]["name"]), own.get("xlog", {}), own["role"] in LEADING
-    members = {quote(one["name"]): {"tags": {}, **one} for one in listed}
+    members = {quote(one["name"]): {"tags": {}, **one} for one in cluster.get("members", ())}
     leader = next((key for key, one in members.items() if one["role"].endswith("leader")), None)
     postgres = " (PostgreSQL {}.{})".format(*divmod(own["server_version"], 10000)) if "server_version" in own else ""
-    is_current = leads or own.get("replication_state") == "streaming"
+    stalled = why_position_is_void(own, members.get(name, {}), members.get(leader or "", {}), config)
     problems = {
         f"PostgreSQL is {own['state']}": own["state"] != "running",
-        "Patroni cannot read the DCS": not listed,
+        "Patroni cannot read the DCS": not members,
         "its watchdog is unusable, so it cannot become the primary": own.get("watchdog_failed"),
+        stalled: stalled,
     }
+    is_current = not stalled and (leads or own.get("replication_state") == "streaming")
     reply = {
         "cluster": f"{quote(own['patroni']['scope'])}/{own['database_system_identifier']}",
         "id": name,
-        "members": [describe_member(key, one, listed) for key, one in members.items()] or [{"id": name, "name": name}],
+        "members": [describe_member(key, members) for key in members] or [{"id": name, "name": name}],
         "confirmed": leads and leader == name and own["state"] == "running",  # it holds the leader lock in the DCS
         "leader": leader,
         "position": wal.get("location", wal.get("replayed_location")) if is_current else None,
@@ -87,63 +99,217 @@ def describe(own: Json, listed: list[Json], config: Json) -> Json:
         "system": "Patroni",
         "version": own["patroni"]["version"] + postgres,
         "run_id": own.get("postmaster_start_time"),
+        "warning": describe_schedules(name, members, cluster, leads),
     }
     if own.get("pause") or is_on(config.get("pause")):
         reply["blocked"] = "Patroni is paused, so it would not fail over or start PostgreSQL. Run: patronictl resume"
-    elif own.get("failsafe_mode_is_active") or (leads and not listed):
+    elif own.get("failsafe_mode_is_active") or (leads and not members):
         reply["blocked"] = "the primary cannot reach the DCS, so any stop could demote it. Repair the DCS first"
-    excluded = {name: "its watchdog is unusable"} if own.get("watchdog_failed") and not leads else {}
+    else:
+        reply["blocked"] = describe_wrong_addresses(members)
+    if own.get("watchdog_failed") and not leads:
+        exclude(reply, PRIMARY_ROLE, {name: "its watchdog is unusable"})
     if reply["confirmed"]:
-        rules, excluded = describe_replication(name, own, members, config)
-        reply.update(rules)
-    for member in (one for one in reply["members"] if one["id"] in excluded):
-        member["excluded"] = {PRIMARY_ROLE: excluded[member["id"]]}
+        describe_replication(reply, own, members, config)
+    if own.get("pending_restart"):
+        describe_pending_restart(reply, own, members, bool(config.get("standby_cluster")))
     return reply
 
 
-def describe_member(key: str, member: Json, listed: list[Json]) -> Json:
-    described: Json = {"id": key, "name": key, "address": urlsplit(member.get("api_url") or "").netloc or None}
-    if member["tags"].get("nostream") and member["role"] == "replica":  # it lags by up to one archived WAL file
+def why_position_is_void(own: Json, listed: Json, leader: Json, config: Json) -> str:
+    """Return why a running member's position does not show that it has the cluster's writes, or an empty string."""
+    if own["state"] != "running" or not leader:
+        return ""
+    if own["role"] in LEADING and listed != leader:
+        return f"it runs as a primary, but {leader['name']} holds the leader lock. Send no writes to it"
+    if own.get("xlog", {}).get("paused"):
+        return "its WAL replay is paused"
+    if own["role"] == "standby_leader":
+        # Each failed attempt to stream is shown as streaming for a moment, so the DCS must agree.
+        states, source = {own.get("replication_state"), listed["state"]}, config.get("standby_cluster") or {}
+        if states == {"streaming"} or (not source.get("host") and own.get("replication_state")):
+            return ""
+        return "it gets no WAL from the source cluster. Check its log. If the WAL that it needs is gone, rebuild it"
+    timeline, needed = own.get("timeline") or listed.get("timeline"), leader.get("timeline")
+    if own["role"] in LEADING or (timeline and needed and timeline >= needed):
+        return ""
+    return (
+        f"it is on timeline {timeline or 'unknown'}, and the leader on {needed or 'unknown'}. If that lasts, it has "
+        "diverged: save any rows that only it has, and rebuild it with patronictl reinit"
+    )
+
+
+def list_upstreams(key: str, members: Json) -> list[str]:
+    """Return the member, and then the replicas through which it gets its WAL, the nearest first."""
+    chain = [key]
+    while (upstream := quote(str(members[chain[-1]]["tags"].get("replicatefrom", "")))) in members:
+        if members[upstream]["role"].endswith("leader") or upstream == chain[-1]:
+            break
+        chain.append(upstream)
+        if chain.count(upstream) > 1:  # a circle
+            break
+    return [key] if members[key]["role"].endswith("leader") else chain
+
+
+def uses_archive(key: str, members: Json) -> bool:
+    """Return True if a replica gets its WAL from the archive, and so lags by up to one WAL file."""
+    chain = [members[one] for one in list_upstreams(key, members)]
+    return any(one["tags"].get("nostream") and one["role"] == "replica" for one in chain)
+
+
+def describe_member(key: str, members: Json) -> Json:
+    member, others = members[key], list_addresses(members)["restapi"]
+    address = others.pop(key, None)
+    described: Json = {"id": key, "name": key, "address": None if address in others.values() else address}
+    if uses_archive(key, members):
         described["holds_data"] = False
     if member["state"] == "creating replica":
         described["needed"] = "it is copying the data from the primary. Wait until it streams"
-    if followers := [one["name"] for one in listed if one.get("tags", {}).get("replicatefrom") == member["name"]]:
+    if followers := [one["name"] for other, one in members.items() if key in list_upstreams(other, members)[1:]]:
         described["warning"] = f"replication to {', '.join(followers)} pauses while it is down (replicatefrom)"
     return described
 
 
-def describe_replication(leader: str, own: Json, members: Json, config: Json) -> tuple[Json, Json]:
-    """Return the rules for stops that only the leader knows, and why each replica that cannot replace it cannot."""
-    streams = {quote(one["application_name"]): one["sync_state"] for one in own.get("replication", ())}
-    tags = {key: one["tags"] for key, one in members.items() if key != leader and not one["tags"].get("nostream")}
-    direct = [key for key in tags if quote(str(tags[key].get("replicatefrom"))) not in members.keys() - {leader, key}]
+def list_addresses(members: Json) -> dict[str, dict[str, str]]:
+    """Return the ``connect_address`` of each member, by the section of Patroni's configuration that sets it."""
+    return {
+        "restapi": {key: urlsplit(one["api_url"]).netloc for key, one in members.items() if one.get("api_url")},
+        "postgresql": {key: f"{one['host']}:{one.get('port', 5432)}" for key, one in members.items() if "host" in one},
+    }
+
+
+def describe_wrong_addresses(members: Json) -> str | None:
+    """Name the members whose announced address cannot lead the other members to them."""
+    for section, addresses in list_addresses(members).items():
+        local = [key for key, one in addresses.items() if LOCAL_ADDRESS.match(one)]
+        shared = [key for key, one in addresses.items() if list(addresses.values()).count(one) > 1]
+        if wrong := shared or (local if len(local) < len(addresses) else []):
+            return (
+                f"{section}.connect_address is {addresses[wrong[0]]} on {', '.join(wrong)}, so a failover cannot work. "
+                "Set an address at which the other members reach each one, and send SIGHUP to Patroni"
+            )
+    return None
+
+
+def describe_schedules(name: str, members: Json, cluster: Json, leads: bool) -> str | None:
+    """Return the restarts and the switchover that Patroni has scheduled, which a stop of this member would meet."""
+    restarts = {key: one["scheduled_restart"] for key, one in members.items() if "scheduled_restart" in one}
+    facts = [
+        "a restart of Patroni cancels its scheduled restart" if key == name else f"{key} restarts at {one['schedule']}"
+        for key, one in restarts.items()
+    ]
+    if "scheduled_switchover" in cluster:
+        at = cluster["scheduled_switchover"]["at"]
+        facts.append(f"this cancels the switchover scheduled for {at}" if leads else f"a switchover is due at {at}")
+    return "; ".join(facts) or None
+
+
+def describe_replication(reply: Json, own: Json, members: Json, config: Json) -> None:
+    """Add what only the leader knows: which replicas get its WAL, which can replace it, and which its commits need."""
+    leader, is_primary = reply["id"], own["role"] != "standby_leader"
+    senders = {quote(one["application_name"]): one for one in own.get("replication", ())}
+    # A diverged replica connects again and again, but never gets beyond the state startup.
+    streams = {key: one["sync_state"] for key, one in senders.items() if one["state"] in ("catchup", "streaming")}
+    tags = {key: one["tags"] for key, one in members.items() if key != leader and not uses_archive(key, members)}
+    chains = {key: [key] if key in streams else list_upstreams(key, members) for key in tags}
     heirs = [key for key in tags if priority(tags[key], "nofailover", "failover_priority") > 0]
-    waited_for = [key for key in direct if streams.get(key, "async") != "async"]  # by the user's own PostgreSQL setting
-    required, behind, unseen = sum(streams[key] != "potential" for key in waited_for), [], []
+    direct, commits, behind = [key for key in tags if chains[key] == [key]], {}, []
+    if is_primary and is_on(config.get("synchronous_mode")):
+        barred = [key for key in tags if priority(tags[key], "nosync", "sync_priority") <= 0]
+        eligible = [key for key in direct if key not in barred]
+        standbys = [key for key in tags if members[key]["role"] != "replica"]  # only these are promoted
+        heirs = [key for key in heirs if key in (standbys or eligible)]
+        behind = [] if standbys else heirs  # Patroni is about to choose among them
+        reply["problems"] += ["no replica is synchronous yet, so none could be promoted"] if behind else []
+        if is_on(config.get("synchronous_mode_strict")):  # otherwise Patroni can do without any standby
+            unseen = [key for key in eligible if members[key]["state"] not in ("running", "streaming")]  # in the DCS
+            advice = "With synchronous_mode_strict, commits would wait. Add a replica that may be synchronous"
+            commits = {"members": [leader, *eligible], "min": 2, "behind": unseen, "advice": advice}
+            if len(eligible) + len(barred) == len(tags):  # a cascading replica connects directly if it must
+                exclude(reply, COMMITS, dict.fromkeys(barred, "its tags keep it from being synchronous"))
+    elif is_primary:
+        commits = describe_own_standby_names(reply, streams, direct, config)
+    if is_primary and is_on(get_parameter(config, "default_transaction_read_only")):
+        reply["problems"].append("default_transaction_read_only is on, so it refuses writes")
+    advice = "Make a replica eligible for promotion, or add one"
+    reply["groups"] = [
+        {"name": PRIMARY_ROLE, "members": [leader, *heirs], "min": 1, "behind": behind, "advice": advice},
+        *([{"name": COMMITS, **commits}] if commits else []),
+    ]
+    reply["min_copies"] = commits.get("min", 1)
+    reply["unreachable"] = [
+        key
+        for key, chain in chains.items()
+        if members[key]["state"] != "creating replica"
+        and (chain[-1] not in streams or any(members[one]["state"] != "streaming" for one in chain[1:-1]))
+    ]
+    others = members.keys() - {leader, *heirs}
+    exclude(reply, PRIMARY_ROLE, {key: why_not_promoted(key, members) for key in others})
+
+
+def describe_own_standby_names(reply: Json, streams: Json, direct: list[str], config: Json) -> Json:
+    """Return the group that commits need by the user's own ``synchronous_standby_names``, and report missing ones."""
+    names = str(get_parameter(config, "synchronous_standby_names") or "").strip()
+    number = re.match(r"(?:first|any)?\s*(\d+)\s*\(", names, re.IGNORECASE)
+    wanted = int(number[1]) if number else int(bool(names))
+    missing = wanted - sum(state in ("sync", "quorum") for state in streams.values())
+    if missing > 0 and str(get_parameter(config, "synchronous_commit")).lower() not in ("off", "false", "local"):
+        reply["problems"].append(f"commits wait, because synchronous_standby_names lacks {missing} connected standbys")
+    named = [key for key in direct if streams.get(key, "async") != "async"]
+    required = sum(streams[key] != "potential" for key in named)
     advice = "Commits would wait for a standby. Name another one in synchronous_standby_names"
     if "quorum" in streams.values():  # a local setting may override the number in the DCS
         advice = "Patroni does not report how many standbys ANY needs. Use FIRST in synchronous_standby_names"
-    if is_on(config.get("synchronous_mode")) and own["role"] != "standby_leader":
-        waited_for = [key for key in direct if priority(tags[key], "nosync", "sync_priority") > 0]
-        required = int(is_on(config.get("synchronous_mode_strict")))  # Patroni can do without any further standby
-        advice = "With synchronous_mode_strict, commits would wait. Add a replica that may be synchronous"
-        unseen = [key for key in waited_for if members[key]["state"] not in ("running", "streaming")]  # in the DCS
-        standbys = [key for key in tags if members[key]["role"] != "replica"]  # only these are promoted
-        heirs = [key for key in heirs if key in (standbys or waited_for)]
-        behind = [] if standbys else heirs  # Patroni is about to choose among them
-    role = {"name": PRIMARY_ROLE, "members": [leader, *heirs], "min": 1, "behind": behind}
-    groups = [{**role, "advice": "Make a replica eligible for promotion, or add one"}]
-    if required:
-        commits = {"name": "synchronous replication", "members": [leader, *waited_for], "min": 1 + required}
-        groups.append({**commits, "behind": unseen, "advice": advice})
-    gone = [key for key in direct if key not in streams and members[key]["state"] != "creating replica"]
-    excluded = {key: why_not_promoted(one["tags"]) for key, one in members.items() if key not in (leader, *heirs)}
-    return {"groups": groups, "min_copies": 1 + required, "unreachable": gone}, excluded
+    else:
+        unnamed = [key for key in direct if streams.get(key) == "async"]
+        exclude(reply, COMMITS, dict.fromkeys(unnamed, "it is not in synchronous_standby_names"))
+    return {"members": [reply["id"], *named], "min": 1 + required, "advice": advice} if required else {}
 
 
-def why_not_promoted(tags: Json) -> str:
+def describe_pending_restart(reply: Json, own: Json, members: Json, is_standby_cluster: bool) -> None:
+    """Add the settings that wait for a restart, and the order of restarts that applies them."""
+    changes = own.get("pending_restart_reason", {})
+    values = {
+        key: [str(changes[key][one]) for one in ("old_value", "new_value")] for key in SHARED_MEMORY & set(changes)
+    }
+    lowered = sorted(key for key, (old, new) in values.items() if (old + new).isdigit() and int(new) < int(old))
+    raised = sorted(values.keys() - lowered)
+    facts = [f"the configuration has a new value for {', '.join(sorted(changes)) or 'a setting'}"]
+    leader = members.get(reply["leader"], {})
+    if lowered:
+        facts.append(f"A replica keeps the primary's higher {' and '.join(lowered)}, so the primary must restart first")
+    if lowered and is_standby_cluster:
+        facts.append("Lower it in the source cluster, and then restart the standby leader before its replicas")
+    elif lowered and raised:
+        facts.append(f"But a higher {' and '.join(raised)} needs the replicas first, so begin with the usual order")
+    elif lowered and (reply["id"] == reply["leader"] or leader.get("pending_restart")):
+        facts.append(
+            "That stops writes: run rolling with -e rolling_leader_first=true, and with tasks that call patronictl "
+            "restart"
+        )
+    # If the user's tasks cause a failover after all, Patroni may promote a diverged replica for its higher position.
+    is_sound = not reply.get("unreachable") and {one.get("timeline") for one in members.values()} == {
+        own.get("timeline")
+    }
+    reply["pending_restart"] = ". ".join(facts)
+    reply["restart_first"] = bool(lowered and not raised and reply["confirmed"] and is_sound)
+
+
+def exclude(reply: Json, group: str, causes: dict[str, str]) -> None:
+    for member in (one for one in reply["members"] if one["id"] in causes):
+        member.setdefault("excluded", {})[group] = causes[member["id"]]
+
+
+def get_parameter(config: Json, name: str) -> Any:
+    return ((config.get("postgresql") or {}).get("parameters") or {}).get(name)
+
+
+def why_not_promoted(key: str, members: Json) -> str:
+    tags = members[key]["tags"]
     if veto := next(filter(tags.get, ("nofailover", "nostream")), None):
         return f"it has the tag {veto}"
+    if uses_archive(key, members):
+        return "it follows a replica with the tag nostream"
     if priority(tags, "nofailover", "failover_priority") <= 0:
         return f"its failover_priority is {tags['failover_priority']}"
     return "it has the tag nosync" if tags.get("nosync") else "it is not a synchronous standby"
@@ -169,6 +335,8 @@ def hand_over(request: Json) -> Json:
             break
     outcome = "done" if status == 200 else "failed" if status < 500 or text == "Switchover failed" else "unknown"
     advice = f". Check {DENIALS[status]}" if status in DENIALS else ""
+    if "no good candidates" in text:
+        advice = ". Check that the primary can query the other members at their restapi.connect_address"
     return {"outcome": outcome, "message": f"HTTP {status}: {text}{advice}", "permanent": status in DENIALS}
 
 

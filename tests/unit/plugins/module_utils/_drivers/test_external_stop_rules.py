@@ -85,8 +85,8 @@ class System(Cluster):
     def reasons(self, *names, **policy):
         return [one.reason.value for one in self.decide(*names, **policy).obstacles]
 
-    def maintain(self, name, begin=True, **policy):
-        topology, request = self.topology(**policy), MaintenanceRequest(name, begin, wait_timeout=60)
+    def maintain(self, name, begin=True, options=None, **policy):
+        topology, request = self.topology(**policy), MaintenanceRequest(name, begin, wait_timeout=60, **options or {})
         state = open_state(topology, self.memory)
         run = MaintenanceRun(topology, request, ExternalDriver(topology), state, self.discover, [].append)
         virtual_time.run(run.run())
@@ -162,6 +162,66 @@ def test_group_needs_a_majority_by_default_and_its_replica_must_catch_up(system)
 def test_warning_does_not_block(system):
     system.members["2"]["warning"] = "stream logs goes offline"
     assert system.decide("n2") == ((), ("stopping n2: stream logs goes offline",))
+
+
+def test_member_without_a_list_can_warn_of_its_own_stop(system):
+    system.without_votes("12")
+    system.says["2"] = {"members": [], "warning": "backups pause"}
+    assert system.decide("n2") == ((), ("stopping n2: backups pause",))
+
+
+def test_member_that_cannot_return_stops_only_by_name_and_if_all_other_checks_pass(system):
+    system.says["2"] = {"cannot_return": "it has no peers"}
+    with pytest.raises(RoundAborted, match=r"n2 may not stop: .*no peers.*rolling_will_return=n2.*Nothing was changed"):
+        system.maintain("n2", options={"will_return": ["n3"]})
+    system.dead = {"3"}
+    with pytest.raises(RoundAborted, match="the quorum is 2"):
+        system.maintain("n2", options={"will_return": ["n2"]})
+    system.dead = set()
+    assert system.maintain("n2", options={"will_return": ["n2"]})["operations"] == ["record"]
+
+
+@pytest.mark.parametrize("is_needed", [False, True])
+@pytest.mark.parametrize("is_allowed", [False, True])
+def test_leader_keeps_its_role_only_if_the_program_needs_that_and_the_user_allows_it(system, is_needed, is_allowed):
+    system.says["1"] = {"restart_first": is_needed, "pending_restart": "slots is lower"}
+    result = system.maintain("n1", options={"leader_first": is_allowed})
+    assert (system.leader == "1", result["members"][0]["pending_restart"]) == (
+        is_needed and is_allowed,
+        "slots is lower",
+    )
+
+
+@pytest.mark.parametrize(("says", "waited"), [({}, range(2)), ({"position": ABSENT}, range(30, 32))])
+def test_followers_get_some_time_to_catch_up_with_a_restarted_leader(system, says, waited):
+    system.says["2"] = says
+    assert int(system.maintain("n1", begin=False)["waited"]) in waited
+
+
+@pytest.mark.parametrize(("dead", "is_outage"), [({"3"}, False), ({"2", "3"}, True)])
+def test_member_that_is_not_back_hides_no_outage(system, dead, is_outage):
+    system.dead = dead
+    system.common = {"confirmed": False, "leader": None} if is_outage else {}
+    with pytest.raises(RoundAborted, match="n3 is not back") as failure:
+        system.maintain("n3", begin=False)
+    assert ("the whole cluster takes no writes" in str(failure.value)) == is_outage
+
+
+@pytest.mark.parametrize(
+    ("weights", "verdict"),
+    [
+        ("21", "whole"),
+        ("211", "not_whole"),
+        ("221", "whole"),
+        ("2111", "whole"),
+        ("1100", "whole"),
+        ("22111", "not_whole"),
+    ],
+)
+def test_unequal_votes_are_whole_only_if_they_cost_no_tolerance(system, weights, verdict):
+    system.without_leader("12345"[: len(weights)])
+    system.with_weights(sum(map(int, weights)), **{f"n{n}": int(one) for n, one in enumerate(weights, 1)})
+    assert system.status()[0] == verdict
 
 
 def test_any_reply_blocks_every_stop_except_that_of_a_dead_member(system):

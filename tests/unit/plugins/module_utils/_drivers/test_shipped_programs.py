@@ -34,33 +34,52 @@ RECORDINGS = Path(__file__).with_name("recorded")
 PROGRAMS = {"galera": galera, "patroni": patroni}
 MAY_STOP = {
     "galera-backup": "",
+    "galera-bootstrap_address": "db2 db3",
     "galera-desynced": "db1 db2 db3",
+    "galera-flow_control": "db3",
     "galera-garbd": "db1 db2 garb",
     "galera-garbd_and_one": "db2",
     "galera-lagging": "db2",
     "galera-long_name": "db1 db2 db3",
     "galera-not_primary": "db2",
+    "galera-one_writer": "db2 db3",
+    "galera-read_only": "db1 db2 db3",
+    "galera-rejecting": "db3",
     "galera-stopped": "db3",
     "galera-three": "db1 db2 db3",
     "galera-transfer": "",
     "galera-two": "",
     "galera-weights": "db2 db3",
     "patroni-cascade": "db1 db2 db3",
+    "patroni-diverged": "db1 db2",
     "patroni-expired": "db2",
     "patroni-failsafe": "",
     "patroni-lagging": "db2",
+    "patroni-lowered_setting": "db1 db2",
+    "patroni-mixed_settings": "db1 db2",
+    "patroni-no_commits": "db1 db2",
     "patroni-nofailover": "db2",
     "patroni-nosync": "db2",
     "patroni-own_standby_names": "",
     "patroni-paused": "",
     "patroni-priority_0": "db2",
+    "patroni-scheduled": "db1 db2",
+    "patroni-shared_address": "",
     "patroni-standby_cluster": "db1 db2",
+    "patroni-standby_without_wal": "",
     "patroni-stopped": "db2",
     "patroni-strict_quorum_standby": "db1 db2 db3",
     "patroni-strict_sync_standby": "db1 db2 db3",
     "patroni-strict_two": "",
     "patroni-three": "db1 db2 db3",
     "patroni-two": "db1 db2",
+}
+
+WHOLE = {
+    *(f"galera-{one}" for one in ("bootstrap_address", "garbd", "long_name", "read_only", "three", "two")),
+    *(f"patroni-{one}" for one in ("cascade", "lowered_setting", "mixed_settings", "own_standby_names", "scheduled")),
+    *(f"patroni-{one}" for one in ("standby_cluster", "three", "two")),
+    *(f"patroni-strict_{one}" for one in ("quorum_standby", "sync_standby", "two")),
 }
 
 
@@ -102,6 +121,7 @@ def may_stop(result):
 def test_only_these_members_may_stop(inspect, situation):
     result = inspect(situation)
     assert may_stop(result) == MAY_STOP[situation], result["ok_to_stop"]
+    assert (result["verdict"] == "whole") == (situation in WHOLE), result["findings"]
 
 
 @pytest.mark.parametrize("situation", MAY_STOP)
@@ -214,8 +234,8 @@ def test_patroni_primary_stays_while_only_its_api_is_down(inspect):
 
 def test_patroni_standby_counts_only_once_the_dcs_shows_it_running(inspect):
     servers = load("patroni-strict_sync_standby")
-    for _own, members, _config in servers[0]["reads"]:
-        (replica,) = (one for one in members if one["role"] == "replica")
+    for _own, cluster, _config in servers[0]["reads"]:
+        (replica,) = (one for one in cluster["members"] if one["role"] == "replica")
         replica["state"] = "starting"
     assert may_stop(inspect("patroni-strict_sync_standby", servers)) == replica["name"]
 
@@ -229,18 +249,24 @@ def test_patroni_that_is_too_old_is_reported():
 @pytest.mark.parametrize(
     ("situation", "fact"),
     [
-        ("patroni-nofailover", "no member for the primary role. db2 does not count, because it has the tag nofailover"),
+        (
+            "patroni-nofailover",
+            "can replace db1 for the primary role. db2 does not count, because it has the tag nofailover",
+        ),
         ("patroni-priority_0", "db2 does not count, because its failover_priority is 0"),
         ("patroni-nosync", "db2 does not count, because it has the tag nosync"),
         ("patroni-strict_two", "only 1 of the 2 members needed for synchronous replication. With synchronous_mode_"),
         ("patroni-own_standby_names", "synchronous_standby_names"),
+        ("patroni-shared_address", "restapi.connect_address is 127.0.0.1:8008 on db1, db2"),
+        ("galera-bootstrap_address", "-e rolling_will_return=db1"),
+        ("galera-one_writer", "db2 does not count, because it has read_only set"),
         ("galera-two", "policy.accept_loss: [majority]"),
-        ("galera-weights", "policy.accept_loss: [majority]"),
+        ("galera-weights", "with their unequal votes, the 3 voters tolerate 0 failures, not 1"),
     ],
 )
 def test_status_names_the_cause_of_a_refusal(inspect, situation, fact):
-    (line,) = (one for one in detail_lines(parse_result("db", inspect(situation))) if "db1 may not stop" in one)
-    assert fact in line
+    lines = list(detail_lines(parse_result("db", inspect(situation))))
+    assert sum(fact in one for one in lines) == 1, lines
 
 
 @pytest.mark.parametrize(("failed", "stoppable"), [(1, "db1 db2 db3"), (2, "db2 db3")])
@@ -284,3 +310,87 @@ def test_documented_status_is_that_of_a_real_cluster(inspect, page, situation):
     (shown,) = (block.text for block in guide(page) if block.language == "text")
     printed = [without_numbers(line.text) for line in format_report_table([parse_result("db", inspect(situation))])]
     assert [line for line in shown.splitlines() if without_numbers(line) not in printed] == [], printed
+
+
+def caught_up(result):
+    return " ".join(one["name"] for one in result["table"]["members"] if one["caught_up"])
+
+
+@pytest.mark.parametrize("hidden", ["nothing", "the timelines", "the cascade"])
+def test_patroni_replica_of_an_abandoned_timeline_has_not_caught_up(inspect, hidden):
+    """Either rule is enough: the DCS may show an old timeline of the leader, and an old tag of the replica."""
+    servers = load("patroni-diverged")
+    positions = [one["reads"][0][0]["xlog"] for one in servers]
+    assert positions[1]["replayed_location"] > positions[2]["location"]
+    for own, cluster, _config in (read for one in servers for read in one["reads"]):
+        for one in (own, *cluster["members"]) if hidden == "the timelines" else ():
+            one["timeline"] = 2
+        if hidden == "the cascade" and own["role"] == "primary":
+            own["replication"] = [{"application_name": "db2", "state": "streaming", "sync_state": "async"}]
+    assert caught_up(inspect("patroni-diverged", servers)) == "db3"
+
+
+@pytest.mark.parametrize(
+    ("change", "fact"),
+    [
+        ({"role": "primary"}, "db1 holds the leader lock"),
+        ({"xlog": {"replayed_location": 2**60, "paused": True}}, "replay is paused"),
+    ],
+)
+def test_patroni_position_is_void_without_replay(inspect, change, fact):
+    servers = load("patroni-two")
+    for own, *_rest in servers[1]["reads"]:
+        own.update(change)
+    result = inspect("patroni-two", servers)
+    assert (caught_up(result), fact in str(result["findings"])) == ("db1", True)
+
+
+@pytest.mark.parametrize(
+    ("source", "verdict"), [({"host": "source"}, "not_whole"), ({"restore_command": "cp"}, "whole")]
+)
+def test_patroni_standby_leader_must_stream_unless_it_has_only_an_archive(inspect, source, verdict):
+    servers = load("patroni-standby_cluster")
+    for own, _cluster, config in servers[0]["reads"]:
+        own["replication_state"], config["standby_cluster"] = "in archive recovery", source
+    assert inspect("patroni-standby_cluster", servers)["verdict"] == verdict
+
+
+@pytest.mark.parametrize(
+    ("situation", "is_connected", "first"),
+    [("lowered_setting", True, ["db2"]), ("lowered_setting", False, []), ("mixed_settings", True, [])],
+)
+def test_patroni_primary_restarts_first_only_if_that_is_needed_and_safe(inspect, situation, is_connected, first):
+    servers = load(f"patroni-{situation}")
+    for own, *_rest in () if is_connected else servers[1]["reads"]:
+        own["replication"] = []
+    members = inspect(f"patroni-{situation}", servers)["table"]["members"]
+    assert [one["name"] for one in members if one["restart_first"]] == first
+    assert all("max_connections" in one["pending_restart"] for one in members)
+
+
+@pytest.mark.parametrize(
+    ("hosts", "wrong"),
+    [
+        (["10.0.0.1", "10.0.0.2"], None),
+        (["127.0.0.1", "127.0.0.2"], None),
+        (["10.0.0.1", "localhost"], "db2"),
+        (["10.0.0.1", "10.0.0.1"], "db1, db2"),
+    ],
+)
+def test_patroni_members_must_announce_addresses_of_their_own(hosts, wrong):
+    message = patroni.describe_wrong_addresses({f"db{n}": {"host": one} for n, one in enumerate(hosts, 1)})
+    assert (message and re.search("postgresql.connect_address is .* on (.*), so", message)[1]) == wrong
+
+
+@pytest.mark.parametrize(
+    ("address", "donors", "fields"),
+    [
+        ("gcomm://?pc.wait_prim=no", "", ["cannot_return"]),
+        ("gcomm://10.0.0.1:4567", "gone,", ["cannot_return"]),
+        ("gcomm://10.0.0.1, 10.0.0.2", "gone", ["warning"]),
+        ("gcomm://db2", "gone,db2", []),
+    ],
+)
+def test_galera_node_needs_a_peer_and_a_donor_to_rejoin(address, donors, fields):
+    wsrep = {"wsrep_cluster_address": address, "wsrep_sst_donor": donors, "wsrep_node_address": "10.0.0.1"}
+    assert list(galera.describe_restart(wsrep, ["db2"])) == fields
