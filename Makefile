@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-all long khepri redis mongodb patroni galera ansible kubernetes extended faults soak ordinary systemd guides releases bench fuzz molecule integration gates \
+.PHONY: help demo test test-all long khepri redis mongodb patroni galera databases ansible kubernetes extended faults soak ordinary systemd guides releases bench fuzz molecule integration gates \
 	build docs tables lint unit system setup constraints clean
 
 # Tests in one file share their servers. They mostly wait, so three workers run per core.
@@ -39,8 +39,7 @@ test-all: ## Run what .ci/run omits (as root): the oldest ansible-core, other se
 	run $(MAKE) extended; \
 	run $(MAKE) soak; \
 	run $(MAKE) ordinary; \
-	run $(MAKE) patroni; \
-	run $(MAKE) galera; \
+	run $(MAKE) databases; \
 	run MARKS= $(MAKE) kubernetes; \
 	run $(MAKE) integration; \
 	run $(MAKE) gates; \
@@ -71,6 +70,9 @@ mongodb: ## Test the driver external and its program mongodb with MongoDB 8.0 (f
 patroni: ## Test the program patroni with real Patroni clusters
 	@scripts/setup test
 	@CORES=$${CORES:-newest} scripts/test --numprocesses $$(nproc) tests/patroni
+
+databases: galera patroni ## Then run the soak for those two, which compares our verdicts with the servers; SEEDS, STEPS as for soak
+	@scripts/soak patroni galera --seeds $${SEEDS:-1 2 3 4} --steps $${STEPS:-25} --jobs $${JOBS:-$$(nproc)} --timeout 3600
 
 galera: ## Test the program galera with real clusters of MariaDB and garbd, which it installs (as root)
 	@scripts/setup test

@@ -4,6 +4,7 @@
 """Inject seeded random faults into real clusters. ``soak.py`` lists what is checked, and ``steps.py`` the faults.
 
 With --ordinary, the steps are the events of ordinary life: see ``ordinary/life.py`` and ``ordinary/events.py``.
+Patroni and Galera have their own steps and checks: see ``databases/base.py``.
 
 Each seed runs in network, mount and PID namespaces of its own. When its first process ends, for whatever reason, the
 kernel ends its servers and removes their networks and disks. Only the logs in .build/soak stay.
@@ -29,6 +30,9 @@ from typing import Any
 
 from tests.harness.ansible.background import stat_of
 from tests.harness.paths import ROOT
+from tests.soak.databases.base import DatabaseSoak
+from tests.soak.databases.galera import GaleraSoak
+from tests.soak.databases.patroni import PatroniSoak
 from tests.soak.ordinary.events import generate_events, parse_events
 from tests.soak.ordinary.life import FailedStep
 from tests.soak.ordinary.mesh_life import MeshLife
@@ -43,7 +47,9 @@ from tests.soak.systems.etcd import Etcd
 from tests.soak.systems.rabbitmq import RabbitMQ
 from tests.soak.systems.redis_cluster import RedisCluster, Valkey
 
+DATABASES = {"galera": GaleraSoak, "patroni": PatroniSoak}
 SYSTEMS = {"erlang": Erlang, "etcd": Etcd, "rabbitmq": RabbitMQ, "redis_cluster": RedisCluster, "valkey": Valkey}
+SYSTEMS |= DATABASES
 _NAMESPACES = ["--net", "--mount", "--uts", "--pid", "--mount-proc", "--fork", "--kill-child"]
 _MOST_STEPS = 500
 """A seed has addresses for 254 servers, and about one step in six needs a new one."""
@@ -69,6 +75,8 @@ def main() -> int:
     arguments = parser.parse_args()
     if arguments.api if arguments.ordinary else arguments.controller or arguments.source or arguments.set:
         parser.error("--controller, --source and --set need --ordinary, and --api cannot be combined with it")
+    if (arguments.api or arguments.ordinary) and DATABASES.keys() & set(arguments.systems):
+        parser.error("--api and --ordinary do not apply to galera and patroni, which converge never changes")
     try:
         for system in arguments.systems:
             _parse_replay(system, arguments)
@@ -92,7 +100,19 @@ def main() -> int:
 
 def _parse_replay(system: str, arguments: argparse.Namespace) -> list[Any]:
     text = arguments.replay or ""
+    if system in DATABASES:
+        return DATABASES[system].parse_steps(text)
     return parse_events(text, system) if arguments.ordinary else parse_steps(text)
+
+
+def _generate_steps(name: str, system: Any, settings: Settings | None, arguments: argparse.Namespace) -> list[Any]:
+    (seed,) = arguments.seeds
+    if settings:
+        return generate_events(name, seed, arguments.steps, settings)
+    if isinstance(system, DatabaseSoak):
+        return system.generate_steps(seed, arguments.steps)
+    sizes = system.most_servers, system.fewest_servers
+    return generate_steps(seed, arguments.steps, *sizes, arguments.api, system.rebalances)
 
 
 def _ordinary_settings(system: str, seed: int, arguments: argparse.Namespace) -> Settings | None:
@@ -127,9 +147,11 @@ def _run_in_namespaces(system: str, seed: int, arguments: argparse.Namespace) ->
 
 
 def _create_soak(
-    system: System, settings: Settings | None, uses_api: bool, logs: Path, log: Callable[[str], None]
-) -> Soak | MeshLife | TableLife:
+    system: System | DatabaseSoak, settings: Settings | None, uses_api: bool, logs: Path, log: Callable[[str], None]
+) -> Soak | MeshLife | TableLife | DatabaseSoak:
     disks = Path("/run")
+    if isinstance(system, DatabaseSoak):
+        return system.prepare(disks, logs, log)
     if settings and isinstance(system, Erlang):
         return MeshLife(settings, disks, logs, log)
     if settings:
@@ -146,13 +168,8 @@ def _run_seed(arguments: argparse.Namespace) -> int:
         sys.exit("--inside changes the network and the mounts, so it needs the namespaces that scripts/soak creates")
     (name,), (seed,) = arguments.systems, arguments.seeds
     system = SYSTEMS[name](seed)
-    sizes = system.most_servers, system.fewest_servers
     settings = _ordinary_settings(name, seed, arguments)
-    steps = _parse_replay(name, arguments) or (
-        generate_events(name, seed, arguments.steps, settings)
-        if settings
-        else generate_steps(seed, arguments.steps, *sizes, arguments.api, system.rebalances)
-    )
+    steps = _parse_replay(name, arguments) or _generate_steps(name, system, settings, arguments)
     logs = ROOT / ".build" / "soak" / f"{name}-{'ordinary-' if settings else ''}{seed}"
     shutil.rmtree(logs, ignore_errors=True)
     logs.mkdir(parents=True)
