@@ -14,7 +14,11 @@ from typing import Any
 
 import pytest
 import redis
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import key_transfer, replication
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import (
+    driver,
+    key_transfer,
+    replication,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.connection import (
     CommandRefusedError,
     NodeConnection,
@@ -75,6 +79,7 @@ def test_timeout_replaces_only_the_copies_that_this_run_has_made(monkeypatch: py
 
 def test_primary_after_a_power_loss_does_not_silently_overwrite_its_replica(monkeypatch) -> None:
     monkeypatch.setattr(replication, "_CATCH_UP", 0.0)
+    monkeypatch.setattr(driver, "_SYNC", 0.0)
     settings = {"appendonly": "yes", "appendfsync": "always"}
     with redis_cluster(keys=30, configure=lambda node: node.options.update(settings)) as cluster:
         for node in cluster:
