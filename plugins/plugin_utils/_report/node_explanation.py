@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import textwrap
 from collections.abc import Iterator, Sequence
 
 from ...module_utils._io.text import make_printable
@@ -13,7 +12,7 @@ from ...module_utils._model.results import ExplanationLine
 from ...module_utils._results.node_explanation import unknown_node_message
 from .findings import format_omitted, reason_problems, refusal_problems, unreachable_problems
 from .markup import truncate
-from .table import TableLine
+from .table import TableLine, wrap_text
 from .topology_result import TopologyResult, latest_results_by_name
 from .words import BAD, GOOD, WARN
 
@@ -70,15 +69,4 @@ def _wrap_line(row: ExplanationLine, width: int) -> Iterator[TableLine]:
     label = f"  {row['part'].ljust(_LABEL_WIDTH)}"
     text = make_printable(truncate(row["text"], _MAX_TEXT_LENGTH))
     level = WARN if row["good"] is False else GOOD
-    if not width:
-        yield TableLine(f"{label}{text}", level)
-        return
-    wrapped = textwrap.wrap(
-        text,
-        max(width, 40),
-        initial_indent=label,
-        subsequent_indent=" " * len(label),
-        break_long_words=False,
-        break_on_hyphens=False,
-    )
-    yield from (TableLine(line, level) for line in wrapped)
+    yield from (TableLine(line, level) for line in wrap_text(text, width, label, " " * len(label)))

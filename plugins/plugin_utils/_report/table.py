@@ -59,7 +59,7 @@ def format_report_table(
     for result in ordered:
         level = topology_status(result).level
         texts = detail_lines(result, would, with_quorum=result.topology not in listed)
-        lines += [TableLine(line, level) for text in texts for line in _wrap_text(text, width)]
+        lines += [TableLine(line, level) for text in texts for line in wrap_text(text, width)]
     return lines
 
 
@@ -85,7 +85,7 @@ def _member_list_lines(result: TopologyResult, listed: MemberList, width: int) -
     if listed.display.data_bar:
         yield TableLine(f"  {listed.display.data_bar.text}")
     quorum = describe_quorum(result, listed)
-    yield from (TableLine(line, quorum.level) for line in _wrap_text(make_printable(quorum.label), width))
+    yield from (TableLine(line, quorum.level) for line in wrap_text(make_printable(quorum.label), width))
     yield TableLine("")
 
 
@@ -255,16 +255,17 @@ def _align_columns(headings: Sequence[str], rows: Sequence[dict[str, str]]) -> l
     return ["  ".join(pad(cell, width) for pad, cell, width in zip(pads, row, widths)).rstrip() for row in grid]
 
 
-def _wrap_text(text: str, width: int) -> list[str]:
+def wrap_text(text: str, width: int, first: str = "  ", indent: str = "    ") -> list[str]:
+    """Return the lines of a message. ``first`` precedes the first line, and ``indent`` the others."""
     if not width:
-        return [f"  {text}"]
+        return [f"{first}{text}"]
     # A command in backticks stays on one line, so that it can be pasted into a shell.
     parts = (part.replace(" ", "\0") if number % 2 else part for number, part in enumerate(text.split("`")))
     wrapped = textwrap.wrap(
         "`".join(parts),
         max(width, 40),
-        initial_indent="  ",
-        subsequent_indent="    ",
+        initial_indent=first,
+        subsequent_indent=indent,
         break_long_words=False,
         break_on_hyphens=False,
     )
