@@ -14,6 +14,10 @@ import sys
 from contextlib import suppress
 from functools import partial
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.external.programs.mongodb import (
+    describe_single_failures,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.request import MaintenanceRequest
 from pymongo import WriteConcern
 from pymongo.errors import AutoReconnect
 
@@ -33,7 +37,7 @@ from tests.harness.mongodb import (
     mongods,
     wait_until_missed,
 )
-from tests.harness.rolling import column, service_hosts
+from tests.harness.rolling import column, maintain_once, service_hosts
 from tests.harness.time_limits import longer_time_limits  # noqa: F401
 from tests.harness.waiting import wait_until
 
@@ -105,14 +109,37 @@ def test_nothing_changes_or_stops_unless_a_majority_can_take_writes(tmp_path):
             assert refusals(heal([a, c])) == {b.host: "no_quorum"}
             assert may_stop([a, b, c]) == ["db3"]
             c.command("fsyncUnlock")
+        a.command("fsync", lock=True)
+        result = heal([a, b, c])
+        assert (result["unreachable_nodes"], "`db.fsyncUnlock()`" in warnings(result)) == ({}, True), warnings(result)
+        a.command("fsyncUnlock")
+        a.command("setUserWriteBlockMode", **{"global": True})
+        result = heal([a, b, c])
+        assert (result["verdict"], "refuses the writes of users" in warnings(result)) == ("not_whole", True)
+        a.command("setUserWriteBlockMode", **{"global": False})
         a.command("setDefaultRWConcern", defaultWriteConcern={"w": 3})
-        assert refusals(heal([a, c])) == {b.host: "last_copy"}
+        result = heal([a, c])
+        assert refusals(result) == {b.host: "last_copy"}
+        assert "one failure can stop writes with the default w: 3" in warnings(result)
 
         c.kill()
         with b.frozen():  # the primary keeps its role until the election timeout
             result = heal([a, b], timeout=15)
         assert (result["verdict"], refusals(result)) == ("no_quorum", {c.host: "no_quorum"})
+        assert f'`rs.remove("{c.host}")`' in warnings(result)
         assert len(a.votes()) == 3
+
+
+def test_primary_is_not_handed_to_a_member_that_stops_with_it(tmp_path):
+    with mongods(tmp_path, 5) as servers:
+        initiate(servers, {**QUICK, "electionTimeoutMillis": 300_000}, db4={"priority": 0})
+        primary, neighbour, successor, *_others = servers
+        term = primary.command("replSetGetStatus")["term"]
+        machine = {"box": [primary.address, primary.name, neighbour.name]}
+        request = MaintenanceRequest("box", True, 60, is_machine=True, machines=machine)
+        result = maintain_once(etcd_runs._topology(servers, driver()), tmp_path / "state", request)
+        assert (result.get("msg"), successor.leads()) == (None, True)
+        assert successor.command("replSetGetStatus")["term"] == term + 1
 
 
 def test_shard_is_whole_and_takes_its_write_concern_from_an_option(tmp_path):
@@ -218,3 +245,17 @@ def test_member_that_a_forced_configuration_dropped_keeps_the_writes_that_the_se
         result = heal([a, stale], options={"client": {"username": "me"}}, secrets={"password": "secret", "key": KEY})
         assert list(stale.votes()) == [stale.host], warnings(result)
         assert "writes that the set lacks" in str(result["steps"])
+
+
+def test_settings_with_which_one_failure_stops_writes_are_reported():
+    def problems(default, *priorities):
+        members = [
+            {"_id": number, "priority": one, "arbiterOnly": False, "tags": {"dc": str(min(number, 1))}}
+            for number, one in enumerate(priorities)
+        ]
+        config = {"members": members, "settings": {"getLastErrorModes": {"both": {"dc": 2}}}}
+        return " ".join(describe_single_failures(config, default))
+
+    assert problems("majority", 2, 1, 0) == problems(2, 1, 1, 1) == problems(None, 1, 1, 1) == ""
+    assert "cannot fail over" in problems("majority", 1, 0, 0)
+    assert "w: both" in problems("both", 1, 1, 1)

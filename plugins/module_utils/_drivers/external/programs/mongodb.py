@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import socket
 import sys
+import time
 from typing import Any, Dict
 
 try:
@@ -24,17 +25,19 @@ LEARNER_TAG = "selfheal_learner"  # distinguishes a joining member from one that
 UNAUTHORIZED, REMOVED, NOT_INITIALIZED, NOT_ON_A_SHARD = 13, 93, 94, 51301
 BUSY = (109, 308)  # another reconfig is running, or is not committed yet
 NOTHING_DONE = (2, 9, 13, 14, 74, 93, 103, 40415)  # any other error, such as a timeout, can follow a stored change
+WRITES_BLOCKED = 2  # a value of userWriteBlockMode
+STEP_DOWN_SECONDS = 60
 
 
 class Refusal(Exception):
     """The change was not requested."""
 
 
-def connect(request: Json) -> tuple[MongoClient[Json], Json]:
+def connect(request: Json, seconds: float | None = None) -> tuple[MongoClient[Json], Json]:
     """Return a client for the request's node, and the node's reply to ``hello``."""
     address = request["node"]["host"], request["node"]["port"] or 27017
-    socket.create_connection(address).close()  # pymongo would retry a refused connection until its timeout
-    settings = {"directConnection": True, "serverSelectionTimeoutMS": 800 * request["timeout"]}
+    socket.create_connection(address, seconds).close()  # pymongo would retry a refused connection until its timeout
+    settings: Json = {"directConnection": True, "serverSelectionTimeoutMS": 800 * (seconds or request["timeout"])}
     login, secrets = request["options"].get("client", {}), request["secrets"]
     settings.update((key, value) for key, value in {**login, **secrets}.items() if key.startswith("tls"))
     client: MongoClient[Json] = MongoClient(host_text(request["node"]), **settings)
@@ -77,19 +80,21 @@ def read_member(client: MongoClient[Json], server: Json, request: Json) -> Json:
     status = client.admin.command("replSetGetStatus")
     own = next(one for one in status["members"] if one.get("self"))
     position, confirmed, problems = own.get("optime", {}).get("ts"), False, []
-    if own["stateStr"] == "PRIMARY":  # only a write proves a quorum: a primary keeps its role for seconds without one
+    has_data = own["stateStr"] in ("PRIMARY", "SECONDARY")
+    is_locked = has_data and client.admin.command("currentOp", active=False).get("fsyncLock")
+    if is_locked:
+        problems.append("it is locked against writes, as during a backup. To unlock it, run `db.fsyncUnlock()` there")
+    elif own["stateStr"] == "PRIMARY":  # only a write proves a quorum: a primary keeps its role for seconds without one
         noted = write_note(client, "majority", 0.4 * request["timeout"])
         confirmed = "writeConcernError" not in noted
         if not confirmed:
-            problems.append("it is primary, but majority writes stall. Start the missing secondary, or rs.remove() it")
+            problems.append(describe_stall(status))
         elif not reaches_all_secondaries(client, status):
             position = noted["operationTime"]  # the driver reads a secondary again until it has this write
     stored = client.admin.command("replSetGetConfig", commitmentStatus=confirmed)
     config = stored["config"]
     if sum(one["votes"] for one in config["members"]) != status["votingMembersCount"]:
         config = client.local.system.replset.find()[0]  # replSetGetConfig hides newlyAdded
-    applies_writes = own["stateStr"] in ("PRIMARY", "SECONDARY")
-    applies_writes = applies_writes and not client.admin.command("currentOp", active=False).get("fsyncLock")
     members = {one["_id"]: describe_member(one) for one in config["members"]}
     if confirmed:
         default = request["options"].get("write_concern") or read_default_write_concern(client)
@@ -98,6 +103,10 @@ def read_member(client: MongoClient[Json], server: Json, request: Json) -> Json:
         healthy = {one["_id"] for one in status["members"] if one["stateStr"] in ("PRIMARY", "SECONDARY")}
         unmet = unmet_write_concerns(config, default, healthy)
         problems += [f"too few members are left for the write concern w: {one}" for one in sorted(unmet)]
+        problems += describe_single_failures(config, default) if status["votingMembersCount"] > 2 else []
+        if server["repl"].get("userWriteBlockMode") == WRITES_BLOCKED:
+            unblock = "db.adminCommand({setUserWriteBlockMode: 1, global: false})"
+            problems.append(f"the set refuses the writes of users. Unless that is intended, run `{unblock}` there")
         for number in healthy & members.keys():
             for one in sorted(unmet_write_concerns(config, default, healthy - {number}) - unmet):
                 members[number]["needed"] = f"writes with w: {one} would fail. Add a member that can take them"
@@ -116,7 +125,7 @@ def read_member(client: MongoClient[Json], server: Json, request: Json) -> Json:
         "list_version": str(config["version"]),
         "confirmed": confirmed and stored["commitmentStatus"],
         "leader": next((str(one["_id"]) for one in (own, *status["members"]) if one["stateStr"] == "PRIMARY"), None),
-        "position": (position.time << 32) + position.inc if applies_writes else None,
+        "position": (position.time << 32) + position.inc if has_data and not is_locked else None,
         "unreachable": [str(one["_id"]) for one in status["members"] if not one["health"] and one["_id"] in members],
         "operations": ["add", "promote", "remove", "hand_over", "settle"],
         "problems": problems,
@@ -124,6 +133,25 @@ def read_member(client: MongoClient[Json], server: Json, request: Json) -> Json:
         "version": server["version"],
         "run_id": str(server["repl"]["topologyVersion"]["processId"]),
     }
+
+
+def describe_stall(status: Json) -> str:
+    down = next((json.dumps(one["name"]) for one in status["members"] if not one["health"]), None)
+    advice = f"Start the missing secondary, or run `rs.remove({down})` on the primary"
+    return f"it is primary, but majority writes stall. {advice if down else 'See the logs of the secondaries'}"
+
+
+def describe_single_failures(config: Json, default: Any) -> list[str]:
+    """Describe the settings with which writes end when one member fails, although a majority still runs."""
+    ids, problems = {one["_id"] for one in config["members"]}, []
+    if sum(1 for one in config["members"] if one["priority"]) == 1:
+        problems.append(
+            "no other member has a priority above 0, so the set cannot fail over. Raise a member's priority"
+        )
+    unmet = [str(default) in unmet_write_concerns(config, default, ids - {number}) for number in (None, *ids)]
+    if any(unmet) and not unmet[0]:
+        problems.append(f"one failure can stop writes with the default w: {default}. Lower it, or add a member")
+    return problems
 
 
 def read_default_write_concern(client: MongoClient[Json]) -> Any:
@@ -216,6 +244,41 @@ def check_history(request: Json, primary: MongoClient[Json]) -> None:
         )
 
 
+def hand_over(request: Json, primary: MongoClient[Json], config: Json) -> None:
+    """Step down so that one of the driver's candidates is elected. MongoDB alone may choose a member that stops too."""
+    others = {str(one["_id"]): one for one in config["members"] if one["priority"]}
+    others.pop(request["node"]["id"], None)
+    candidates = [key for key in request["candidates"] if key in others]
+    if len(candidates) == len(others):
+        primary.admin.command("replSetStepDown", STEP_DOWN_SECONDS)
+        return
+    if not candidates:
+        raise Refusal("no member that keeps running has caught up and has a priority above 0, so none could take over")
+    successor = others.pop(max(candidates, key=lambda key: others[key]["priority"]))
+    frozen = [key for key, one in others.items() if try_command(request, one, "replSetFreeze", STEP_DOWN_SECONDS)]
+    try:
+        primary.admin.command("replSetStepDown", STEP_DOWN_SECONDS)
+        frozen = [key for key in frozen if key in candidates]  # the rest must not take over by a higher priority
+        # The former primary may call on a frozen member, and then the set would wait for its election timeout.
+        for _attempt in range(5):
+            if try_command(request, successor, "replSetStepUp"):
+                break
+            time.sleep(0.2)
+    finally:
+        for key in frozen:
+            try_command(request, others[key], "replSetFreeze", 0)
+
+
+def try_command(request: Json, member: Json, *command: Any) -> bool:
+    """Send a command to a member of the configuration. Return False if it refuses, or cannot be reached from here."""
+    host, _colon, port = member["host"].rpartition(":")
+    try:
+        connect({**request, "node": {"host": host.strip("[]"), "port": int(port)}}, 2)[0].admin.command(*command)
+    except (PyMongoError, OSError):
+        return False
+    return True
+
+
 def change(request: Json) -> Json:
     try:
         client = connect(request)[0]
@@ -224,7 +287,7 @@ def change(request: Json) -> Json:
         if found != (request["cluster"], request["list_version"]):
             raise Refusal("the configuration has changed since it was read. Run again")
         if request["operation"] == "hand_over":
-            client.admin.command("replSetStepDown", 60)
+            hand_over(request, client, config)
             return {"outcome": "done"}
         lists = edit_members(request, config)
         if request["operation"] == "add":
