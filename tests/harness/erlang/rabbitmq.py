@@ -19,6 +19,7 @@ import contextlib
 import json
 import os
 import re
+import shlex
 import shutil
 import subprocess
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -314,10 +315,25 @@ class Rabbit(Beam):
 
     def rabbitmqctl(self, *arguments: str) -> None:
         """Run the real command against this node."""
-        command = [commands_directory() / "rabbitmqctl", "--longnames", "--node", self.name, "--erlang-cookie", COOKIE]
-        without_epmd = f"-start_epmd false -erl_epmd_port {self.port} -dist_listen false"
-        environment = {**os.environ, "HOME": str(self.home), "RABBITMQ_CTL_ERL_ARGS": without_epmd}
-        done = subprocess.run([*command, *arguments], env=environment, capture_output=True, text=True, check=False)
+        self.shell(shlex.join(["rabbitmqctl", *arguments]))
+
+    def paste(self, text: str, words: str) -> None:
+        """Run the command in backticks that has these words, as it is printed in a message."""
+        assert COOKIE not in text
+        (command,) = {one for one in re.findall("`(.*?)`", text) if words in one}
+        self.shell(command)
+
+    def shell(self, command: str) -> None:
+        """Run a command in a shell that has the settings of this node's host. The cookie is in the home directory."""
+        environment = {
+            **os.environ,
+            "PATH": f"{commands_directory()}:{os.environ['PATH']}",
+            "HOME": str(self.home),
+            "RABBITMQ_NODENAME": self.name,
+            "RABBITMQ_USE_LONGNAME": "true",
+            "RABBITMQ_CTL_ERL_ARGS": f"-start_epmd false -erl_epmd_port {self.port} -dist_listen false",
+        }
+        done = subprocess.run(["sh", "-c", command], env=environment, capture_output=True, text=True, check=False)
         assert done.returncode == 0, done.stdout + done.stderr
 
     def forget_member(self, node: Rabbit) -> None:

@@ -84,8 +84,8 @@ def test_three_fresh_nodes_become_one_cluster_and_a_dead_one_is_replaced(rabbits
         )
         three[0].eval("rabbit_alarm:set_alarm({{resource_limit, disk, node()}, []})")
         result = heal(three, tmp_path)
-        assert (result["changed"], result["verdict"]) == (False, "whole")
-        assert "alarm for disk" in " ".join(result["warnings"])
+        assert (result["changed"], result["verdict"]) == (False, "not_whole")
+        assert f"{three[0].name} has raised an alarm for disk" in " ".join(result["warnings"])
         three[0].eval("rabbit_alarm:clear_alarm({resource_limit, disk, node()})")
 
         *staying, dead = three

@@ -148,7 +148,8 @@ def test_node_without_rabbitmq_is_reported(rabbits: Rabbits, tmp_path: Path) -> 
         result = heal([*nodes, cast(Rabbit, plain)], tmp_path)
         assert not result["changed"]
         why = result["unreachable_nodes"]
-        assert "rabbitmqctl start_app" in why[stopped.name]
+        stopped.paste(why[stopped.name], "start_app")
+        assert stopped.eval("rabbit:is_running()") == "true"
         assert "RabbitMQ does not run" in why[plain.name]
         with pytest.raises(RoundError, match="cookie"):
             heal(nodes, tmp_path, driver_config={"cookie": "another one"})

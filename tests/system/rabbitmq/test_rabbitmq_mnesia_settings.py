@@ -58,7 +58,7 @@ def test_last_synchronised_copy_of_a_mirrored_queue_stays(rabbits: Rabbits, tmp_
         assert refusals(result) == {first.name: "last_copy"}
         assert "can also leave without a loss" in text_of(result)
 
-        first.rabbitmqctl(*_SYNC.split()[1:])
+        first.paste(text_of(result), _SYNC)
         assert "msg" not in maintain(nodes, first, tmp_path, True)
         first.stop_app()
         first.start_app()
@@ -122,6 +122,5 @@ def test_node_without_the_maintenance_feature_flag_may_not_stop(monkeypatch: pyt
     monkeypatch.setenv("RABBITMQ_FEATURE_FLAGS", "quorum_queue")
     with rabbitmq.rabbits(1) as (node,):
         details = wait_for_stop_answer([node], node, "no_quorum", "drain")
-        assert "rabbitmqctl enable_feature_flag maintenance_mode_status" in details
-        node.rabbitmqctl("enable_feature_flag", "maintenance_mode_status")
+        node.paste(details, "enable_feature_flag")
         wait_for_stop_answer([node], node, "no_quorum")

@@ -178,7 +178,9 @@ def check_stopped_virtual_host_is_a_fault(nodes: list[Rabbit], memory: Path) -> 
         if nodes[2].eval('rabbit_vhost_sup_sup:is_vhost_alive(<<"/">>)') == "false":
             break
     assert result["verdict"] == "not_whole"
-    assert f"rabbitmqctl --node {nodes[2].name} restart_vhost --vhost /" in text_of(result)
+    assert f"is down on {nodes[2].name}" in text_of(result)
+    nodes[2].paste(text_of(result), "restart_vhost")
+    assert nodes[2].eval('rabbit_vhost_sup_sup:is_vhost_alive(<<"/">>)') == "true"
 
 
 def check_dead_member_may_hold_retained_messages(nodes: list[Rabbit], memory: Path) -> None:

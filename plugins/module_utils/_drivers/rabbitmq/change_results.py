@@ -45,7 +45,7 @@ _KNOWN = {
     "inconsistent_cluster": f"the node and the cluster disagree on whether the node is a member. {_RETRY}",
     "incompatible_feature_flags": (
         "the node does not support all feature flags of the cluster. Compare the versions, the plugins and the output "
-        "of rabbitmqctl list_feature_flags"
+        "of `rabbitmqctl list_feature_flags`"
     ),
 }
 _NOT_CONNECTED = {"node_unreachable", "nodedown", "noconnection", "cannot_discover_cluster", "no_running_cluster_nodes"}

@@ -8,12 +8,13 @@ The advice never tells the operator to delete the only copy of any data.
 
 from __future__ import annotations
 
+import json
 import shlex
 from itertools import groupby
 from typing import Collection, Iterable, Iterator, Optional
 
 from ..._model.names import abbreviate_names
-from .replies import Definition, RabbitNodeStatus, ReplicaProblem
+from .replies import MNESIA, Definition, RabbitNodeStatus, ReplicaProblem
 
 GUIDE = "docs/docsite/rst/rabbitmq.rst"
 START_MIRRORS = (
@@ -37,19 +38,46 @@ REJOIN_FORGOTTEN = (
 )
 
 
-def restore_quorum_advice(absent: frozenset[str], emptied: frozenset[str]) -> str:
+def format_command(*words: str) -> str:
+    """Return a command in backticks, for a broker's host, whose settings name the node, cookie and TLS files."""
+    return f"`{shlex.join(words)}`"
+
+
+def restore_quorum_advice(main: RabbitNodeStatus, absent: frozenset[str], emptied: frozenset[str]) -> str:
     """Return advice on how to restore the cluster's quorum.
 
-    :param emptied: the absent members that are running Mnesia with an empty disk. They keep other members from booting,
+    :param emptied: the absent members that run with an empty disk. With Mnesia they keep other members from booting,
         because a booting member fails to merge its schema with theirs.
     """
     if_gone = f'see "Most members are gone" in {GUIDE}'
-    if not emptied or emptied == absent:
-        return f"Bring back {abbreviate_names(absent)}, or {if_gone}"
+    if emptied and len(main.members) == 2:
+        return _advise_on_emptied_partner(main, min(emptied))
+    if emptied == absent:
+        return f"{abbreviate_names(emptied)} run with empty disks. Start them with their old data, or {if_gone}"
+    if not emptied or main.store != MNESIA:
+        return f"Bring back {abbreviate_names(absent - emptied)}, or {if_gone}"
     return (
-        f"Members cannot boot while {abbreviate_names(emptied)} runs with an empty disk. Run rabbitmqctl stop_app "
-        f"on {abbreviate_names(emptied)}, start {abbreviate_names(absent - emptied)}, and then run rabbitmqctl "
-        f"start_app on {abbreviate_names(emptied)}. If that is not possible, {if_gone}"
+        f"Members cannot boot while {abbreviate_names(emptied)} runs with an empty disk. Run `rabbitmqctl stop_app` "
+        f"on {abbreviate_names(emptied)}, start {abbreviate_names(absent - emptied)}, and then run "
+        f"`rabbitmqctl start_app` on {abbreviate_names(emptied)}. If that is not possible, {if_gone}"
+    )
+
+
+def _advise_on_emptied_partner(survivor: RabbitNodeStatus, emptied: str) -> str:
+    """Return the repair for one of two members, which does not stop the other. That one has every confirmed message."""
+    name = survivor.observer
+    if survivor.store == MNESIA:
+        # The command forget_cluster_node also shrinks the quorum queues. One without a leader then takes no replica.
+        forget = f"rabbit_mnesia:forget_cluster_node(list_to_atom({json.dumps(emptied)}), false)."
+        steps = f"{format_command('rabbitmqctl', 'eval', forget)} on {name}"
+    else:
+        steps = (
+            f"`rabbitmqctl stop_app` on {emptied}, `rabbitmqctl force_standalone_khepri_boot` on {name}, "
+            f"`rabbitmqctl start_app` on {emptied}"
+        )
+    return (
+        f"{emptied} runs with an empty disk. Keep {name} running. If the old data is gone and you use no streams, run "
+        f'{steps}, and then converge. Otherwise see "One of two members lost its disk" in {GUIDE}'
     )
 
 
@@ -61,6 +89,14 @@ def stop_emptied_first_advice(emptied: frozenset[str]) -> str:
     )
 
 
+def describe_unconfirmed(name: str, why: str) -> str:
+    """Explain why an unresponsive member does not count as down."""
+    return (
+        f"the node is not confirmed to be down: {why}. If you are sure that it is down, set policy.silent_is_dead: "
+        f"true, or run on a member: {format_command('rabbitmqctl', 'forget_cluster_node', name)}"
+    )
+
+
 def why_rabbitmq_is_not_running(view: RabbitNodeStatus) -> str:
     """Explain why RabbitMQ does not run on an Erlang node that responds."""
     peers = f" ({abbreviate_names(view.peers)})" if view.peers else ""
@@ -69,7 +105,7 @@ def why_rabbitmq_is_not_running(view: RabbitNodeStatus) -> str:
         return "RabbitMQ does not run on this Erlang node. Check the node's name and port"
     if view.state == "stopped":
         return (
-            "RabbitMQ is stopped, although its Erlang node runs. Start it with rabbitmqctl start_app. If that fails, "
+            "RabbitMQ is stopped, although its Erlang node runs. Run `rabbitmqctl start_app` on it. If that fails, "
             f"{_RESTART}"
         )
     if view.state == "autoheal":
@@ -123,8 +159,8 @@ def describe_other_cluster(view: RabbitNodeStatus, main: RabbitNodeStatus, is_em
     if is_empty:
         return (
             f"{start}. The node's cluster has no queues, so keep the cluster of {main.observer}. Export any "
-            "definitions that you need, then run rabbitmqctl stop_app, reset and start_app on each node of the empty "
-            "cluster"
+            "definitions that you need, then run on each node of the empty cluster: "
+            "`rabbitmqctl stop_app && rabbitmqctl reset && rabbitmqctl start_app`"
         )
     return f'{start}. See "Two clusters" in {GUIDE}'
 
@@ -161,10 +197,14 @@ def describe_divergence(problems: Collection[ReplicaProblem]) -> str:
 
 def sync_advice(problems: Iterable[ReplicaProblem]) -> str:
     """Return the commands that synchronise the mirrors of these queues."""
-    paths = sorted({one.path for one in problems})
-    commands = [shlex.join(["rabbitmqctl", "sync_queue", "--vhost", *path]) for path in paths[:_MOST_COMMANDS]]
-    rest = f" (and likewise for {len(paths) - _MOST_COMMANDS} more)" if len(paths) > _MOST_COMMANDS else ""
-    return f"Unless the mirrors are synchronising already (ha-sync-mode: automatic), run: {' && '.join(commands)}{rest}"
+    commands = _join_commands(("rabbitmqctl", "sync_queue", "--vhost", *one.path) for one in problems)
+    return f"Unless the mirrors are synchronising already (ha-sync-mode: automatic), run on a member: {commands}"
+
+
+def _join_commands(commands: Iterable[tuple[str, ...]]) -> str:
+    lines = sorted(set(map(shlex.join, commands)))
+    rest = f" (and likewise for {len(lines) - _MOST_COMMANDS} more)" if len(lines) > _MOST_COMMANDS else ""
+    return f"`{' && '.join(lines[:_MOST_COMMANDS])}`{rest}"
 
 
 def describe_replica_warnings(problems: Collection[ReplicaProblem]) -> Iterator[str]:
@@ -190,7 +230,7 @@ def describe_replica_faults(problems: Iterable[ReplicaProblem], version: str) ->
         found = list(group)
         queues = [one.queue for one in found]
         if problem == "not_member":
-            yield from _describe_leftover_replicas(node, queues, version)
+            yield from _describe_leftover_replicas(node, found, version)
         elif problem == "no_quorum":
             yield (
                 f"{abbreviate_names(queues)} cannot work without a quorum: too few replicas are running and able to "
@@ -205,8 +245,8 @@ def describe_replica_faults(problems: Iterable[ReplicaProblem], version: str) ->
             yield f"no mirror of {abbreviate_names(queues)} runs, so the messages are on one node only. {START_MIRRORS}"
         elif problem == "vhost_down":
             hosts = [one.path[1] for one in found]
-            command = shlex.join(["rabbitmqctl", "--node", node, "restart_vhost", "--vhost", hosts[0]])
-            yield f"virtual host {abbreviate_names(hosts)} is down on {node}. See the node's log, then run: {command}"
+            run = _join_commands(("rabbitmqctl", "restart_vhost", "--vhost", host) for host in hosts)
+            yield f"virtual host {abbreviate_names(hosts)} is down on {node}. See its log, then run there: {run}"
         elif problem == "vhost_unknown":
             yield f"{node} did not report in time whether its virtual hosts run"
         elif problem == "no_leader":
@@ -238,15 +278,18 @@ def describe_replica_faults(problems: Iterable[ReplicaProblem], version: str) ->
         elif problem == "stopped":
             yield (
                 f"the replica of {abbreviate_names(queues)} on {node} does not run. If the node is in maintenance "
-                "mode, run "
-                "rabbitmq-upgrade revive on it. Otherwise see its log, and restart it if the replica does not recover"
+                "mode, run `rabbitmq-upgrade revive` on it. Otherwise see its log, and restart it if the replica does "
+                "not recover"
             )
 
 
-def _describe_leftover_replicas(node: str, queues: Collection[str], version: str) -> Iterator[str]:
+def _describe_leftover_replicas(node: str, problems: Collection[ReplicaProblem], version: str) -> Iterator[str]:
+    queues = [one.queue for one in problems]
+    streams = (one.path for one in problems if one.queue.startswith("stream:"))
+    deletions = _join_commands(("rabbitmq-streams", "delete_replica", "--vhost", *path, node) for path in streams)
     remedies = {
-        "queue": f"Run: rabbitmq-queues shrink {node}",
-        "stream": f"Run for each stream: rabbitmq-streams delete_replica --vhost VHOST STREAM {node}",
+        "queue": f"Run on a member: {format_command('rabbitmq-queues', 'shrink', node)}",
+        "stream": f"Run on a member: {deletions}",
     }
     if version.startswith(("3.10.", "3.11.")):
         remedies["stream"] = f'See "A queue counts a forgotten node" in {GUIDE}'

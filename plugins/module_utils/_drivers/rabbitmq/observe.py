@@ -27,10 +27,6 @@ from .table_builder import DepartingMember, build_member_table, find_change_bloc
 
 _WITNESSES = 2
 """The number of members that must confirm that a node is down."""
-_UNCONFIRMED = (
-    "the node is not confirmed to be down: {}. If you are sure that it is down, set policy.silent_is_dead: true, "
-    "or run rabbitmqctl forget_cluster_node"
-)
 
 
 class ClusterObserver:
@@ -174,14 +170,16 @@ class ClusterObserver:
         if self._silent_is_dead or (is_gone and why.phase == PortForwardError.phase):
             return ""
         if not is_gone:
-            return _UNCONFIRMED.format(why.reason)
+            return messages.describe_unconfirmed(name, why.reason)
         if len(witnesses) < _WITNESSES:
-            return _UNCONFIRMED.format(
-                f"{_WITNESSES} members must probe the node's host, and only {len(witnesses)} is running"
+            return messages.describe_unconfirmed(
+                name, f"{_WITNESSES} members must probe the node's host, and only {len(witnesses)} is running"
             )
         for witness in witnesses[:_WITNESSES]:
             if not await self._peer_confirms_node_down(witness, name):
-                return _UNCONFIRMED.format(f"{witness.observer} probed the node's host and got no clear response")
+                return messages.describe_unconfirmed(
+                    name, f"{witness.observer} probed the node's host and got no clear response"
+                )
         return ""
 
     async def _may_node_be_hanging(self, name: str, why: Unreachable) -> bool:

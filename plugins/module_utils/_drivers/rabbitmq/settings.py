@@ -55,7 +55,7 @@ def find_stop_risks(name: str, running: Views) -> Iterator[StopRisk]:
         is_likely = any(one.settings.cleanup_backend != _LISTS_STOPPED_NODES for one in forgetting)
         yield StopRisk(name, detail, Reason.LAST_COPY if is_likely else None)
     if not view.settings.can_drain:
-        detail = f"{name} cannot be drained. Run: rabbitmqctl enable_feature_flag maintenance_mode_status"
+        detail = f"{name} cannot be drained. Run on it: `rabbitmqctl enable_feature_flag maintenance_mode_status`"
         yield StopRisk(name, detail, Reason.DRAIN)
 
 

@@ -21,6 +21,7 @@ from .layout import NodesGroupedByCluster, has_quorum, is_cut_off_from_majority,
 from .replies import MNESIA, RabbitNodeStatus, ReplicaStatus
 from .rules import QueueFacts
 
+_DISK = "disk"
 _IF_SLOW = "If the query keeps timing out, raise driver_config.timeout"
 
 
@@ -97,6 +98,7 @@ def build_member_table(
         faults=(
             *_describe_queue_faults(replicas, main, joinable & desired),
             *settings.describe_setting_faults(inside),
+            *_describe_disk_alarm(inside.values()),
         ),
         notes=findings_with_code(Code.CLUSTER_RISK, *warnings),
         cluster_id=layout.cluster_id,
@@ -117,8 +119,7 @@ def find_change_blocker(layout: NodesGroupedByCluster) -> ChangeBlocker:
             )
     count, quorum = len(main.members), quorum_size(len(main.members))
     if len(inside) < quorum:
-        emptied = layout.wiped_members if main.store == MNESIA else frozenset()
-        advice = messages.restore_quorum_advice(main.members - layout.running_member_names, emptied)
+        advice = messages.restore_quorum_advice(main, main.members - layout.running_member_names, layout.wiped_members)
         return ChangeBlocker(f"only {len(inside)} of {count} members run, and a quorum is {quorum}. {advice}")
     if not any(map(has_quorum, inside)):
         return ChangeBlocker(
@@ -224,7 +225,7 @@ def _build_table_entry(name: str, layout: NodesGroupedByCluster, departing: Opti
     entry = MemberEntry(
         name, name, SILENT, (name, name.partition("@")[2]), sole_replicas=(departing and departing.sole_replicas) or ()
     )
-    command = f"rabbitmqctl forget_cluster_node {name}"
+    command = messages.format_command("rabbitmqctl", "forget_cluster_node", name)
     entry = entry._replace(
         to_remove=f"To remove the node by hand, move its queues, stop it, and run on a member: {command}"
     )
@@ -254,9 +255,19 @@ def _describe_queue_faults(replicas: ReplicaStatus, main: RabbitNodeStatus, join
     yield from messages.describe_replica_faults(problems, main.version)
 
 
+def _describe_disk_alarm(views: Collection[RabbitNodeStatus]) -> Iterator[str]:
+    """Yield a fault for a disk alarm, which lasts. A memory alarm is how RabbitMQ slows down a burst of publishing."""
+    if any(_DISK in view.alarms for view in views):
+        names = abbreviate_names(view.observer for view in views if _DISK in view.settings.own_alarms) or "a member"
+        yield (
+            f"RabbitMQ blocks publishers, because {names} has raised an alarm for disk. Free disk space there, or "
+            "lower disk_free_limit"
+        )
+
+
 def _describe_cluster_warnings(views: Collection[RabbitNodeStatus]) -> Iterator[str]:
-    """Yield a message for resource alarms, for mixed RabbitMQ versions, and for members in maintenance mode."""
-    alarms = sorted(frozenset().union(*(view.alarms for view in views)))
+    """Yield a message for memory alarms, for mixed RabbitMQ versions, and for members in maintenance mode."""
+    alarms = sorted(frozenset().union(*(view.alarms for view in views)) - {_DISK})
     if alarms:
         yield f"RabbitMQ blocks publishers, because a member has raised an alarm for {' and '.join(alarms)}"
     versions = sorted({view.version for view in views})
@@ -267,5 +278,5 @@ def _describe_cluster_warnings(views: Collection[RabbitNodeStatus]) -> Iterator[
         drained_names = abbreviate_names(drained)
         yield (
             f"members in maintenance mode: {drained_names}. A node in this mode serves no clients until you run "
-            "rabbitmq-upgrade revive on it"
+            "`rabbitmq-upgrade revive` on it"
         )

@@ -230,6 +230,23 @@ def test_member_that_cannot_boot_because_a_peer_was_wiped_is_reported(store: str
     assert (f"start {B}," in result.text) == (store != KHEPRI)
 
 
+@pytest.mark.parametrize(
+    ("store", "members", "advice"),
+    [
+        ("mnesia", (A, B), "rabbit_mnesia:forget_cluster_node"),
+        (KHEPRI, (A, B), f"`rabbitmqctl force_standalone_khepri_boot` on {A}"),
+        ("mnesia", (A, B, C), "Most members are gone"),
+        (KHEPRI, (A, B, C), "Most members are gone"),
+    ],
+)
+def test_members_that_run_with_empty_disks_are_not_called_absent(
+    store: str, members: tuple[str, ...], advice: str
+) -> None:
+    views = {A: clustered(*members, store=store)[A], **{one: clustered(one, store=store)[one] for one in members[1:]}}
+    result = planned(views, *members)
+    assert (result.verdict, advice in result.text, "Bring back" in result.text) == ("no_quorum", True, False)
+
+
 @pytest.mark.parametrize("is_wiped", [True, False])
 def test_wiped_member_must_stop_before_the_restart_that_ends_a_partition(is_wiped: bool) -> None:
     views = clustered(A, B, C, store="mnesia")
@@ -333,14 +350,21 @@ def test_member_that_lost_its_disk_rejoins_only_if_no_queue_is_known_to_be_at_ri
     assert "shut the node down" in unlisted.text
 
 
-def test_rabbitmq_alarms_and_mixed_versions_cause_only_a_warning() -> None:
+def test_cluster_whose_disk_alarm_blocks_publishers_is_not_whole() -> None:
+    views = clustered(A, B, C)
+    views[B] = replace(views[B], alarms=frozenset({"disk"}))
+    result = planned(views)
+    assert (result.verdict, "alarm for disk" in result.text) == ("not_whole", True)
+
+
+def test_memory_alarm_and_mixed_versions_cause_only_a_warning() -> None:
     views = clustered(A, B)
     assert not planned(views).observation.member_table.notes
-    views[B] = replace(views[B], version="4.0.6", alarms=frozenset({"disk"}))
+    views[B] = replace(views[B], version="4.0.6", alarms=frozenset({"memory"}))
     result = planned(views)
     assert result.verdict == "whole"
     assert re.search(
-        "alarm for disk.*4.0.5, 4.0.6", " ".join(one.cause for one in result.observation.member_table.notes)
+        "alarm for memory.*4.0.5, 4.0.6", " ".join(one.cause for one in result.observation.member_table.notes)
     )
 
 

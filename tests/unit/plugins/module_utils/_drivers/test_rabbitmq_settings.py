@@ -55,4 +55,4 @@ def test_two_preferred_nodes_of_five_are_a_warning() -> None:
 
 def test_sync_command_quotes_the_names() -> None:
     advice = sync_advice([ReplicaProblem("unsynchronised", "a", "", ("eu/shop", "a b; c"))])
-    assert shlex.split(advice.partition("run: ")[2]) == ["rabbitmqctl", "sync_queue", "--vhost", "eu/shop", "a b; c"]
+    assert shlex.split(advice.split("`")[1]) == ["rabbitmqctl", "sync_queue", "--vhost", "eu/shop", "a b; c"]
