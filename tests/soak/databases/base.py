@@ -30,6 +30,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from tests.harness.rolling import Writer, column
 from tests.harness.shipped_programs import Shipped
 from tests.harness.waiting import wait_until
+from tests.soak.network import run_ip
 from tests.soak.soak import Violation
 
 SIZE = 3
@@ -110,6 +111,7 @@ class DatabaseSoak(ABC):
         return self
 
     def start(self) -> None:
+        run_ip(["link set lo up"])
         self.create_cluster()
         self.writer = self.stack.enter_context(Writer(SIZE, self._write_unless_paused, 0.2))
         self._await_whole()
