@@ -27,13 +27,8 @@ from .._model.outcomes import Unknown
 from .._model.plan import Plan
 from .._model.policy import Policy
 from .._model.reasons import Reason
-from .._planner.evidence import (
-    MAX_FRESH_ANSWER_WAIT,
-    merge_partial_discoveries,
-    seconds_until_cache_expires,
-)
 from .._planner.gates import ChangeBlockers
-from .._planner.named_removals import describe_bad_name, explain_kept_members, find_members, find_removable_members
+from .._planner.named_removals import find_removable_members
 from .._planner.plan import plan
 from .._planner.prune import prune_candidates
 from .._results.address_advice import with_address_advice
@@ -43,9 +38,11 @@ from .._state.backend import StateError
 from .._state.clock import iso_time
 from .._state.topology_state import TopologyState
 from .._strategies.registry import get_declared_options
+from .confirmation import confirm_discovery
 from .debug_log import log_discovery, log_duration, log_observation, log_plan
 from .executor import Outcomes, PlanExecutor, failed_nodes, pending_nodes, pruned_nodes
 from .former_members import FormerMembers
+from .named_members import NamedMembers
 from .paths import find_broken_paths
 
 log = logging.getLogger(__name__)
@@ -111,7 +108,7 @@ class Reconciler:
         self._broken_paths: tuple[BrokenPath, ...] = ()
         self._last_observation = Observation({})
         self._nodes: Sequence[Node] = ()  # from the last non-empty discovery; observed if the next is empty
-        self._named_members: Optional[dict[str, str]] = None  # the name of each member in ``remove``, by ID
+        self._named_members = NamedMembers(self._policy.remove or (), self._state)
 
     @property
     def members(self) -> frozenset[str]:
@@ -175,7 +172,7 @@ class Reconciler:
         self._executor.connects.end_run(self.record.nodes_with_pending_actions, self._interval)
         if self.record.harm:
             raise RoundAborted("; ".join(self.record.harm))
-        self._fail_if_named_member_stays(check_mode)
+        self._named_members.fail_if_one_stays(self.record, check_mode)
         if self._policy.on_unreachable == "fail" and self.record.has_unreachable_desired_node(READY):
             self.record.abort_for_unreachable_nodes("policy.on_unreachable is 'fail'")
 
@@ -256,7 +253,7 @@ class Reconciler:
         """Discover, observe, plan and confirm. Return the plan, and whether it had work before it was confirmed."""
         discovery = await self._discover()
         observation = await self._observe(discovery)
-        self._find_named_members(observation)
+        self._policy = self._named_members.resolve_names(self._policy, observation, self.record)
         draft = self._build_plan(discovery, (), observation)
         if not _has_cluster_settled(draft.plan) or (self.driver.needs_second_read and draft.plan.prunes):
             draft = self._build_plan(discovery, (), await self._wait_for_mesh_to_complete(discovery, ()))
@@ -373,38 +370,6 @@ class Reconciler:
         old_side = (node for node in self._old_side if node.name not in discovery.names)
         return (*(discovery.nodes or self._nodes), *old_side)
 
-    def _find_named_members(self, observation: Observation) -> None:
-        """Replace the names in the option ``remove`` by IDs, once, so that a replacement is not taken for the member.
-
-        :raises RoundAborted: a name matches several members, or none that is or was in the cluster.
-        """
-        if not self._policy.remove or self._named_members is not None or not observation.peer_lists:
-            return
-        known = self._state.table.source_names_by_member_id
-        found = {given: find_members(given, observation, known) for given in self._policy.remove}
-        removed = frozenset() if all(found.values()) else self._state.run_log.removed_members()
-        found = {given: members for given, members in found.items() if members or given not in removed}
-        self.record.unknown_names = [given for given, members in found.items() if not members]
-        problems = [describe_bad_name(given, members, observation) for given, members in found.items()]
-        if any(problems):
-            raise RoundAborted(f"remove: {'; '.join(filter(None, problems))}. Nothing was changed")
-        self._named_members = {observation.member_key(one): one for (one,) in found.values()}
-        self._policy = replace(self._policy, remove=tuple(self._named_members))
-
-    def _fail_if_named_member_stays(self, check_mode: bool) -> None:
-        record, plan = self.record, self.record.plan_without_impossible_connects
-        if self._policy.remove and self._named_members is None:
-            raise RoundAborted("remove: nothing was removed, because no member of the cluster could be read")
-        if self._named_members and record.discovery and plan:
-            # A wiped server may have joined again under the ID that was removed.
-            gone = record.events.pruned_nodes - record.observation.members
-            keys = {key for key, name in self._named_members.items() if name not in gone}
-            kept = list(explain_kept_members(keys, record.discovery, record.observation, plan, check_mode))
-            if kept and record.lock_holder:
-                kept = [f"nothing was removed, because {record.lock_holder} is changing this cluster. Run again"]
-            if kept:
-                raise RoundAborted(f"remove: {'; '.join(kept)}")
-
     def _build_plan(
         self,
         discovery: Discovery,
@@ -474,45 +439,16 @@ class Reconciler:
             )
 
     async def _repeat_discovery_before_pruning(self, first: Discovery) -> tuple[Discovery, Sequence[Discovery]]:
-        """Query the source until it has returned ``policy.confirmations`` complete node lists in a row.
+        async def query(attempt: int, delay: float, awaits_cache: bool) -> Optional[Discovery]:
+            polled = self._query_source(attempt, delay)
+            # A join does not wait for a cached answer to expire.
+            return await (self._unless_changed(polled) if awaits_cache and self.driver.rules.is_mesh else polled)
 
-        An answer that may come from a cache does not count, but its nodes still count as listed.
-
-        :returns: the discovery to plan from, and the earlier discoveries. If confirmation fails (an incomplete answer,
-            or only cached answers), only ``first`` is returned. If each answer lists only some nodes, their union is
-            returned, marked as partial.
-        """
-        discoveries, counted = [first], [first]
-        delay, waited, caches = self._confirmation_interval, 0.0, self._state.absence.caches
+        count, interval, caches = self._policy.confirmations, self._confirmation_interval, self._state.absence.caches
         with self.record.measure_phase_duration("confirm"):
-            while len(counted) < self._policy.confirmations:
-                query = self._query_source(len(discoveries), delay)
-                latest = await (self._unless_changed(query) if waited and self.driver.rules.is_mesh else query)
-                if not latest:  # a join does not wait for a cached answer to expire
-                    return first, ()
-                if latest.status != COMPLETE:
-                    why = "; ".join(latest.reasons)
-                    cause = f"nothing is pruned, because the confirming discovery was not complete: {why}"
-                    self.record.add_finding(Finding(cause, Code.PRUNE_UNCONFIRMED))
-                    return first, ()
-                discoveries.append(latest)
-                self.record.confirmation_notes.update(latest.notes)
-                if caches.are_answers_fresh(latest.answers, counted[-1].answers):
-                    counted.append(latest)
-                    delay, waited = self._confirmation_interval, 0.0
-                    continue
-                log.debug("this discovery may come from a cache, so it does not count as a confirmation")
-                delay = seconds_until_cache_expires(latest, counted[-1])
-                waited += delay
-                if waited > MAX_FRESH_ANSWER_WAIT:
-                    # A loop that follows the TTL starts its next run in time to wait for the cached answer to expire.
-                    self.ttl = max(delay, MAX_FRESH_ANSWER_WAIT) - MAX_FRESH_ANSWER_WAIT / 2
-                    why = caches.explain_why_answers_may_be_cached(latest.answers)
-                    cause = f"nothing is pruned, because repeating the discovery did not confirm the node list: {why}"
-                    self.record.add_finding(Finding(cause, Code.PRUNE_UNCONFIRMED))
-                    return first, ()
-        union = merge_partial_discoveries(discoveries)
-        return (union, ()) if union else (discoveries[-1], tuple(discoveries[:-1]))
+            discovery, earlier, ttl = await confirm_discovery(first, query, count, interval, caches, self.record)
+        self.ttl = ttl or self.ttl
+        return discovery, earlier
 
     async def _find_harm_of_earlier_steps(
         self, draft: PlanWithInputs, mode: RunMode

@@ -1,0 +1,55 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Follows the members that the option ``remove`` names through a run."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Optional, Sequence
+
+from .._model.errors import RoundAborted
+from .._model.observation import Observation
+from .._model.policy import Policy
+from .._planner.named_removals import describe_bad_name, explain_kept_members, find_members
+from .._results.record import RunRecord
+from .._state.topology_state import TopologyState
+
+
+class NamedMembers:
+    def __init__(self, given: Sequence[str], state: TopologyState) -> None:
+        self._given = given
+        self._state = state
+        self._names_by_id: Optional[dict[str, str]] = None
+
+    def resolve_names(self, policy: Policy, observation: Observation, record: RunRecord) -> Policy:
+        """Replace the names in the policy by IDs, once, so that a replacement is not taken for the member.
+
+        :raises RoundAborted: a name matches several members, or none that is or was in the cluster.
+        """
+        if not self._given or self._names_by_id is not None or not observation.peer_lists:
+            return policy
+        known = self._state.table.source_names_by_member_id
+        found = {given: find_members(given, observation, known) for given in self._given}
+        removed = frozenset() if all(found.values()) else self._state.run_log.removed_members()
+        found = {given: members for given, members in found.items() if members or given not in removed}
+        record.unknown_names = [given for given, members in found.items() if not members]
+        problems = [describe_bad_name(given, members, observation) for given, members in found.items()]
+        if any(problems):
+            raise RoundAborted(f"remove: {'; '.join(filter(None, problems))}. Nothing was changed")
+        self._names_by_id = {observation.member_key(one): one for (one,) in found.values()}
+        return replace(policy, remove=tuple(self._names_by_id))
+
+    def fail_if_one_stays(self, record: RunRecord, check_mode: bool) -> None:
+        plan = record.plan_without_impossible_connects
+        if self._given and self._names_by_id is None:
+            raise RoundAborted("remove: nothing was removed, because no member of the cluster could be read")
+        if self._names_by_id and record.discovery and plan:
+            # A wiped server may have joined again under the ID that was removed.
+            gone = record.events.pruned_nodes - record.observation.members
+            keys = {key for key, name in self._names_by_id.items() if name not in gone}
+            kept = list(explain_kept_members(keys, record.discovery, record.observation, plan, check_mode))
+            if kept and record.lock_holder:
+                kept = [f"nothing was removed, because {record.lock_holder} is changing this cluster. Run again"]
+            if kept:
+                raise RoundAborted(f"remove: {'; '.join(kept)}")
