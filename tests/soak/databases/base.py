@@ -9,6 +9,7 @@ After each step, while a client appends rows:
 2. The verdict is ``whole`` only if a write commits, and the servers' own answers show no weakness. If a member of a
    ``whole`` cluster then crashes, writes must resume without help.
 3. Writes go on after the stop of a member that may stop, and after ``rolling``, whether or not that run fails.
+   Each server that ``rolling`` restarts runs again.
 4. ``rolling`` reports ``done`` only for members that have restarted, and that use the configured settings.
 5. After the step ``repair``, the verdict becomes ``whole``, and ``rolling`` must succeed.
 """
@@ -173,6 +174,7 @@ class DatabaseSoak(ABC):
             return
         options = self.choose_rolling_options(self.servers.index(server) + 1)
         limit = f"rolling_wait_timeout={180 if self.is_repaired else 30}"
+        before = self.running
         run, order = self.gate.roll(self.home, self.restart_in_rolling, "-e", limit, *options)
         outcomes, restarted = column(run.output, "OUTCOME"), column(run.output, "RESTARTED")
         self.log(f"rolling {options}: exit {run.code}, {order}, {outcomes}")
@@ -180,6 +182,8 @@ class DatabaseSoak(ABC):
         if run.code and self.is_repaired:
             raise Violation(f"rolling failed on a healthy cluster:\n{run.output[-3000:]}")
         self._require_writes("rolling has ended")
+        if ended := [one.name for one in before if one not in self.running]:
+            raise Violation(f"rolling restarted {ended[0]}, which could not start again")
         for one in (one for one in self.servers if outcomes[one.name] == "done"):
             if restarted[one.name] == "no" or self.find_stale_settings(one):
                 raise Violation(f"{one.name} is done, but: {self.find_stale_settings(one) or 'it has not restarted'}")

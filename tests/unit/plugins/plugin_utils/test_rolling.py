@@ -15,23 +15,33 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.rollin
 ADDRESSES = {"a": "10.0.0.1", "b": "10.0.0.1", "c": "10.0.0.3", "d": "10.0.0.4", "e": "10.0.0.5", "x": "10.0.0.9"}
 
 
-def plan(listed="abcde", skip=(), machines=None, by_machine=False, down="", in_maintenance="") -> dict[str, Any]:
+def plan(listed="abcde", skip=(), machines=None, by_machine=False, down="", in_maintenance="", stuck="", **options):
+    members = [
+        {
+            "name": name,
+            "state": "silent" if name in down else "runs",
+            "display_name": name,
+            "restart_first": name == "a",
+        }
+        for name in "abcde"
+    ]
     info = {
         "ok_to_stop": {
             name: {
-                "ok": True,
+                "ok": name not in stuck,
+                "reasons": [{"reason": "cannot_return"}] if name in stuck else [],
                 "maintenance_until": name in in_maintenance,
                 "names": [name, f"{name}:6379"],
                 "hosts": [ADDRESSES[name]],
             }
             for name in "abcde"
         },
-        "table": {"leader": "a", "members": [{"name": name, "state": "silent"} for name in down]},
+        "table": {"leader": "a", "members": members},
         "unreachable_nodes": {},
     }
     nodes = [{"name": name, "address": ADDRESSES[name]} for name in listed]
     planner = RollingPlanner("kv", info, nodes, machines or {}, {"kv.c", "kv.d"})
-    return {**planner.plan(skip, by_machine), "skip": skip}
+    return {**planner.plan(skip, by_machine, **options), "skip": skip}
 
 
 def order(planned: dict[str, Any]) -> list[str]:
@@ -41,6 +51,17 @@ def order(planned: dict[str, Any]) -> list[str]:
 def test_restart_order_is_members_in_maintenance_then_down_members_and_the_leader_last() -> None:
     assert order(plan(down="d", in_maintenance="e")) == [*"edbca"]
     assert order(plan(down="d", in_maintenance="e", by_machine=True)) == [*"edc", "ab"]
+
+
+def test_leader_that_must_restart_first_waits_only_for_members_that_are_away() -> None:
+    assert order(plan(down="d", in_maintenance="e", leader_first=True)) == [*"edabc"]
+
+
+def test_member_that_cannot_return_is_refused_before_anything_restarts() -> None:
+    planned = plan(stuck="d", will_return=["d:6379"])
+    assert (order(planned), planned["will_return"]) == ([*"dbcea"], ["d"])
+    with pytest.raises(OptionError, match="rolling_will_return: y is not a member"):
+        plan(will_return=["y"])
 
 
 def test_rolling_restart_leaves_out_unlisted_members_non_members_and_skipped_members() -> None:
@@ -96,3 +117,11 @@ def test_report_shows_what_restarted_and_resumes_with_the_members_new_names() ->
 def test_run_without_any_restart_warns_only_about_a_resumed_member(in_maintenance, expected) -> None:
     visits = [{"begin": member("b", "1", "7.0"), "end": member("b", "1", "7.0")}]
     assert RollingProgress(plan(in_maintenance=in_maintenance), visits, False).missed_restarts() == expected
+
+
+def test_member_is_not_done_while_its_restart_is_still_pending() -> None:
+    after = {**member("c", "2", "15"), "pending_restart": "slots is lower"}
+    visit = {"begin": {"members": [member("c", "1", "15")]}, "end": {"members": [after]}}
+    progress = RollingProgress(plan("c"), [visit], False)
+    assert (progress.rows()[0]["outcome"], progress.describe_stop()) == ("restart still pending", "")
+    assert list(progress.describe_pending_restarts()) == ["a restart of c is still pending: slots is lower"]

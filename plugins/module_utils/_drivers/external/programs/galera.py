@@ -97,7 +97,7 @@ def describe(wsrep: Json, view: list[Any], confirmed: bool) -> Json:
     servers = [one["id"] for one in members if one["holds_data"]]
     if confirmed and wsrep["read_only"] == "OFF":  # a cluster that only replicates another has no such node
         reply["groups"] = [{"name": WRITES, "members": servers, "min": 1, "advice": "Unset read_only on another node"}]
-    if len(members) > 1:
+    if len(members) != 1:
         reply.update(describe_restart(wsrep, [name for name in names if quote(name) != own]))
     if wsrep["wsrep_cluster_status"] != "Primary":
         reply["problems"] = ["it is outside the primary component, so it refuses queries"]
@@ -119,7 +119,7 @@ def describe_restart(wsrep: Json, others: list[str]) -> Json:
     peers = wsrep["wsrep_cluster_address"].partition("://")[2].partition("?")[0].split(",")
     if {re.sub(r":\d+$", "", one.strip()) for one in peers} <= {"", re.sub(r":\d+$", "", wsrep["wsrep_node_address"])}:
         reply["cannot_return"] = "its wsrep_cluster_address names no other node. List all nodes in its option file"
-    if all(donors) and not set(donors).intersection(others):  # a final comma allows any donor
+    if others and all(donors) and not set(donors).intersection(others):  # a final comma allows any donor
         reply["warning"] = "its wsrep_sst_donor names no other member, so it cannot rejoin if it needs a full copy"
     return reply
 

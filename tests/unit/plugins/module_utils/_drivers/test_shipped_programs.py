@@ -394,3 +394,10 @@ def test_patroni_members_must_announce_addresses_of_their_own(hosts, wrong):
 def test_galera_node_needs_a_peer_and_a_donor_to_rejoin(address, donors, fields):
     wsrep = {"wsrep_cluster_address": address, "wsrep_sst_donor": donors, "wsrep_node_address": "10.0.0.1"}
     assert list(galera.describe_restart(wsrep, ["db2"])) == fields
+
+
+def test_galera_node_that_cannot_return_stays_although_it_gives_no_member_list(inspect):
+    servers = load("galera-rejecting")
+    for wsrep, *_rest in servers[2]["reads"]:
+        wsrep["wsrep_cluster_address"] = "gcomm://"
+    assert may_stop(inspect("galera-rejecting", servers)) == ""
