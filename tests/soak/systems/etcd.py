@@ -91,11 +91,9 @@ class Etcd(System):
                 if is_empty and is_advised and member_id not in options["driver_config"].get("lost", ()):
                     options["driver_config"].setdefault("lost", []).append(member_id)
                     yield f"add {member_id} to driver_config.lost"
-                elif is_empty and f"has lost its data, run: etcdctl member remove {member_id}" in line:
-                    endpoints = ",".join(_client_url(one) for one in servers if one.is_up)
-                    command = ["etcdctl", f"--endpoints={endpoints}", "member", "remove", member_id]
-                    if not subprocess.run(command, capture_output=True, check=False).returncode:
-                        yield f"etcdctl member remove {member_id}"
+                elif is_empty and (printed := re.search(f"has lost its data, run: `([^`]* remove {member_id})`", line)):
+                    if not subprocess.run(["sh", "-c", printed[1]], capture_output=True, check=False).returncode:
+                        yield printed[1]
 
     def voting_groups(self, server: Server) -> VotingGroups:
         try:

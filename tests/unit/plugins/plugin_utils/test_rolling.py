@@ -120,8 +120,8 @@ def test_run_without_any_restart_warns_only_about_a_resumed_member(in_maintenanc
 
 
 def test_member_is_not_done_while_its_restart_is_still_pending() -> None:
-    after = {**member("c", "2", "15"), "pending_restart": "slots is lower"}
-    visit = {"begin": {"members": [member("c", "1", "15")]}, "end": {"members": [after]}}
+    visit = {"begin": member("c", "1", "15"), "end": member("c", "2", "15")}
+    visit["end"]["members"][0]["pending_restart"] = "slots is lower"
     progress = RollingProgress(plan("c"), [visit], False)
     assert (progress.rows()[0]["outcome"], progress.describe_stop()) == ("restart still pending", "")
     assert list(progress.describe_pending_restarts()) == ["a restart of c is still pending: slots is lower"]
