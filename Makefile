@@ -80,9 +80,9 @@ galera: ## Test the program galera with real clusters of MariaDB and garbd, whic
 		scripts/install-packages mariadb-server galera-4 galera-arbitrator-4 rsync
 	@CORES=$${CORES:-newest} scripts/test --numprocesses $$(nproc) tests/galera
 
-ansible: ## Run the main system tests that use Ansible, with each ansible-core
+ansible: ## Run the main system tests that use Ansible, with each ansible-core; TESTS selects some
 	@scripts/setup test
-	@scripts/test -m "$(MAIN) and not core" $(PARALLEL) tests/system
+	@scripts/test -m "$(MAIN) and not core" $(PARALLEL) $${TESTS:-tests/system}
 
 kubernetes: ## Run the Kubernetes tests against a real API server, or against the cluster in TEST_KUBECONFIG
 	@scripts/setup test

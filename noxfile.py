@@ -128,9 +128,10 @@ def add_ansible_test_sessions(core: str) -> None:
         """Run all ansible-test sanity tests, with no ignore list. tests/ is not shipped, so only lint checks it."""
         session.install(ansible_core(core))
         selections: list[list[str]] = [[]]
-        if os.environ.get("CI") == "true":  # the test "import" takes minutes for each Python
+        if os.environ.get("CI") == "true":  # pylint takes minutes, and so does the test "import" for each Python
             pythons = [min(interpreters(), key=lambda one: int(one.partition(".")[2])), python_version(session)]
-            selections = [["--skip-test", "import"], *(["--test", "import", "--python", one] for one in pythons)]
+            selections = [["--skip-test", "import", "--skip-test", "pylint"]]
+            selections += (["--test", "import", "--python", one] for one in pythons)
         with collection(session) as copy:
             shutil.rmtree(copy / "tests")
             printed = "".join(ansible_test(session, core, "sanity", *selection) for selection in selections)
