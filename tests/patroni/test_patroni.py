@@ -150,14 +150,19 @@ def test_two_synchronous_members_restart_unless_commits_need_both(tmp_path):
         assert gate(members).may_stop("own_standby_names") == []
 
 
-def test_cascading_replica_counts_and_its_upstream_has_a_warning(tmp_path):
+def test_cascading_replica_gets_no_switchover_and_its_upstream_has_a_warning(tmp_path):
     with patroni_cluster(tmp_path, 3) as members, writes(members):
         primary, upstream, follower = members
         upstream.tag(nofailover=True)
         follower.tag(replicatefrom="db2")
         wait_until(lambda: upstream.status().get("replication") and follower.streams(), 60, "the cascade")
-        assert gate(members).may_stop("cascade") == ["db1", "db2", "db3"]
+        assert gate(members).may_stop("cascade") == ["db2", "db3"]
         assert "replication to db3 pauses" in str(gate(members).stops()["db2"])
+
+        upstream.tag()
+        follower.tag(replicatefrom="db2", failover_priority=5)
+        assert "msg" not in gate(members).maintain("db1")
+        assert upstream.leads()
 
 
 def test_standby_cluster_restarts_with_its_leader_last(tmp_path):

@@ -34,8 +34,9 @@ def find_clones(reports: Mapping[str, NodeReport]) -> dict[str, NodeReport]:
         remedy = (
             f"This server is empty, so give it an id of its own: {report.cli.command('CLUSTER', 'RESET', 'HARD')}"
             if report.blank
-            else "The members cannot tell the two apart. Stop the server that is the copy, move its nodes.conf and its "
-            "data files away, and start it again"
+            else f"The run cannot tell which of the two is the copy, and clients may have written to both. Save both "
+            f"with {report.cli.save_command} and {first.cli.save_command}. Then stop the copy, move its nodes.conf and "
+            "its data files away, and start it again"
         )
         cause = f"the node and {other} are different servers with the same node id, as after cloning a nodes.conf"
         found[name] = replace(report, blank=False, clone=Finding(cause, Code.WRONG_IDENTITY, remedy))

@@ -24,7 +24,8 @@ Json = Dict[str, Any]
 TLS_OPTIONS = ("tls", "ca_cert", "client_cert", "client_key")
 KNOWN = {"options": {"username", "check_hostname", *TLS_OPTIONS}, "secrets": {"password"}}
 WRITES = "writes"
-VARIABLES = "SHOW GLOBAL VARIABLES WHERE Variable_name RLIKE '^(wsrep_|version$|read_only$)'"
+READ_ONLY = ("read_only", "tx_read_only", "transaction_read_only")
+VARIABLES = "SHOW GLOBAL VARIABLES WHERE Variable_name RLIKE '^wsrep_|^version$|^hostname$|read_only$'"
 STATUS = "SHOW GLOBAL STATUS LIKE 'wsrep%'"
 VIEW = "SELECT node_uuid, node_name, node_incoming_address FROM mysql.wsrep_cluster_members ORDER BY node_name"
 
@@ -68,6 +69,7 @@ def describe(wsrep: Json, view: list[Any], confirmed: bool) -> Json:
         return {"error": "Galera is not enabled on this server (wsrep_on, wsrep_provider)"}
     own = quote(wsrep["wsrep_node_name"][:31])  # the view has no more of a name
     state, names, members = wsrep["wsrep_local_state_comment"], [one[1] for one in view], []
+    read_only = next((name for name in READ_ONLY if wsrep.get(name, "OFF") != "OFF"), None)
     for uuid, name, address in view:
         if names.count(name) > 1 and address:
             return {"error": f"several nodes are named {name}. Give each its own wsrep_node_name (31 characters)"}
@@ -77,7 +79,7 @@ def describe(wsrep: Json, view: list[Any], confirmed: bool) -> Json:
             member["address"] = re.sub(":0$", "", address)
         if key == own:
             member["weight"] = int(re.findall(r"pc\.weight = (\d+)", wsrep["wsrep_provider_options"])[0])
-            member["excluded"] = None if wsrep["read_only"] == "OFF" else {WRITES: "it has read_only set"}
+            member["excluded"] = read_only and {WRITES: f"it has {read_only} set"}
         members.append(member)
     reply = {
         "cluster": wsrep["wsrep_cluster_state_uuid"],
@@ -95,31 +97,42 @@ def describe(wsrep: Json, view: list[Any], confirmed: bool) -> Json:
         "run_id": wsrep["wsrep_gcomm_uuid"],
     }
     servers = [one["id"] for one in members if one["holds_data"]]
-    if confirmed and wsrep["read_only"] == "OFF":  # a cluster that only replicates another has no such node
+    if confirmed and not read_only:  # a cluster that only replicates another has no such node
         reply["groups"] = [{"name": WRITES, "members": servers, "min": 1, "advice": "Unset read_only on another node"}]
     if len(members) != 1:
-        reply.update(describe_restart(wsrep, [name for name in names if quote(name) != own]))
+        reply.update(describe_restart(wsrep, own, members))
     if wsrep["wsrep_cluster_status"] != "Primary":
         reply["problems"] = ["it is outside the primary component, so it refuses queries"]
+    elif "Joining" in state or int(wsrep["wsrep_desync_count"]) > (wsrep["wsrep_desync"] == "ON"):
+        reply["blocked"] = f"{own} is {state}, as in a state transfer or a backup. Wait until it is Synced"
     elif wsrep["wsrep_reject_queries"] != "NONE":
         reply["problems"] = ["it refuses queries. Run: SET GLOBAL wsrep_reject_queries = NONE"]
     elif not confirmed and wsrep.get("wsrep_flow_control_requested") == "true":
         reply["problems"] = ["it does not apply writes, so flow control pauses all nodes. Look for a lock on it"]
-    elif "Joining" in state or int(wsrep["wsrep_desync_count"]) > (wsrep["wsrep_desync"] == "ON"):
-        reply["blocked"] = f"{own} is {state}, as in a state transfer or a backup. Wait until it is Synced"
     elif state != "Synced":
         reply["position"] = None  # only a Synced node can bring a restarted node up to date
         reply["problems"] = [f"it is {state}, so it cannot be a donor (wsrep_desync is {wsrep['wsrep_desync']})"]
     return reply
 
 
-def describe_restart(wsrep: Json, others: list[str]) -> Json:
-    """Return what would keep the node from rejoining the other nodes after a restart."""
+def describe_restart(wsrep: Json, own: str, members: list[Json]) -> Json:
+    """Return what would keep the node from rejoining the other members after a restart."""
+
+    def hosts(addresses: str) -> set[str]:
+        return {re.sub(r":\d+$", "", one.strip()) for one in addresses.split(",")}
+
     reply, donors = {}, wsrep["wsrep_sst_donor"].split(",")
-    peers = wsrep["wsrep_cluster_address"].partition("://")[2].partition("?")[0].split(",")
-    if {re.sub(r":\d+$", "", one.strip()) for one in peers} <= {"", re.sub(r":\d+$", "", wsrep["wsrep_node_address"])}:
-        reply["cannot_return"] = "its wsrep_cluster_address names no other node. List all nodes in its option file"
-    if others and all(donors) and not set(donors).intersection(others):  # a final comma allows any donor
+    others = [one for one in members if one["id"] != own]
+    base_host = "".join(re.findall(r"base_host = ([^;]+)", wsrep["wsrep_provider_options"]))
+    peers = hosts(wsrep["wsrep_cluster_address"].partition("://")[2].partition("?")[0]) - {""}
+    if not any(base_host in hosts(one.get("address", "")) for one in others):  # otherwise they differ by their ports
+        peers -= {base_host, wsrep.get("hostname"), "localhost", "127.0.0.1"}
+    # Addresses compare only if they are numbers, and if clients use the network of the replication.
+    is_comparable = all(re.fullmatch(r"[\d.]+", one) for one in peers) and all("address" in one for one in others)
+    known = hosts(",".join(one.get("address", "") for one in members))
+    if not peers or (others and is_comparable and base_host in known and peers.isdisjoint(known)):
+        reply["cannot_return"] = "its wsrep_cluster_address names no other member. List all nodes in its option file"
+    if others and all(donors) and not any(one["id"] in map(quote, donors) for one in others):  # a last comma allows any
         reply["warning"] = "its wsrep_sst_donor names no other member, so it cannot rejoin if it needs a full copy"
     return reply
 

@@ -12,7 +12,7 @@ import re
 import ssl
 import sys
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
-from typing import Any, Dict
+from typing import Any, Dict, Iterable
 from urllib.parse import quote, unquote, urlsplit
 
 Json = Dict[str, Any]
@@ -133,8 +133,10 @@ def why_position_is_void(own: Json, listed: Json, leader: Json, config: Json) ->
     timeline, needed = own.get("timeline") or listed.get("timeline"), leader.get("timeline")
     if own["role"] in LEADING or (timeline and needed and timeline >= needed):
         return ""
+    if not (timeline and needed):  # as while the leader restarts
+        return f"Patroni does not report {'the timeline of the leader' if timeline else 'its timeline'}"
     return (
-        f"it is on timeline {timeline or 'unknown'}, and the leader on {needed or 'unknown'}. If that lasts, it has "
+        f"it is on timeline {timeline}, and the leader on {needed}. If that lasts, it has "
         "diverged: save any rows that only it has, and rebuild it with patronictl reinit"
     )
 
@@ -154,7 +156,7 @@ def list_upstreams(key: str, members: Json) -> list[str]:
 def uses_archive(key: str, members: Json) -> bool:
     """Return True if a replica gets its WAL from the archive, and so lags by up to one WAL file."""
     chain = [members[one] for one in list_upstreams(key, members)]
-    return any(one["tags"].get("nostream") and one["role"] == "replica" for one in chain)
+    return any(is_on(one["tags"].get("nostream")) and one["role"] == "replica" for one in chain)
 
 
 def describe_member(key: str, members: Json) -> Json:
@@ -204,12 +206,18 @@ def describe_schedules(name: str, members: Json, cluster: Json, leads: bool) -> 
     return "; ".join(facts) or None
 
 
+def list_streams(own: Json, names: Iterable[str]) -> dict[str, str]:
+    """Return the ``sync_state`` of each standby that gets its WAL directly from this node, by name."""
+    full = {name[:63]: name for name in names}  # PostgreSQL keeps no more of an application_name
+    # A diverged replica connects again and again, but never gets beyond the state startup.
+    senders = (one for one in own.get("replication", ()) if one["state"] in ("catchup", "streaming"))
+    return {full.get(one["application_name"], one["application_name"]): one["sync_state"] for one in senders}
+
+
 def describe_replication(reply: Json, own: Json, members: Json, config: Json) -> None:
     """Add what only the leader knows: which replicas get its WAL, which can replace it, and which its commits need."""
     leader, is_primary = reply["id"], own["role"] != "standby_leader"
-    senders = {quote(one["application_name"]): one for one in own.get("replication", ())}
-    # A diverged replica connects again and again, but never gets beyond the state startup.
-    streams = {key: one["sync_state"] for key, one in senders.items() if one["state"] in ("catchup", "streaming")}
+    streams = {quote(name): state for name, state in list_streams(own, map(unquote, members)).items()}
     tags = {key: one["tags"] for key, one in members.items() if key != leader and not uses_archive(key, members)}
     chains = {key: [key] if key in streams else list_upstreams(key, members) for key in tags}
     heirs = [key for key in tags if priority(tags[key], "nofailover", "failover_priority") > 0]
@@ -225,6 +233,8 @@ def describe_replication(reply: Json, own: Json, members: Json, config: Json) ->
             unseen = [key for key in eligible if members[key]["state"] not in ("running", "streaming")]  # in the DCS
             advice = "With synchronous_mode_strict, commits would wait. Add a replica that may be synchronous"
             commits = {"members": [leader, *eligible], "min": 2, "behind": unseen, "advice": advice}
+            if not {"sync", "quorum"}.intersection(streams.values()):
+                reply["problems"].append("commits wait, because synchronous_mode_strict has no synchronous standby")
             if len(eligible) + len(barred) == len(tags):  # a cascading replica connects directly if it must
                 exclude(reply, COMMITS, dict.fromkeys(barred, "its tags keep it from being synchronous"))
     elif is_primary:
@@ -236,6 +246,10 @@ def describe_replication(reply: Json, own: Json, members: Json, config: Json) ->
         {"name": PRIMARY_ROLE, "members": [leader, *heirs], "min": 1, "behind": behind, "advice": advice},
         *([{"name": COMMITS, **commits}] if commits else []),
     ]
+    if cascading := [key for key in heirs if key not in direct]:
+        advice = f"{', '.join(cascading)} could miss the last writes (replicatefrom). Make a direct replica eligible"
+        successors = [key for key in (leader, *heirs) if key not in cascading]
+        reply["groups"].append({"name": "a switchover", "members": successors, "min": 1, "advice": advice})
     reply["min_copies"] = commits.get("min", 1)
     reply["unreachable"] = [
         key
@@ -306,8 +320,8 @@ def get_parameter(config: Json, name: str) -> Any:
 
 def why_not_promoted(key: str, members: Json) -> str:
     tags = members[key]["tags"]
-    if veto := next(filter(tags.get, ("nofailover", "nostream")), None):
-        return f"it has the tag {veto}"
+    if tags.get("nofailover") or is_on(tags.get("nostream")):
+        return f"it has the tag {'nofailover' if tags.get('nofailover') else 'nostream'}"
     if uses_archive(key, members):
         return "it follows a replica with the tag nostream"
     if priority(tags, "nofailover", "failover_priority") <= 0:
@@ -321,15 +335,21 @@ def is_on(value: Any) -> bool:
 
 def priority(tags: Json, veto: str, rank: str) -> int:
     """Return a member's priority for a role, or 0 if it may not have the role. The tag ``veto`` overrides ``rank``."""
-    value = 1 if tags.get(rank) is None else int(tags[rank])
+    number = re.match(r"\s*-?\d+", str(tags.get(rank)))
+    value = int(number[0]) if number else 1
     return value if tags.get(veto) is None else 0 if tags[veto] else max(1, value)
 
 
 def hand_over(request: Json) -> Json:
-    """Switch over to the caught-up member with the highest ``failover_priority`` that Patroni accepts."""
+    """Switch over to the caught-up direct replica with the highest ``failover_priority`` that Patroni accepts."""
     tags = {one["name"]: one.get("tags", {}) for one in get(request, "/cluster")["members"]}
     ranks = {name: priority(one, "nofailover", "failover_priority") for name, one in tags.items()}
-    for name in sorted(map(unquote, request["candidates"]), key=lambda name: -ranks.get(name, 0)):
+    # The primary's shutdown waits only for direct replicas, so a cascading replica would lose the last writes.
+    direct = list_streams(get(request, "/patroni"), tags)
+    candidates = [name for name in map(unquote, request["candidates"]) if name in direct]
+    if not candidates:
+        return {"outcome": "failed", "message": "no direct replica of the leader has caught up"}
+    for name in sorted(candidates, key=lambda name: -ranks.get(name, 0)):
         status, text = call(request, "/switchover", {"leader": unquote(request["node"]["id"]), "candidate": name})
         if status != 412 and text != "Switchover failed":
             break

@@ -50,7 +50,7 @@ MAY_STOP = {
     "galera-transfer": "",
     "galera-two": "",
     "galera-weights": "db2 db3",
-    "patroni-cascade": "db1 db2 db3",
+    "patroni-cascade": "db2 db3",
     "patroni-diverged": "db1 db2",
     "patroni-expired": "db2",
     "patroni-failsafe": "",
@@ -85,6 +85,10 @@ WHOLE = {
 
 def load(situation):
     return [json.loads(line) for line in (RECORDINGS / f"{situation}.jsonl").read_text().splitlines()]
+
+
+def streams(*names):
+    return [{"application_name": name[:63], "state": "streaming", "sync_state": "async"} for name in names]
 
 
 def topology_of(servers, policy):
@@ -189,15 +193,16 @@ def test_galera_nodes_with_one_name_are_reported():
 )
 def test_patroni_tries_the_candidates_by_priority(monkeypatch, responses, named, outcome):
     members, sent = [{"name": "db2"}, {"name": "db 3", "tags": {"failover_priority": 2}}], []
+    members.append({"name": "cascading", "tags": {"failover_priority": 3}})
 
     def call(_request, path, body=None):
-        if path == "/cluster":
-            return 200, json.dumps({"members": members})
+        if not body:
+            return 200, json.dumps({"members": members, "replication": streams("db2", "db 3")})
         sent.append(body["candidate"])
         return responses[len(sent) - 1]
 
     monkeypatch.setattr(patroni, "call", call)
-    reply = patroni.hand_over({"node": {"id": "db1"}, "candidates": ["db2", "db%203"]})
+    reply = patroni.hand_over({"node": {"id": "db1"}, "candidates": ["cascading", "db2", "db%203"]})
     assert (sent, reply["outcome"]) == (named, outcome)
 
 
@@ -257,6 +262,7 @@ def test_patroni_that_is_too_old_is_reported():
         ("patroni-nosync", "db2 does not count, because it has the tag nosync"),
         ("patroni-strict_two", "only 1 of the 2 members needed for synchronous replication. With synchronous_mode_"),
         ("patroni-own_standby_names", "synchronous_standby_names"),
+        ("patroni-cascade", "db3 could miss the last writes"),
         ("patroni-shared_address", "restapi.connect_address is 127.0.0.1:8008 on db1, db2"),
         ("galera-bootstrap_address", "-e rolling_will_return=db1"),
         ("galera-one_writer", "db2 does not count, because it has read_only set"),
@@ -288,7 +294,8 @@ def test_patroni_explains_why_all_standbys_of_any_are_needed(inspect):
 
 @pytest.mark.parametrize(("status", "permanent"), [(401, True), (403, True), (412, False)])
 def test_patroni_does_not_repeat_a_switchover_that_was_denied(monkeypatch, status, permanent):
-    monkeypatch.setattr(patroni, "call", lambda _request, _path, body=None: (status if body else 200, '{"members":[]}'))
+    text = json.dumps({"members": [], "replication": streams("db2")})
+    monkeypatch.setattr(patroni, "call", lambda _request, _path, body=None: (status if body else 200, text))
     assert patroni.hand_over({"node": {"id": "db1"}, "candidates": ["db2"]})["permanent"] == permanent
 
 
@@ -326,7 +333,7 @@ def test_patroni_replica_of_an_abandoned_timeline_has_not_caught_up(inspect, hid
         for one in (own, *cluster["members"]) if hidden == "the timelines" else ():
             one["timeline"] = 2
         if hidden == "the cascade" and own["role"] == "primary":
-            own["replication"] = [{"application_name": "db2", "state": "streaming", "sync_state": "async"}]
+            own["replication"] = streams("db2")
     assert caught_up(inspect("patroni-diverged", servers)) == "db3"
 
 
@@ -389,11 +396,33 @@ def test_patroni_members_must_announce_addresses_of_their_own(hosts, wrong):
         ("gcomm://10.0.0.1:4567", "gone,", ["cannot_return"]),
         ("gcomm://10.0.0.1, 10.0.0.2", "gone", ["warning"]),
         ("gcomm://db2", "gone,db2", []),
+        ("gcomm://db1", "", ["cannot_return"]),
+        ("gcomm://10.0.0.1,10.0.0.9", "", ["cannot_return"]),
     ],
 )
 def test_galera_node_needs_a_peer_and_a_donor_to_rejoin(address, donors, fields):
-    wsrep = {"wsrep_cluster_address": address, "wsrep_sst_donor": donors, "wsrep_node_address": "10.0.0.1"}
-    assert list(galera.describe_restart(wsrep, ["db2"])) == fields
+    wsrep = {"wsrep_cluster_address": address, "wsrep_sst_donor": donors, "hostname": "db1"}
+    wsrep["wsrep_provider_options"] = "base_host = 10.0.0.1; debug = no"
+    members = [{"id": f"db{n}", "address": f"10.0.0.{n}"} for n in (1, 2)]
+    assert list(galera.describe_restart(wsrep, "db1", members)) == fields
+
+
+@pytest.mark.parametrize(
+    ("address", "other"), [("10.9.0.1,10.9.0.2", "10.0.0.2"), ("10.9.0.1:4567,10.9.0.1:4568", "10.9.0.1:3307")]
+)
+def test_galera_node_can_rejoin_over_another_network_or_on_the_same_host(address, other):
+    wsrep = {"wsrep_cluster_address": f"gcomm://{address}", "wsrep_sst_donor": ""}
+    wsrep["wsrep_provider_options"] = "base_host = 10.9.0.1; debug = no"
+    members = [{"id": "db1", "address": "10.0.0.1"}, {"id": "db2", "address": other}]
+    assert galera.describe_restart(wsrep, "db1", members) == {}
+
+
+@pytest.mark.parametrize("setting", galera.READ_ONLY)
+def test_only_galera_node_that_takes_writes_stays(inspect, setting):
+    servers = load("galera-three")
+    for wsrep, *_rest in (read for one in servers[1:] for read in one["reads"]):
+        wsrep[setting] = "ON"
+    assert may_stop(inspect("galera-three", servers)) == "db2 db3"
 
 
 def test_galera_node_that_cannot_return_stays_although_it_gives_no_member_list(inspect):
@@ -401,3 +430,31 @@ def test_galera_node_that_cannot_return_stays_although_it_gives_no_member_list(i
     for wsrep, *_rest in servers[2]["reads"]:
         wsrep["wsrep_cluster_address"] = "gcomm://"
     assert may_stop(inspect("galera-rejecting", servers)) == ""
+
+
+@pytest.mark.parametrize(
+    ("name", "tags"),
+    [
+        ("db2", {"failover_priority": ""}),
+        ("db2", {"failover_priority": "1.0"}),
+        ("db2", {"nostream": "false"}),
+        ("d" * 70, {}),
+    ],
+)
+def test_patroni_names_and_tags_are_read_as_patroni_reads_them(name, tags):
+    own, cluster, config = load("patroni-two")[0]["reads"][0]
+    cluster["members"][1].update(name=name, tags=tags)
+    reply = patroni.describe({**own, "replication": streams(name)}, cluster, config)
+    assert (reply["groups"][0]["members"], reply["unreachable"]) == (["db1", name], [])
+
+
+def test_single_patroni_member_in_strict_mode_cannot_commit():
+    own, cluster, config = load("patroni-strict_two")[0]["reads"][0]
+    reply = patroni.describe({**own, "replication": []}, {"members": cluster["members"][:1]}, config)
+    assert "commits wait" in str(reply["problems"])
+
+
+def test_patroni_replica_is_not_called_diverged_while_the_leader_restarts():
+    own, cluster, config = load("patroni-two")[1]["reads"][0]
+    del cluster["members"][0]["timeline"]
+    assert patroni.describe(own, cluster, config)["problems"] == ["Patroni does not report the timeline of the leader"]
