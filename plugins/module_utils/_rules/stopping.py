@@ -31,6 +31,10 @@ _ACCEPT_MAJORITY = (
     "This stop always causes an outage. Add members or replicas on other machines, or accept the outage with "
     f"policy.accept_loss: [{MAJORITY}]"
 )
+_ACCEPT_CRASH = (
+    "A clean stop may give up the member's votes, as in Galera, but a crash would cause an outage. Use three or more "
+    f"voters of equal weight, or accept that risk with policy.accept_loss: [{MAJORITY}]"
+)
 
 
 class StopDecision(NamedTuple):
@@ -172,7 +176,8 @@ class StopRules:
         """Return the risk as a warning if ``policy.accept_loss`` covers it, and otherwise as a refusal with advice."""
         if risk.loses_majority:
             if MAJORITY not in self._policy.accept_loss:  # a pattern such as * is about data only
-                return risk._replace(detail=f"{risk.detail}. {_ACCEPT_MAJORITY}")
+                advice = _ACCEPT_CRASH if self._table and self._table.is_self_managed else _ACCEPT_MAJORITY
+                return risk._replace(detail=f"{risk.detail}. {advice}")
             if self._policy.min_tolerance:
                 detail = f"{risk.detail}. To accept this outage, also set policy.min_tolerance to 0"
                 return risk._replace(detail=detail, reason=Reason.MIN_TOLERANCE)

@@ -26,6 +26,7 @@ class GaleraSoak(DatabaseSoak):
         super().__init__(seed)
         self.settings = {"first_options": [BOOTSTRAP_ADDRESS] if seed % 2 else []}
         self._backups = ExitStack()
+        self._locked: list[Node] = []
 
     def create_cluster(self) -> None:
         self.servers = self.stack.enter_context(galera_cluster(self.home, SIZE, **self.settings))
@@ -41,8 +42,8 @@ class GaleraSoak(DatabaseSoak):
     def read_rows(self) -> set[int]:
         """Return the rows that all nodes have which serve queries."""
         query = "SET STATEMENT wsrep_sync_wait = 1 FOR SELECT n FROM shop.numbers"
-        serving = [one for one in self._synced if one.sql("SHOW VARIABLES LIKE 'wsrep_reject_queries'")[0][1] == "NONE"]
-        serving = serving or [one for one in self.running if one.status("ready") == "ON"]
+        ready = [one for one in self.running if one.status("ready") == "ON" and one not in self._locked]
+        serving = [one for one in ready if one.sql("SHOW VARIABLES LIKE 'wsrep_reject_queries'")[0][1] == "NONE"]
         return set.intersection(*({number for (number,) in one.sql(query)} for one in serving))
 
     @property
@@ -90,6 +91,7 @@ class GaleraSoak(DatabaseSoak):
         if server in self._synced and len(self._synced) > 1:
             with suppress(pymysql.OperationalError):
                 self._backups.enter_context(server.connect()).query("FLUSH TABLES WITH READ LOCK")
+                self._locked.append(server)
 
     def step_wipe(self, server: Node) -> None:
         """Replace a node's disk, so that it needs a full copy."""
@@ -101,6 +103,7 @@ class GaleraSoak(DatabaseSoak):
     def undo_faults(self) -> None:
         with suppress(pymysql.Error):
             self._backups.close()
+        self._locked.clear()
         for server in self.servers:
             server.options.clear()
             for setting in _DEFAULTS:

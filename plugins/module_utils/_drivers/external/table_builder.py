@@ -449,7 +449,7 @@ def _annotate_entry(entry: MemberEntry, snapshot: Snapshot) -> MemberEntry:
     if report and entry.peer_problem:
         lacks = "report the confirmed leader" if leading_report(snapshot).leader else "confirm the member list"
         fact = entry.peer_problem if report.proven else f"the member does not {lacks}"
-        entry = entry._replace(peer_problem=f"{fact}. Check its log and its network")
+        entry = entry._replace(peer_problem=f"{fact}{quote_problems(report) or '. Check its log and its network'}")
     return entry._replace(
         to_remove="" if report or entry.lost else advice,
         start_instructions="start the server, and run again" if entry.state == UNSTARTED else "",
@@ -498,8 +498,9 @@ def _describe_weak_layout(table: MemberTable) -> Iterator[str]:
     """Yield why the cluster would tolerate fewer failures than its size suggests, even if all its members ran."""
     for group in facts_of(table).groups:
         if group.excluded and len(group.replicas) <= group.required:
-            causes = ". ".join(f"{name} does not count, because {why}" for name, why in group.excluded)
-            yield f"no member can replace {abbreviate_names(group.replicas)} for {group.name}. {causes}"
+            fact = f"no member can replace {abbreviate_names(group.replicas)} for {group.name}"
+            causes = (f"{name} does not count, because {why}" for name, why in group.excluded)
+            yield ". ".join(filter(None, (fact, *causes, group.advice)))
     voters = [entry.name for entry in table.voters if entry.weight]
     spare, suggested = table.count_spare_voters(voters), len(voters) - quorum_size(len(voters))
     if table.has_votes and not table.unassigned_votes and 0 <= spare < suggested:

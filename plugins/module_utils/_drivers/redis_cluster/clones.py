@@ -39,5 +39,6 @@ def find_clones(reports: Mapping[str, NodeReport]) -> dict[str, NodeReport]:
             "its data files away, and start it again"
         )
         cause = f"the node and {other} are different servers with the same node id, as after cloning a nodes.conf"
+        cause += "" if report.blank else f" (the node has {report.keys:,} keys, and {other} has {first.keys:,})"
         found[name] = replace(report, blank=False, clone=Finding(cause, Code.WRONG_IDENTITY, remedy))
     return found

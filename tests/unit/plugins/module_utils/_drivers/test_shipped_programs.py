@@ -266,7 +266,7 @@ def test_patroni_that_is_too_old_is_reported():
         ("patroni-shared_address", "restapi.connect_address is 127.0.0.1:8008 on db1, db2"),
         ("galera-bootstrap_address", "-e rolling_will_return=db1"),
         ("galera-one_writer", "db2 does not count, because it has read_only set"),
-        ("galera-two", "policy.accept_loss: [majority]"),
+        ("galera-two", "a crash would cause an outage"),
         ("galera-weights", "with their unequal votes, the 3 voters tolerate 0 failures, not 1"),
     ],
 )
@@ -315,7 +315,9 @@ def test_documented_status_is_that_of_a_real_cluster(inspect, page, situation):
         return re.sub(r"\d+(\.\d+)+(:\d+)?", "", line).split()
 
     (shown,) = (block.text for block in guide(page) if block.language == "text")
-    printed = [without_numbers(line.text) for line in format_report_table([parse_result("db", inspect(situation))])]
+    printed = [
+        without_numbers(line.text) for line in format_report_table([parse_result(shown[:2], inspect(situation))])
+    ]
     assert [line for line in shown.splitlines() if without_numbers(line) not in printed] == [], printed
 
 
@@ -458,3 +460,8 @@ def test_patroni_replica_is_not_called_diverged_while_the_leader_restarts():
     own, cluster, config = load("patroni-two")[1]["reads"][0]
     del cluster["members"][0]["timeline"]
     assert patroni.describe(own, cluster, config)["problems"] == ["Patroni does not report the timeline of the leader"]
+
+
+def test_diverged_patroni_replica_is_not_blamed_on_the_network(inspect):
+    printed = " ".join(detail_lines(parse_result("db", inspect("patroni-diverged"))))
+    assert ("patronictl reinit" in printed, "network" in printed) == (True, False), printed
