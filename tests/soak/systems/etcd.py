@@ -92,8 +92,8 @@ class Etcd(System):
                     options["driver_config"].setdefault("lost", []).append(member_id)
                     yield f"add {member_id} to driver_config.lost"
                 elif is_empty and (printed := re.search(f"has lost its data, run: `([^`]* remove {member_id})`", line)):
-                    if not subprocess.run(["sh", "-c", printed[1]], capture_output=True, check=False).returncode:
-                        yield printed[1]
+                    failed = subprocess.run(["sh", "-c", printed[1]], capture_output=True, check=False).returncode
+                    yield from () if failed else [printed[1]]
 
     def voting_groups(self, server: Server) -> VotingGroups:
         try:

@@ -25,6 +25,7 @@ from ansible.cli import CLI
 from ansible.cli.adhoc import AdHocCLI
 from ansible.cli.galaxy import GalaxyCLI
 from ansible.cli.playbook import PlaybookCLI
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import ROLE_VARIABLES
 
 from tests.harness.docs import checks
 from tests.harness.docs.code_blocks import GUIDES, SHELL, Block, all_blocks
@@ -78,7 +79,7 @@ def _variables(given: str, files: PageFiles, read_by_playbooks: str) -> None:
         return
     pairs = json.loads(given) if given.startswith("{") else dict([given.split("=", 1)])
     for name, value in pairs.items():
-        if re.search(rf"{{{{ {name} |'{name}'", read_by_playbooks):
+        if re.search(rf"{{{{ {name} |'{name}'", read_by_playbooks) or name in ROLE_VARIABLES["rolling"]:
             continue
         (role,) = [role for role in _ROLES if name in _role_options(role)]
         parsed = yaml.safe_load(value) if isinstance(value, str) else value
@@ -218,7 +219,7 @@ PROGRAMS: dict[str, Callable[[list[str], PageFiles], None]] = {
     **dict.fromkeys(
         (
             *(".", "cat", "cd", "deactivate", "echo", "epmd", "erl", "export", "git", "kill", "mkdir", "printf"),
-            *("python3", "rm", "sed", "wait"),
+            *("python3", "rm", "sed", "ss", "wait"),
         ),
         _standard_program,
     ),
