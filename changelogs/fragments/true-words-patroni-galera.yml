@@ -1,4 +1,7 @@
 ---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
 minor_changes:
   - >-
     rolling, maintenance - ``rolling_leader_first`` (``leader_first``) restarts a Patroni primary first and without a

@@ -38,8 +38,8 @@ _TEMPLATE = """.. Copyright (c) 2026, the selfheal.cluster maintainers
 Supported versions
 ==================
 
-The controller needs ansible-core 2.19 or newer. CI tests 2.19 and 2.22, and checks that the modules load on Python 3.8,
-the oldest version that they support.
+The controller needs ansible-core 2.19 or newer. CI tests 2.22, and the plugins and playbooks with 2.19. It also checks
+that the modules load on Python 3.8, the oldest version that they support.
 
 Servers
 -------

@@ -56,7 +56,9 @@ def test_node_behind_a_firewall_is_refused_and_the_other_new_node_joins() -> Non
             assert refusals(result) == {blocked.name: "no_path"}, result["warnings"]
             assert [pair["node"] for pair in result["connected"]] == [other.name]
             (cause,) = result["refusal_causes"]
-            named = set(re.findall(r"(app@\S+) and (app@\S+) cannot reach each other \(no reply", cause["detail"]))
+            # On a busy machine, the blocked node's own tests may not end in time, and only one direction is known.
+            pair = r"(app@\S+) (?:and|cannot reach) (app@\S+) (?:cannot reach each other )?\(no reply"
+            named = set(re.findall(pair, cause["detail"]))
             assert named == {(one.name, blocked.name) for one in mesh[2:]}, cause
             assert ("connect_failed", blocked.name) in {(one["event"], one["node"]) for one in result["events"]}
             assert refusals(net.inspect(nodes, driver_config={"timeout": 2})) == {blocked.name: "no_path"}

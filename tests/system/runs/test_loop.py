@@ -79,7 +79,9 @@ class Events:
         known = len(self._expected)
         self._expected += sorted(events, key=str)
         wait_until(lambda: len(self.all) >= len(self._expected), 60, f"{events} after {self.all}")
-        assert [*self.all[:known], *sorted(self.all[known:], key=str)] == self._expected
+        seen = self.all
+        assert [*seen[:known], *sorted(seen[known:], key=str)] == self._expected
+        self._expected = seen
 
 
 @pytest.fixture
