@@ -5,10 +5,9 @@
 
 from __future__ import annotations
 
-import os
 import re
 import shlex
-from typing import Any, Mapping, NamedTuple, Optional, Union
+from typing import NamedTuple, Optional, Union
 
 _ADMINISTRATOR = '"${REDIS_ADMIN:-default}"'
 """The user for the commands that the manual's ACL rule does not allow to the driver's user."""
@@ -47,15 +46,3 @@ class Cli(NamedTuple):
         parts += ["--user", user] if self.username else []
         parts += ["--askpass"] if self.has_login else []
         return f"`{' '.join([*parts, *(shlex.quote(str(word)) for word in words)])}`"
-
-
-def build_cli(config: Mapping[str, Any]) -> Cli:
-    """Return the settings that all nodes share. ``config``: the option ``driver_config``."""
-    tls, options = config["tls"], []
-    if tls is not None:
-        cert = tls.get("client_cert")
-        files = {"--cacert": tls.get("ca_cert"), "--cert": cert, "--key": tls.get("client_key") or cert}
-        options = ["--tls", *(word for flag, path in files.items() if path for word in (flag, os.path.abspath(path)))]
-        options += [] if tls.get("validate_certs", True) else ["--insecure"]
-    has_login = bool(config["username"] or config["password"])
-    return Cli(tls_options=tuple(options), username=config["username"], has_login=has_login)

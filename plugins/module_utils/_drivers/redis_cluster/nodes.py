@@ -18,7 +18,8 @@ from ..._model.errors import UnreachableError
 from ..._model.findings import Code
 from ..._model.nodes import Node, node_host
 from ..common.tls_config import load_tls
-from .cli import Cli, build_cli
+from .cli import Cli
+from .cli_settings import build_cli
 from .connection import (
     CommandRefusedError,
     ConnectionSettings,
