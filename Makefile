@@ -6,6 +6,9 @@
 .PHONY: help demo test test-all long khepri redis mongodb patroni galera databases ansible kubernetes extended faults soak ordinary systemd guides releases bench fuzz mutants molecule integration gates \
 	build docs tables lint unit system setup constraints clean
 
+# Container images often set this. Every process would then compile its imports again, which distorts the benchmarks.
+unexport PYTHONDONTWRITEBYTECODE
+
 # Tests in one file share their servers. They mostly wait, so three workers run per core.
 PARALLEL = --numprocesses $$((3 * $$(nproc))) --dist loadfile --no-loadscope-reorder
 # The slowest files start first, so that all workers finish at about the same time.
