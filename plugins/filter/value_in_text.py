@@ -5,14 +5,7 @@
 
 from __future__ import annotations
 
-from typing import Any
-
-from ..plugin_utils._inventory.raw_text import parse_inventory_text
-
-
-def value_in_text(text: str, topology: str, option: str, key: str) -> Any:
-    """Return ``topologies.<topology>.<option>.<key>`` from an inventory file's text. See value_in_text.yml."""
-    return parse_inventory_text(str(text))["topologies"][topology][option][key]
+from ..plugin_utils._inventory.raw_text import value_in_text
 
 
 class FilterModule:

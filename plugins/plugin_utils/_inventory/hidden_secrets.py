@@ -13,7 +13,7 @@ from ansible.errors import AnsibleError
 from ansible.template import trust_as_template
 
 from ...module_utils._config.argument_spec import TOPOLOGY_SPEC
-from .raw_text import parse_inventory_text
+from .raw_text import value_in_text
 from .source_options import find_secret_options
 
 # The path and the name are variables, not literals in the template, so that they are never evaluated.
@@ -51,9 +51,8 @@ def with_secrets_read(variable: str, variables: Mapping[str, Any], loader: Any) 
     if not keys:
         return value
     try:
-        content = parse_inventory_text(str(loader.get_text_file_contents(path)).rstrip())
-        written = content["topologies"][variables["inventory_hostname"]][option]
-        return {**value, **{key: written[key] for key in keys}}
+        text = str(loader.get_text_file_contents(path)).rstrip()
+        return {**value, **{key: value_in_text(text, variables["inventory_hostname"], option, key) for key in keys}}
     except (AnsibleError, LookupError, TypeError):
         return value
 

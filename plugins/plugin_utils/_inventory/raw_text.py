@@ -31,6 +31,11 @@ def is_cluster_file(path: str) -> bool:
     return isinstance(content, dict) and content.get("plugin") == PLUGIN
 
 
+def value_in_text(text: str, topology: str, option: str, key: str) -> Any:
+    """Return ``topologies.<topology>.<option>.<key>`` from an inventory file's text."""
+    return parse_inventory_text(str(text))["topologies"][topology][option][key]
+
+
 @lru_cache(maxsize=8)
 def parse_inventory_text(text: str) -> Any:
     """Parse the text of an inventory file, or return None if it is not valid YAML.
