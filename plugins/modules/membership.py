@@ -349,7 +349,8 @@ findings:
     remedy:
       description: What to do. Empty if nothing is known, or if the cause includes the advice.
       type: str
-      sample: check that driver_config.cookie or cookie_file matches the node's cookie
+      sample: check that driver_config.cookie or cookie_file matches the node's cookie. If other nodes accept it,
+        correct the cookie on the node
     fatal:
       description: Whether the run failed with this finding. The task's error message then has it, and no warning does.
       type: bool

@@ -264,7 +264,7 @@ story:
       sample:
         - part: cookie
           text: "cookie rejected by chat@10.0.0.3 (10.0.0.3:41235): check that driver_config.cookie or cookie_file
-            matches the node's cookie"
+            matches the node's cookie. If other nodes accept it, correct the cookie on the node"
           good: false
 plan:
   description: The actions that would reconcile the cluster, including the refused ones. For C(operation) see
