@@ -16,7 +16,7 @@ from typing import Callable, Iterable, Mapping, Optional, Sequence
 from ..._io.net import resolve_host
 from ..._model.addresses import canonical_ip
 from ..._model.errors import UnreachableError
-from ..._model.member_table import MemberTable
+from ..._model.member_table import MemberTable, quorum_size
 from ..._model.nodes import Node
 from ..._model.outcomes import Done, Failed, Outcome, Unknown
 from ..._rules.base import is_data_loss_accepted
@@ -140,16 +140,9 @@ class ClusterChanger:
         :param mode: the option of CLUSTER FAILOVER: none if the primary is running, FORCE if the primary is down,
             TAKEOVER if no majority can vote.
         """
-        number, primary = self._reports[replica].id, self._reports[replica].own_cluster_nodes_line.primary
-
-        def is_replica_known(reports: Reports) -> bool:
-            return all(number in one.lines and one.lines[number].primary == primary for one in reports.values())
-
+        number = self._reports[replica].id
         if not mode:
-            # A new replica can have its data before gossip has spread its role. Until then, its primary ignores the
-            # request and the others refuse to vote. If the wait times out, try anyway: a majority is enough.
-            voters = [name for name in self._running if name in self._shards.slot_counts_by_primary]
-            await self._poll_nodes_until(voters, is_replica_known)
+            await self._wait_until_role_is_known(replica)
         # Each attempt blocks the writes of a running primary, so the caller must check the replica before the next.
         for _attempt in range(int(GOSSIP // _FAILOVER) if mode else 1):
             await self._run_with_retry(
@@ -383,6 +376,22 @@ class ClusterChanger:
             addresses = [one.ip for one in await resolve_host(host, deadline, UnreachableError)]
             return addresses[0] if addresses and reached_at not in addresses else reached_at
         return reached_at
+
+    async def _wait_until_role_is_known(self, replica: str) -> None:
+        """Wait until a replica's primary, and a majority of the primaries, list it as that primary's replica.
+
+        A new replica can have its data before gossip has spread its role. Until then, its primary ignores a request for
+        a failover, and the other primaries refuse to vote.
+        """
+        own, owners = self._reports[replica].own_cluster_nodes_line, self._shards.slot_counts_by_primary
+
+        async def is_role_known() -> bool:
+            reports = await asyncio.gather(*(self._reread_member(name) for name in self._running if name in owners))
+            lines = {one.id: one.lines.get(own.id) for one in reports if one}
+            voters = {number for number, line in lines.items() if line and line.primary == own.primary}
+            return own.primary in voters and len(voters) >= quorum_size(len(owners))
+
+        await poll_until(is_role_known, max(GOSSIP, self._shards.servers[replica].node_timeout or 0))
 
     async def _wait_for_bus_links(self, names: Sequence[str]) -> Outcome:
         if await self._poll_nodes_until(
