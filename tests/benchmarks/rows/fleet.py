@@ -39,7 +39,8 @@ def findings(quick: bool) -> Iterator[Finding]:
         yield Finding("Converge one topology", 1, values, goals={"ping": 1.3})
 
         count = 2 if quick else 100
-        values = seconds(7, {"converge": command(count), _DEBUG: command(count, debug)})
+        # Single pairs differ by a tenth or more, so the median needs many.
+        values = seconds(21, {"converge": command(count), _DEBUG: command(count, debug)})
         yield Finding("Converge a fleet", count, values, goals={_DEBUG: 2.4})
 
         ways = {"converge": command(10 * count), _TENTH: command(count)}

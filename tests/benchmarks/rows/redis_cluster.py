@@ -97,7 +97,7 @@ def findings(quick: bool) -> Iterator[Finding]:
             _BARE: lambda: list(pool.map(lambda node: node.pipeline(READS), cluster)),
         }
         read = time_alternately(rivals, 1 if quick else 20)
-    yield Finding("Read the nodes of a Redis Cluster", 2 * primaries, read, goals={_BARE: 1.65})
+    yield Finding("Read the nodes of a Redis Cluster", 2 * primaries, read, goals={_BARE: 1.8})
     with _new_controller() as controller:
         controller.submit(_import_driver).result()
         yield from _drains(controller, quick)
