@@ -17,6 +17,8 @@ from tests.harness.erlang.beam import beams, join
 _CONVERGE = "selfheal.cluster.converge"
 _DEBUG = "one debug task per topology"
 _TENTH = "a tenth of the topologies"
+_PAIRS = 21
+"""Single pairs differ by a tenth or more, so the median needs many."""
 
 
 def findings(quick: bool) -> Iterator[Finding]:
@@ -35,12 +37,11 @@ def findings(quick: bool) -> Iterator[Finding]:
             rivals = {name: partial(commands.run, *way) for name, way in ways.items()}
             return time_alternately(rivals, 1 if quick else runs, warm_up)
 
-        values = seconds(9, {"converge": command(1), "ping": command(1, ping)})
+        values = seconds(_PAIRS, {"converge": command(1), "ping": command(1, ping)})
         yield Finding("Converge one topology", 1, values, goals={"ping": 1.3})
 
         count = 2 if quick else 100
-        # Single pairs differ by a tenth or more, so the median needs many.
-        values = seconds(21, {"converge": command(count), _DEBUG: command(count, debug)})
+        values = seconds(_PAIRS, {"converge": command(count), _DEBUG: command(count, debug)})
         yield Finding("Converge a fleet", count, values, goals={_DEBUG: 2.4})
 
         ways = {"converge": command(10 * count), _TENTH: command(count)}
