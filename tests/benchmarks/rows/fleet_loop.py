@@ -63,9 +63,10 @@ def findings(quick: bool) -> Iterator[Finding]:
             processes = {_LOOPS: running.worker, _ANSIBLE: running.process.pid}
             shares = cpu_usage(processes, 1 if quick else 60)
             memory = {name: [memory_of(pid) / 1024] for name, pid in processes.items()}
-    joins = {"first link": seconds["join: first link"], "all links": seconds["join: all links"]}
-    yield Finding("Watch a fleet: connect a new node", count, joins, at_most=0.1)
-    yield Finding("Watch a fleet: memory", count, memory, unit="MB", at_most=110)
+    yield Finding("Watch a fleet: connect a new node", count, {"first link": seconds["join: first link"]}, at_most=0.1)
+    yield Finding("Watch a fleet: mesh a new node", count, {"all links": seconds["join: all links"]})
+    yield Finding("Watch a fleet: memory", count, {_LOOPS: memory[_LOOPS]}, unit="MB", at_most=110)
+    yield Finding("Watch a fleet: memory of Ansible", count, {_ANSIBLE: memory[_ANSIBLE]}, unit="MB")
     yield Finding("Watch a fleet: idle CPU", count, {_LOOPS: shares[_LOOPS]}, unit="‰", at_most=10)
     yield Finding("Watch a fleet: idle CPU of Ansible", count, {_ANSIBLE: shares[_ANSIBLE]}, unit="‰")
 

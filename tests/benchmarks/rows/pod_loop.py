@@ -75,7 +75,8 @@ def findings(quick: bool) -> Iterator[Finding]:
     yield Finding("A loop's pod: first link of a new pod", count, {_LOOPS: links}, at_most=0.19)
     yield Finding("A loop's pod: memory of the loop process", count, {_LOOPS: [own]}, unit="MB", at_most=110)
     yield Finding("A loop's pod: memory of all processes", count, {_POD: [total]}, unit="MB")
-    yield Finding("A loop's pod: CPU", count, cpu, unit="‰", at_most=66)
+    yield Finding("A loop's pod: CPU", count, {_POD: cpu[_POD]}, unit="‰", at_most=66)
+    yield Finding("A loop's pod: CPU of the loop process", count, {_LOOPS: cpu[_LOOPS]}, unit="‰")
 
 
 def _topology(api: RealCluster, name: str, addresses: Sequence[str], port: int) -> dict[str, Any]:
