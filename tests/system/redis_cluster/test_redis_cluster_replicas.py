@@ -78,6 +78,9 @@ def test_failover_to_a_new_replica_waits_until_its_primary_knows_it() -> None:
         gossip.start()
         try:
             wait_until(lambda: "link_status:up" in new.call("INFO", "replication"), PATIENCE, "the replica to sync")
+            # The pause can also hold back the acknowledgement that makes the primary stream its writes.
+            old.call("SET", "{b}written after the copy", 1)
+            wait_until(lambda: new.call("DBSIZE") == old.call("DBSIZE"), PATIENCE, "the replica to apply a write")
             result = cluster.heal([*cluster[1:], new], LIVE)
         finally:
             gossip.join()
