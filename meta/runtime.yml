@@ -5,6 +5,7 @@
 requires_ansible: ">=2.19.0"
 action_groups:
   cluster:
+    - event_queue
     - external_check
     - maintenance
     - membership

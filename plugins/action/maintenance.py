@@ -136,10 +136,10 @@ class ActionModule(ModuleAction):
         return with_controller_paths(arguments, host.resolve("topology_directory") or self._loader.get_basedir())
 
     def _run_module(
-        self, arguments: dict[str, Any], variables: dict[str, Any], events: AbstractContextManager[Any]
+        self, arguments: dict[str, Any], variables: dict[str, Any], events: AbstractContextManager[Any], log_file: str
     ) -> dict[str, Any]:
         if not self._runs_for_another_host:
-            return super()._run_module(arguments, variables, events)
+            return super()._run_module(arguments, variables, events, log_file)
         try:
             request = build_validated_request(arguments, self.command.spec, self._task.check_mode)
         except (TypeError, ValueError) as error:

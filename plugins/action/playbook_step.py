@@ -83,7 +83,7 @@ class ActionModule(ActionBase):
 
     def _compute_next_step(self, data: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
         options = ["cluster_file", "driver_override", "extra_sources", "fail_on", "memory", "policy", "policy_override"]
-        options += [] if data.get("inspect") else ["remove", "clear_holds", "make_current"]
+        options += [] if data.get("inspect") else ["remove", "clear_holds", "make_current", "queue_events"]
         arguments = arguments_from_host_variables(
             variables["inventory_hostname"], variables, options, lambda name: self._templar.template(variables[name])
         )
@@ -110,7 +110,8 @@ class ActionModule(ActionBase):
             return {"misspelt": warn_of_typos(variables, lambda: resolve_variable(OWN_VARIABLES_OPTION))}
         if step in ("begin_hooks", "end_hooks"):
             return self._track_hooks(options, variables)
-        problem = RoleOptions(variables, resolve_variable).describe_invalid_options(needs_fork=True)
+        needs_fork = variables.get("__playbook_step") != "test_event"
+        problem = RoleOptions(variables, resolve_variable).describe_invalid_options(needs_fork)
         return {"failed": True, "msg": problem} if problem else {}
 
     def _track_hooks(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:

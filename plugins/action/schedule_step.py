@@ -16,6 +16,7 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ..module_utils._private_api import hide_task_source
+from ..plugin_utils._inventory.cluster_file import describe_late_hooks
 from ..plugin_utils._inventory.source_options import PluginError
 from ..plugin_utils._report.trial import TrialOutcome, parse_trial_output
 from ..plugin_utils._schedule.finder import find_project
@@ -29,6 +30,7 @@ _SPEC = {
     "inventories": _NAMES,
     "files": _NAMES,
     "has_vault_password": {"type": "bool", "default": False},
+    "loops": {"type": "bool", "default": False},
     "topologies": _NAMES,
     "has_tasks": {"type": "bool", "default": False},
     "output": {"type": "str", "default": ""},
@@ -76,7 +78,8 @@ class ActionModule(ActionBase):
         passwords = _vault_password_files()
         controller = Controller(os.getcwd(), str(config) if is_own else None, passwords, self._decrypt, ignored)
         project = find_project(options["inventories"], options["files"], controller, options["has_vault_password"])
-        return {"project": project._asdict(), "warnings": project.warnings}
+        late = describe_late_hooks(project.task_options) if options["loops"] else ""
+        return {"project": project._asdict(), "warnings": [*project.warnings, *filter(None, [late])]}
 
     def _decrypt(self, path: str) -> str:
         try:

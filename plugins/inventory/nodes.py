@@ -61,7 +61,8 @@ options:
         C(extra_sources), C(driver), C(driver_config), C(connect), C(disconnect), C(list_nodes), C(policy),
         C(max_rounds), C(fail_on), C(full), C(duration), C(interval), C(watch), C(events_file), C(memory),
         C(paused_until) and C(lock_timeout).
-      - The role P(selfheal.cluster.converge#role) adds C(on_join), C(on_leave), C(on_verdict), C(on_awaiting_start),
+      - The role P(selfheal.cluster.converge#role) adds C(on_event), C(event_timeout),
+        C(on_join), C(on_leave), C(on_verdict), C(on_awaiting_start),
         C(start_timeout), C(list_nodes_tasks), C(connect_tasks), C(disconnect_tasks), C(facts) and C(own_variables), and
         documents them with the prefix C(topology_).
       - C(vars_from) names an inventory group whose variables the topology's templates can use, including those of its

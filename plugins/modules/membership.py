@@ -110,6 +110,11 @@ options:
         loop reports it once and polls every O(interval).
     type: str
     default: auto
+  queue_events:
+    description:
+      - Whether the stored state (O(memory)) keeps the events until the hook C(on_event) has handled them. Only the role
+        and the playbook C(converge) run that hook, and they set this option themselves.
+    type: bool
   events_file:
     description:
       - With O(duration), a file to which each event is appended as it happens, as a line of JSON with C(time),
@@ -713,6 +718,11 @@ events:
         - V(prune_refused) - the policy prevented the removal of a node.
         - V(verdict_changed) - RV(verdict) differs from the previous run's verdict. Without stored state, it is compared
           with the verdict at the start of this run.
+        - V(member_joined) and V(member_left) - the members differ from the stored ones, whoever has changed them.
+        - V(member_failed) and V(member_recovered) - the cluster still lists a member and reports it as down, or the
+          member runs again.
+        - V(run_failed) and V(run_recovered) - runs have begun to fail, or succeed again.
+        - V(events_dropped) - the hook C(on_event) will not get some events.
         - The following types occur only with O(duration).
         - V(lost) and V(back) - a listed node stopped responding, or responds again.
         - V(round_failed) and V(recovered) - a run was aborted, or succeeded after an aborted run.
@@ -720,8 +730,7 @@ events:
         - V(memory) - the stored state (O(memory)) became unusable or usable again.
       type: str
     node:
-      description: The name of the node. It is V(none) for V(verdict_changed), V(round_failed), V(recovered), V(watch)
-        and V(memory).
+      description: The name of the node. It is V(none) if the event concerns the whole topology.
       type: str
     reason:
       description: The reason code from RV(refused) for V(prune_refused), that code and its explanation for
@@ -740,7 +749,14 @@ events:
       description: The new verdict. Only with V(verdict_changed).
       type: str
     time:
-      description: When it happened, in UTC. Only with O(duration).
+      description: When it happened, in UTC. Only with O(duration), or with an C(id).
+      type: str
+    id:
+      description: A unique ID. Only with the types that start with V(member_), V(run_) or V(events_).
+      type: str
+    by:
+      description: V(schedule) or V(person) if such a run has caused the event, and otherwise V(none). Only with
+        an C(id).
       type: str
   sample:
     - event: joined
@@ -748,6 +764,11 @@ events:
       reason: the node is now in the largest island
       observer: chat@10.0.0.1
       operation: null
+waiting_events:
+  description: The number of events that the hook C(on_event) has yet to handle.
+  returned: always
+  type: int
+  sample: 0
 busy:
   description: A message that names the run that held the lock and so prevented this run from making changes, or
     V(none).
@@ -783,6 +804,7 @@ rounds:
   sample: 1
 """
 
+from contextlib import nullcontext
 from dataclasses import replace
 
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
@@ -823,8 +845,10 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
     if params["clear_holds"]:
         state.holds.clear(for_later_runs=not request.check_mode)
     state.copies.makes_current = params["make_current"]
-    state.schedule.mask_secrets = request.mask_secrets
-    with state.schedule.recording_failure():  # for example, a cookie file is missing
+    state.schedule.mask_secrets = state.events.mask_secrets = request.mask_secrets
+    state.events.has_hook = params["queue_events"]
+    announcing_failure = nullcontext() if request.check_mode else state.events.recording_failure()
+    with state.schedule.recording_failure(), announcing_failure:  # for example, a cookie file is missing
         events = EventsFile(topology.name, params["events_file"], request.mask_secrets)
         if request.check_mode or not timing.duration:
             return converge(topology, request.check_mode, params["max_rounds"], params["full"], state, events.append)
@@ -849,6 +873,7 @@ COMMAND = Command(
         "max_rounds": {"type": "int", "default": 5},
         "memory_settle": {"type": "bool", "default": False},
         "policy_override": {"type": "dict"},
+        "queue_events": {"type": "bool"},
         "remove": {"type": "list", "elements": "str"},
         "duration": {"type": "str", "default": "0"},
         "interval": {"type": "str", "default": "30"},

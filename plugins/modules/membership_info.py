@@ -218,6 +218,23 @@ changes:
       reason: the source does not list the member
       observer: chat@10.0.0.4
       operation: null
+history:
+  description:
+    - Like RV(changes), but also with the changes that no run has made, and with failures. See
+      RV(selfheal.cluster.membership#module:events[].event) for the types.
+    - The key C(by) is V(schedule) or V(person) if such a run has caused the event, and otherwise V(none).
+  returned: always
+  type: list
+  elements: dict
+  sample:
+    - time: "2026-11-22T14:03:07Z"
+      run: 4711@control
+      by: null
+      event: member_left
+      node: chat@10.0.0.4
+      reason: the node has restarted
+      observer: null
+      operation: null
 changing:
   description: The run that is currently changing the cluster, or V(none).
   returned: always

@@ -40,6 +40,10 @@ options:
     description: For V(find_files). Whether the schedule is given a Vault password.
     type: bool
     default: false
+  loops:
+    description: For V(find_files). Whether the schedule is a loop.
+    type: bool
+    default: false
   topologies:
     description: For V(judge_trial). The topologies that the run must report.
     type: list

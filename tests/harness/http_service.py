@@ -73,9 +73,9 @@ class HttpService(ThreadingHTTPServer):
 
     daemon_threads = False
 
-    def __init__(self) -> None:
-        super().__init__(("127.0.0.1", 0), Handler)
-        self.url = f"http://127.0.0.1:{self.server_address[1]}"
+    def __init__(self, address: str = "127.0.0.1") -> None:
+        super().__init__((address, 0), Handler)
+        self.url = f"http://{address}:{self.server_address[1]}"
         self.fault: Optional[Fault] = None
         self.requests: list[tuple[str, dict[str, str]]] = []
         self.stopping = threading.Event()

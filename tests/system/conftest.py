@@ -12,10 +12,13 @@ from pathlib import Path
 
 import pytest
 
+from tests.harness import http_service
 from tests.harness.ansible.command import Ansible
 from tests.harness.awx.api import Awx, awx
 from tests.harness.erlang.rabbitmq import Rabbits, rabbits_again
+from tests.harness.hooked_project import Project
 from tests.harness.isolation import pytest_pyfunc_call  # noqa: F401
+from tests.harness.receiver import Receiver
 from tests.harness.schedule.awx import Scheduler
 from tests.harness.time_limits import longer_time_limits  # noqa: F401
 
@@ -23,6 +26,12 @@ from tests.harness.time_limits import longer_time_limits  # noqa: F401
 @pytest.fixture
 def ansible(tmp_path: Path) -> Ansible:
     return Ansible(tmp_path)
+
+
+@pytest.fixture
+def hooked(ansible: Ansible) -> Iterator[Project]:
+    with http_service.running(Receiver()) as receiver:
+        yield Project(ansible, receiver)
 
 
 @pytest.fixture

@@ -144,6 +144,19 @@ def parse_topology(params: Mapping[str, Any], uses_driver: bool = True) -> Topol
     )
 
 
+def parse_topology_for_state(params: Mapping[str, Any]) -> Topology:
+    """Return enough of a topology to find its stored state, even if the options of its driver are invalid.
+
+    :raises OptionError: the source or the policy is invalid.
+    """
+    try:
+        return parse_topology(params, uses_driver=False)
+    except OptionError:
+        source = parse_source({**params, **discovery_options_with_defaults(params)})
+        policy = parse_policy_of_run(params, source.config, False, False, [one.config for one in source.extra])
+        return Topology(source, params.get("driver") or DEFAULT_DRIVER, {}, policy)
+
+
 def _fit_source_to_driver(
     source: Source, first: Source, options: DriverOptions, driver_config: Mapping[str, Any]
 ) -> Source:

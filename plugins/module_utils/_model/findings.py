@@ -92,6 +92,8 @@ class Code(StringEnum):
     STATE_UNAVAILABLE = "state_unavailable"
     STATE_RESET = "state_reset"
     STATE_NOT_SHARED = "state_not_shared"
+    EVENTS_WAITING = "events_waiting"
+    EVENTS_DROPPED = "events_dropped"
     LOG_NOT_WRITTEN = "log_not_written"
 
     # A maintenance.

@@ -111,6 +111,20 @@ class TimedEvent(RunEvent):
     time: str
 
 
+class StoredEvent(TimedEvent):
+    """An event that the state has recorded. ``by`` is the kind of run that caused it, or None if no run did."""
+
+    id: str
+    by: Optional[str]
+
+
+class PastEvent(TimedEvent):
+    """An entry of the history. ``run`` identifies the process and host of the run that recorded it."""
+
+    run: str
+    by: Optional[str]
+
+
 class PastChange(RunEvent):
     """A change made by an earlier run. ``run`` identifies that run's process and host."""
 
@@ -295,6 +309,7 @@ class InfoResult(CommonModuleResultKeys):
     changed: bool
     plan: List[PlannedAction]
     changes: Sequence[PastChange]
+    history: Sequence[PastEvent]
     changing: Optional[str]
     ok_to_stop: Mapping[str, OkToStop]
 
@@ -325,6 +340,7 @@ class MembershipResult(CommonModuleResultKeys):
     busy: Optional[str]
     rounds: int
     unknown_names: List[str]
+    waiting_events: int
     diff: Diff
 
 

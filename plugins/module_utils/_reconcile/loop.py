@@ -201,10 +201,10 @@ class ReconcileLoop:
 
     async def _run_once(self) -> None:
         problem = self._history.problem
-        self._reconciler.record = self._history.start_next_run()
+        self._reconciler.record = self._history.start_next_run(self._reconciler.announce_progress)
         self._observer.record_progress()
         try:
-            with self._reconciler.schedule.recording_failure():
+            with self._reconciler.schedule.recording_failure(), self._reconciler.events.recording_failure():
                 driver = self._files.create_driver_if_changed() if self._files else None
             if driver:
                 self._history.emit_loop_event("reloaded", "a file in driver_config has changed, and was read again")

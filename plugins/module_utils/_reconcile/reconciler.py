@@ -11,7 +11,7 @@ from contextlib import suppress
 from typing import Optional, Sequence
 
 from .._drivers.base import Driver
-from .._model.errors import RoundAborted
+from .._model.errors import ClusterError, RoundAborted
 from .._model.findings import Code, Finding, findings_with_code
 from .._model.machines import identify_members
 from .._model.nodes import READY
@@ -20,8 +20,10 @@ from .._results.module_results import ok_to_stop_to_result
 from .._results.record import RunRecord
 from .._rules.stopping import StopRules
 from .._state.backend import StateError
+from .._state.backlog import describe_backlog
 from .._state.clock import iso_time
 from .._state.topology_state import TopologyState
+from .announcer import Announcer
 from .executor import PlanExecutor
 from .named_members import NamedMembers
 from .round import Round, RunMode, WorkLeft
@@ -36,7 +38,7 @@ class Reconciler:
     """Makes the runs of one topology, reusing the driver's connections, and writes the outcome to ``record``.
 
     ``state_problems``: the problems with the stored state in the last run.
-    ``schedule``: stores the outcome of a scheduled run.
+    ``schedule``, ``events``: store the outcome of a scheduled run, and the events.
     ``listed``, ``members``: the nodes in the last discovery and in the last observation, by their names in the source.
 
     :param state: the state shared with the topology's other runs. With None, the state is kept only in memory.
@@ -53,7 +55,8 @@ class Reconciler:
         self.record = record
         self.state_problems: Sequence[str] = ()
         self._state = state = state or TopologyState(topology)
-        self.schedule = state.schedule
+        self.schedule, self.events = state.schedule, state.events
+        self._announcer = Announcer(state, topology.policy)
         named = NamedMembers(topology.policy.remove or (), state)
         self._context = Context(topology, poll, driver, state, PlanExecutor(driver, state), named, LastSeen())
 
@@ -87,6 +90,9 @@ class Reconciler:
             await self._record_ok_to_stop()
         finally:
             self.record.extras.past_changes = self._state.run_log.read_recent_changes()
+            self.record.extras.history = self._state.run_log.read_recent_events()
+            for finding in describe_backlog(self._state.store):
+                self.record.add_finding(finding)
             with suppress(StateError):
                 self.record.lock_holder = self._state.lock.describe_current_holder()
             self._record_state_summary()
@@ -110,32 +116,53 @@ class Reconciler:
         self, check_mode: bool, max_rounds: int, changed: Optional[asyncio.Event], interval: float
     ) -> WorkLeft:
         self._start_run(check_mode)
+        failure = None
         try:
             left = await self._run_rounds(RunMode.CHECK if check_mode else RunMode.APPLY, max_rounds, changed)
-        except BaseException:
+        except BaseException as error:
+            failure = str(error) if isinstance(error, ClusterError) else None
             for text in self.record.harm:  # the run fails with another message
                 self.record.add_finding(Finding(text, Code.STEP_DID_HARM))
             raise
+        else:
+            self._context.executor.connects.end_run(self.record.nodes_with_pending_actions, interval)
+            try:
+                self._check_outcome(check_mode)
+            except ClusterError as error:
+                failure = str(error)
+                raise
+            failure = ""
         finally:
             if not check_mode:
-                self._state.run_log.record_run(
-                    self.record.verdict,
-                    self.record.members,
-                    self.record.events.build_events(),
-                    self._state.table.identities,
-                )
+                self._store_run(failure)
             self._record_state_summary()
-        self._context.executor.connects.end_run(self.record.nodes_with_pending_actions, interval)
+        return left
+
+    def announce_progress(self) -> None:
+        """Store the events of a run that is not over yet."""
+        self._announcer.announce(self.record, is_final=False)
+
+    def _store_run(self, failure: Optional[str]) -> None:
+        """Store the run's changes and events. ``failure`` is empty after a success, and None after an interruption."""
+        record, state, events = self.record, self._state, self.record.events.build_events()
+        unaided = {one["node"] for one in events if one["event"] == "joined"} - record.nodes_connected_by_run
+        if failure is not None:
+            self.events.note_outcome(failure)
+        self._announcer.announce(record, is_final=failure is not None)
+        state.run_log.record_run(record.verdict, record.members, events, state.table.identities, unaided)
+
+    def _check_outcome(self, check_mode: bool) -> None:
+        """Raise RoundAborted if the rounds have ended with a result that fails the run."""
         if self.record.harm:
             raise RoundAborted("; ".join(self.record.harm))
         self._context.named_members.fail_if_one_stays(self.record, check_mode)
         must_reach_all = self._context.topology.policy.on_unreachable == "fail"
         if must_reach_all and self.record.has_unreachable_desired_node(READY):
             self.record.abort_for_unreachable_nodes("policy.on_unreachable is 'fail'")
-        return left
 
     def _start_run(self, is_read_only: bool) -> None:
         self.driver.start_run()
+        self._announcer.start_run()
         self._context.executor.harm.start_run(is_read_only)
         self._state.copies.is_read_only = is_read_only and not self._state.copies.is_installation
 

@@ -110,6 +110,7 @@ class RoundInputs:
         self._state.lock.note_last_acquired_time()
         with self._record.phases.measure("discover"):
             discovery = await self.query_source(0, 0.0)
+        self._state.events.note_roster()
         self._last.listed, self.old_side, self._unlisted = discovery.names, (), ()
         self.is_synchronising = False
         if discovery.status == FAILED:

@@ -20,6 +20,13 @@ from .._model.results import RunEvent, TimedEvent
 from .islands import Islands
 
 Emit = Callable[[TimedEvent], None]
+LASTING_EVENTS = ("connect_failed", "connect_refused", "prune_refused")
+"""The events that each run has for as long as their cause lasts."""
+
+
+def repeats_loop_event(event: Mapping[str, object]) -> bool:
+    """Return True for a stored event that a loop also reports as ``joined``, ``left`` or ``round_failed``."""
+    return bool(event.get("by"))
 
 
 def build_event(event: str, node: Optional[str], reason: str, action: Optional[Action] = None) -> RunEvent:
@@ -54,7 +61,7 @@ class EventCollector:
     def __init__(self, before: Optional[Islands] = None, waits_for_links: bool = False) -> None:
         self._waits_for_links = waits_for_links
         self.islands = self._before = before
-        self._first: Optional[Islands] = None
+        self.first_islands: Optional[Islands] = None
         self._plan = Plan()
         self._has_table = False
         self._desired: frozenset[str] = frozenset()
@@ -77,8 +84,8 @@ class EventCollector:
         is_complete = observation.is_full_mesh and len(observation.views) > 1
         if self._waits_for_links and islands and not (observation.member_table or is_complete):
             islands = self._separate_joining_nodes(desired, observation, plan, islands)
-        if self._first is None:
-            self._first = islands
+        if self.first_islands is None:
+            self.first_islands = islands
         self._desired, self._plan, self.islands = desired, plan, islands
         self._has_table, self._yet_to_respond = observation.member_table is not None, observation.yet_to_respond
         self._left = frozenset(node for node in self._pruned if self._has_node_left(node, observation))
@@ -98,7 +105,7 @@ class EventCollector:
         return [[name for name in islands[0] if name not in joining], *islands[1:], *([name] for name in joining)]
 
     def _find_new_nodes(self, islands: Islands) -> frozenset[str]:
-        baselines = [one for one in (self._first, self._before) if one is not None]
+        baselines = [one for one in (self.first_islands, self._before) if one is not None]
         return frozenset().union(*(joined_nodes(one, islands) for one in baselines))
 
     def record_outcomes(self, outcomes: Mapping[Action, Outcome]) -> None:

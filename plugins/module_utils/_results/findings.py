@@ -180,10 +180,10 @@ def findings_in_result(entries: Iterable[FindingResult]) -> Iterator[Finding]:
 
 def format_warnings(topology: str, findings: Sequence[Finding]) -> list[str]:
     """Return a module's warnings. They omit what the task's error, the key ``busy`` or another warning says."""
-    return _format_findings(topology, _findings_to_warn_of(findings))
+    return _format_findings(topology, findings_to_warn_of(findings))
 
 
-def _findings_to_warn_of(findings: Sequence[Finding]) -> Iterator[Finding]:
+def findings_to_warn_of(findings: Sequence[Finding]) -> Iterator[Finding]:
     unreachable = {node: one for one in findings if is_about_unreachable_nodes(one) for node in one.nodes}
     findings = [one for one in findings if not _follows_from_unreachable_nodes(one, unreachable)]
     foreign = {node for one in findings if one.code == Reason.OTHER_CLUSTER for node in one.nodes}
@@ -228,4 +228,4 @@ def warnings_beside_report(topology: str, result: Mapping[str, Any], warnings: S
             return unreachable.issuperset(one.nodes)
         return isinstance(one.code, Reason) or one.code in _IN_EVERY_REPORT or is_about_unreachable_nodes(one)
 
-    return _format_findings(topology, (one for one in _findings_to_warn_of(findings) if not is_in_report(one)))
+    return _format_findings(topology, (one for one in findings_to_warn_of(findings) if not is_in_report(one)))

@@ -5,17 +5,19 @@
 
 from __future__ import annotations
 
+import re
 import time
 from collections import deque
-from typing import Iterator, Optional, Sequence, Tuple
+from typing import Callable, Iterator, Optional, Sequence, Tuple
 
-from .._model.findings import Code
+from .._model.findings import NO_ANSWER_CODES, Code
 from .._model.nodes import COMPLETE, FAILED, TERMINATING, Discovery
 from .._model.observation import Observation
 from .._model.plan import CONNECT, PRUNE
 from .._model.reasons import Reason, Verdict
 from .._model.results import Identities, MembershipResult, NodePairResult, RunEvent, Step, TimedEvent
-from .events import Emit, add_timestamp, build_event
+from .events import LASTING_EVENTS, Emit, add_timestamp, build_event
+from .findings import describe_finding, findings_to_warn_of
 from .identities import merge_identities
 from .module_results import membership_result
 from .record import FLAPPING_REASONS, MAX_ENTRIES, PreviousRunEndState, RunRecord
@@ -25,10 +27,11 @@ _REPEAT_INTERVAL = 3600.0
 
 _CHANGES = ("joined", "left", "came_back", "held")
 """The events that are emitted during a run. The others describe how the run has ended."""
-_LASTING = ("connect_failed", "connect_refused", "prune_refused")
 
 _WARNINGS = (Code.FORMER_MEMBERS, Code.OLD_SIDE_LINKED, Code.NODE_RETURNS, Reason.RECONNECTS)
 """The findings whose cause and remedy no event has."""
+_NEED_NO_NOTE = (*NO_ANSWER_CODES, Code.NOT_QUERIED, Code.STEP_PENDING, Reason.UNCONFIRMED, Reason.PAUSED)
+"""The findings that every deploy has, or that have an event of their own."""
 _Key = Tuple[str, Optional[str], str]
 
 
@@ -63,6 +66,7 @@ class LoopHistory:
         self.problem: Optional[str] = None
         self._state_problems: Sequence[str] = ()
         self._warned: set[tuple[str, str]] = set()
+        self._advised_at: dict[tuple[str, str], float] = {}
         self._pause: Optional[str] = None
         self._counts = {CONNECT: 0, PRUNE: 0}
         self._rounds = 0
@@ -71,11 +75,19 @@ class LoopHistory:
         self._last: Optional[MembershipResult] = None
         self._last_warnings: Sequence[str] = ()
 
-    def start_next_run(self) -> RunRecord:
-        """Start recording the loop's next run, whose events will describe what changed since the previous run ended."""
+    def start_next_run(self, announce: Callable[[], object] = tuple) -> RunRecord:
+        """Start recording the loop's next run, whose events will describe what changed since the previous run ended.
+
+        :param announce: stores the events so far. It is called after each observation.
+        """
+
+        def announce_and_emit() -> None:
+            announce()
+            self._emit_changes()
+
         previous = self.record
         self.record = RunRecord(
-            self._topology, self._full, earlier=previous.baseline_for_next_run, on_observation=self._emit_changes
+            self._topology, self._full, earlier=previous.baseline_for_next_run, on_observation=announce_and_emit
         )
         self._emitted_in_run = set()
         if self._pruned:  # the loop's result lists the prunes of all runs, so it keeps their warnings too
@@ -100,9 +112,12 @@ class LoopHistory:
         self._counts[CONNECT] += len(done["connected"])
         self._counts[PRUNE] += len(done["pruned"])
         self._emit_changes()
-        self._emit_new_events([event for event in done["events"] if event["event"] not in _CHANGES])
+        self._emit_new_events(
+            [event for event in done["events"] if event["event"] not in _CHANGES and "id" not in event]
+        )
         self._identities = merge_identities(self._identities, done["identities"], self._events)
         self._emit_warnings(done)
+        self._emit_advice(done, state_problems)
         self._emit_state_problems(state_problems)
         self._emit_failure_or_recovery(problem)
         if done["verdict"]:
@@ -162,10 +177,16 @@ class LoopHistory:
             if event["event"] in _CHANGES and (event["event"], event["node"]) not in self._emitted_in_run:
                 self._emitted_in_run.add((event["event"], event["node"]))
                 self._add_event(event)
+        for stored in self.record.stored_events:
+            if (stored["event"], stored["id"]) not in self._emitted_in_run:
+                self._emitted_in_run.add((stored["event"], stored["id"]))
+                self._add_event(stored)
 
     def _emit_new_events(self, events: Sequence[RunEvent]) -> None:
         """Emit a run's events, except the failures and refusals that the previous run also reported."""
-        lasting = frozenset((one["event"], one["node"], one["reason"]) for one in events if one["event"] in _LASTING)
+        lasting = frozenset(
+            (one["event"], one["node"], one["reason"]) for one in events if one["event"] in LASTING_EVENTS
+        )
         for event in events:
             if (event["event"], event["node"], event["reason"]) not in self._outstanding and self._should_emit(event):
                 self._add_event(event)
@@ -193,6 +214,20 @@ class LoopHistory:
                 self.emit_loop_event("warning", one["message"])
             warned |= subjects
         self._warned = warned
+
+    def _emit_advice(self, result: MembershipResult, state_problems: Sequence[str]) -> None:
+        """Emit each other finding when it appears, unless an event has its text, or it was present in the last hour."""
+        now = time.monotonic()
+        known = self._advised_at = {key: at for key, at in self._advised_at.items() if at > now - _REPEAT_INTERVAL}
+        shown = [*state_problems, *(one["reason"] for one in result["events"])]
+        for one in findings_to_warn_of(self.record.findings):
+            # A cause may count down, or name a time.
+            subjects = {(one.code.value, subject) for subject in one.nodes or [re.sub(r"\d+", "", one.cause)]}
+            is_warned = (one.code.value, (*one.nodes, one.cause)[0]) in self._warned
+            has_event = one.code in _NEED_NO_NOTE or is_warned or any(one.reason in text for text in shown)
+            if not (has_event or subjects <= known.keys()):
+                self.emit_loop_event("note", describe_finding(one))
+            known.update(dict.fromkeys(subjects, now))
 
     def _emit_state_problems(self, problems: Sequence[str]) -> None:
         for problem in problems:

@@ -28,7 +28,7 @@ def identify_changed_nodes(
     found = identify_members(added.union(observation.members), nodes, observation) if added else {}
     return {
         "added": {name: {"names": list(found[name].names), "hosts": list(found[name].hosts)} for name in sorted(added)},
-        "removed": {name: _identify_removed_member(name, before) for name, before in pruned_in.items()},
+        "removed": {name: identify_removed_member(name, before) for name, before in pruned_in.items()},
     }
 
 
@@ -42,7 +42,7 @@ def merge_identities(earlier: Identities, later: Identities, events: Iterable[Ru
     return {"added": merge(earlier["added"], later["added"]), "removed": merge(earlier["removed"], later["removed"])}
 
 
-def _identify_removed_member(name: str, observation: Observation) -> NodeIdentity:
+def identify_removed_member(name: str, observation: Observation) -> NodeIdentity:
     """Identify a member only by where it ran, because its replacement may have taken over a name such as ``etcd3``."""
     identity = identify_members([name], (), observation)[name]
     located = (alias for alias in identity.names if has_port(alias) or "@" in alias)

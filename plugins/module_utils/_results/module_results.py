@@ -72,6 +72,7 @@ def info_result(record: RunRecord) -> InfoResult:
         **_build_common_result(record, plan),
         "plan": actions,
         "changes": record.extras.past_changes,
+        "history": record.extras.history,
         "changing": record.lock_holder,
         "ok_to_stop": record.extras.ok_to_stop,
     }
@@ -89,11 +90,12 @@ def membership_result(record: RunRecord) -> MembershipResult:
         "connected": [_link_to_dict(action) for action in actions.connects],
         "pruned": [_link_to_dict(action) for action in actions.prunes],
         "steps": _planned_steps(record.predicted) if record.predicted else list(record.changes.steps),
-        "events": events,
+        "events": [*events, *record.stored_events],
         "identities": identify_changed_nodes(events, nodes, record.observation, record.changes.pruned_in),
         "busy": record.lock_held_message,
         "rounds": record.rounds,
         "unknown_names": record.extras.unknown_names,
+        "waiting_events": record.extras.waiting_events,
         "diff": _build_diff(record),
     }
 

@@ -22,8 +22,10 @@ from .._model.reasons import Operation, Reason, Verdict
 from .._model.results import (
     OkToStop,
     PastChange,
+    PastEvent,
     StateSummary,
     Step,
+    StoredEvent,
 )
 from .._planner.obstacles import Override
 from .._rules.base import Rules
@@ -40,6 +42,7 @@ from .findings import (
 )
 from .islands import Islands, find_islands
 from .phases import Phases
+from .roster import Sighting
 from .verdict import find_verdicts
 
 MAX_ENTRIES = 1000
@@ -93,6 +96,8 @@ class ResultExtras:
     overrides: Sequence[Override] = ()
     unknown_names: list[str] = field(default_factory=list)
     past_changes: Sequence[PastChange] = ()
+    history: Sequence[PastEvent] = ()
+    waiting_events: int = 0
     ok_to_stop: dict[str, OkToStop] = field(default_factory=dict)
 
 
@@ -101,6 +106,8 @@ class RunRecord:
 
     ``discovery``, ``observation``: the latest results from the source and from the cluster.
     ``phases``, ``changes``: how long each phase took, and what the run has done to the cluster.
+    ``sightings``: the first observation, and the latest, which may be from while the cluster settles.
+    ``stored_events``: the events that follow from a comparison with the stored state.
     ``before``: the diagram of the first observation.
     ``predicted``: in check mode, what a real run would do.
     ``lock_holder``: the other run that is changing the cluster.
@@ -140,6 +147,8 @@ class RunRecord:
         self.lock_holder: Optional[str] = None
         self.confirmation_notes: set[str] = set()
         self.events = EventCollector(earlier.islands, waits_for_links=on_observation is not None)
+        self.sightings: list[Sighting] = []
+        self.stored_events: list[StoredEvent] = []
         self.verdict_before = earlier.verdict
         self._findings: dict[Finding, None] = {}
         self._is_unreachable_node_fatal = False
@@ -148,6 +157,7 @@ class RunRecord:
         self.discovery, self.observation, self.plan, self.rules = discovery, observation, plan, rules
         self.islands = find_islands(observation, plan)
         self.events.record_observation(discovery.names, observation, plan, self.islands)
+        self.sightings[1:] = [Sighting(discovery, observation, plan)]
         if self.before is None:
             self.before = self.draw_diagram(observation)
         if self.verdict_before is None:
@@ -159,6 +169,7 @@ class RunRecord:
         """Let a loop report a node as joined while the run still waits for the members to synchronise."""
         if self._on_observation and not observation.member_table:
             self.events.record_observation(discovery.names, observation, plan, find_islands(observation, plan))
+            self.sightings[1:] = [Sighting(discovery, observation, plan)]
             self._on_observation()
 
     def add_finding(self, finding: Finding) -> None:
@@ -260,6 +271,13 @@ class RunRecord:
             for action in actions
             if CONNECT in (action.kind, action.refused) and action.reason not in (Reason.PAUSED, Reason.HELD)
         )
+
+    @property
+    def nodes_connected_by_run(self) -> set[str]:
+        """The nodes that the run has connected, with the rest of each island that it has linked to the largest."""
+        connects, islands = self.changes.connected, self.events.first_islands or ()
+        ends = {name for action in connects for name in (action.node, action.observer)}
+        return {one.node for one in connects}.union(*(island for island in islands[1:] if not ends.isdisjoint(island)))
 
     @property
     def changed(self) -> bool:

@@ -10,6 +10,7 @@ from typing import Any, Mapping, Optional
 from .._model.harm import Baseline, Hold, StepKey
 from .._model.nodes import DnsAnswerMetadata
 from .._model.revision import Commit
+from .._model.roster import KnownMember
 from .._planner.absence import MissingMember, NodeListSnapshot, OmissionOfRunningMember, PollHistory
 from .._planner.node_lists import NodeList
 from .codecs import (
@@ -31,6 +32,7 @@ from .codecs import (
 )
 from .records import (
     AbsenceCount,
+    Backlog,
     Definition,
     Eviction,
     KnownCluster,
@@ -158,3 +160,6 @@ PROCESS = record(
 )
 SCHEDULE_FAILURE = record(ScheduleFailure, TIME, TEXT)
 VERDICT = record(LastVerdict, TEXT, TIME)
+KNOWN_MEMBER = record(KnownMember, TEXT, TEXT, FLAG)
+_EVENT = plain(lambda stored: {**stored, **{key: str(stored[key]) for key in ("id", "time", "event")}})
+BACKLOG = record(Backlog, TEXT, list_of(_EVENT, tuple), COUNT, TEXT, NUMBER, COUNT)

@@ -48,7 +48,7 @@ def locate_state(memory: Optional[str], topology: Topology, clock: Callable[[], 
             return _prefer_state_of_schedule(
                 StateFiles(topology_directory(default_directory(), topology), clock), topology
             )
-    elif memory.strip().lower() in _DISABLED_VALUES:
+    elif turns_state_off(memory):
         return StateLocation(None)
     address = parse_address(memory)
     if not address:
@@ -57,6 +57,10 @@ def locate_state(memory: Optional[str], topology: Topology, clock: Callable[[], 
     from .namespace import open_namespace
 
     return StateLocation(StateConfigMap(open_namespace(address, topology.source), topology.name))
+
+
+def turns_state_off(memory: str) -> bool:
+    return memory.strip().lower() in _DISABLED_VALUES
 
 
 def default_directory() -> str:

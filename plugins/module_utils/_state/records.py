@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from typing import Mapping, NamedTuple, Optional
+from typing import Any, Mapping, NamedTuple, Optional
 
 
 class Pause(NamedTuple):
@@ -121,3 +121,21 @@ class ScheduleFailure(NamedTuple):
 
     since: float
     cause: str
+
+
+class Backlog(NamedTuple):
+    """The events that the hook ``on_event`` has yet to get, oldest first.
+
+    ``owner``: the copy of the project that has the hook. The backlog ends when that copy runs without the hook.
+    ``attempts``: how often the hook was started for the first event.
+    ``holder``: the run that is delivering the first event, if any.
+    ``until``: the Unix time at which the holder's lease ends, or else at which the next attempt is due.
+    ``missed``: the number of events that were dropped since the last delivery.
+    """
+
+    owner: str
+    events: tuple[Mapping[str, Any], ...] = ()
+    attempts: int = 0
+    holder: str = ""
+    until: float = 0.0
+    missed: int = 0

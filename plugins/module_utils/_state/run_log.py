@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Stores the history of earlier runs: the last verdict, the nodes that left the cluster, and a log of changes.
 
-The log has one JSON line for each change.
+The log has one JSON line for each change or failure. A change by a run has the key ``time``. Other lines have ``at``
+instead, because a release that knows only the changes by runs skips a line without ``time``.
 """
 
 from __future__ import annotations
@@ -11,9 +12,10 @@ from __future__ import annotations
 import json
 import os
 import socket
-from typing import AbstractSet, Any, Iterator, Mapping, Optional, Sequence, cast
+from typing import AbstractSet, Any, Iterable, Iterator, Mapping, Optional, Sequence, cast
 
-from .._model.results import PastChange, RunEvent
+from .._model.results import PastChange, PastEvent, RunEvent
+from .._model.roster import PERSON, SCHEDULE
 from .clock import format_utc, iso_time
 from .records import LastVerdict
 from .schema import State
@@ -27,7 +29,10 @@ _CHANGE_EVENTS = ("joined", "added", *_REMOVAL_EVENTS)
 
 
 class RunLog:
-    def __init__(self, store: StateStore) -> None:
+    """``by``: whether a schedule or a person has started this run."""
+
+    def __init__(self, store: StateStore, is_scheduled: bool = False) -> None:
+        self.by = SCHEDULE if is_scheduled else PERSON
         self._store = store
 
     @property
@@ -46,9 +51,20 @@ class RunLog:
         return {name: format_utc(now.to_unix_time(at)) for name, at in self._store.state.left.items() if name in names}
 
     def read_recent_changes(self) -> list[PastChange]:
-        """Return the newest changes of the last _RETENTION_DAYS days, skipping damaged lines."""
-        changes = [{key: one.get(key) for key in PastChange.__annotations__} for one in self._read_changes()]
-        return cast("list[PastChange]", changes[-_MAX_SHOWN:])
+        """Return the newest changes that runs have made in the last _RETENTION_DAYS days, skipping damaged lines."""
+        changes = [one for one in self._read_changes() if "time" in one][-_MAX_SHOWN:]
+        return cast("list[PastChange]", [{key: one.get(key) for key in PastChange.__annotations__} for one in changes])
+
+    def read_recent_events(self) -> list[PastEvent]:
+        """Return the newest changes, whoever made them, and the newest failures."""
+        events = [{"time": one.get("at"), **one} for one in self._read_changes() if not one.get("repeat")]
+        newest = sorted(events, key=lambda one: str(one["time"]))[-_MAX_SHOWN:]
+        return cast("list[PastEvent]", [{key: one.get(key) for key in PastEvent.__annotations__} for one in newest])
+
+    @property
+    def has_had_roster(self) -> bool:
+        """Whether the log has a line from a release that stores a roster."""
+        return any("by" in one for one in self._read_changes())
 
     def removed_members(self) -> frozenset[str]:
         """Return the names and IDs of the members that earlier runs have removed."""
@@ -65,7 +81,7 @@ class RunLog:
                 change = json.loads(line)
             except (ValueError, RecursionError):
                 continue
-            if isinstance(change, dict) and str(change.get("time", "")) >= oldest:
+            if isinstance(change, dict) and str(change.get("time") or change.get("at", "")) >= oldest:
                 yield change
 
     def record_run(
@@ -74,10 +90,12 @@ class RunLog:
         members: Sequence[str],
         events: Sequence[RunEvent],
         identities: Mapping[str, Mapping[str, str]],
+        unaided: AbstractSet[Optional[str]] = frozenset(),
     ) -> None:
         """Store the verdict and the changes of a finished run. Read-only runs are not recorded.
 
         :param identities: the ``id`` and the name in the source (``listed_as``) of members, for the log.
+        :param unaided: the nodes that have joined without a step of this run. The log has their ``member_joined``.
         """
         now = self._store.clock()
         made = [event for event in events if event["event"] in _CHANGE_EVENTS]
@@ -94,8 +112,20 @@ class RunLog:
         if made and self._store.is_remote:
             self._store.retry_backend()
         self._store.update(store_run_summary, now)
-        if self._store.backend and made:
-            run = {"time": iso_time(now.wall), "run": f"{os.getpid()}@{socket.gethostname()}"}
-            changes = ({**run, **event, **identities.get(event["node"] or "", {})} for event in made)
-            lines = "".join(json.dumps(change, separators=(",", ":")) + "\n" for change in changes)
+        self._append(
+            {"time": iso_time(now.wall), **event, "by": self.by, **identities.get(event["node"] or "", {})}
+            if event["node"] not in unaided
+            else {"time": iso_time(now.wall), **event, "repeat": True}
+            for event in made
+        )
+
+    def append_events(self, events: Iterable[Mapping[str, Any]]) -> None:
+        """Add events that are not changes by a run."""
+        keys = ("event", "node", "reason", "by")
+        self._append({"at": one["time"], **{key: one[key] for key in keys}} for one in events)
+
+    def _append(self, entries: Iterable[Mapping[str, Any]]) -> None:
+        run = f"{os.getpid()}@{socket.gethostname()}"
+        lines = "".join(json.dumps({**one, "run": run}, separators=(",", ":")) + "\n" for one in entries)
+        if self._store.backend and lines:
             self._store.backend.append_history(lines.encode())

@@ -15,6 +15,7 @@ from typing import Any, Callable, Mapping, NamedTuple, Optional
 
 from .._model.harm import Baseline, Hold
 from .._model.nodes import DnsAnswerMetadata
+from .._model.roster import KnownMember
 from .._planner.absence import PollHistory
 from .._planner.node_lists import NodeList
 from . import formats
@@ -22,6 +23,7 @@ from .clock import ClockReading
 from .codecs import TEXT, TEXT_SET, TIME, Codec, Document, check_number, list_of, map_of, optional
 from .records import (
     AbsenceCount,
+    Backlog,
     Definition,
     Eviction,
     KnownCluster,
@@ -109,6 +111,14 @@ class State:
 
     members: list[str] = _stored(list_of(TEXT), list)
     """The members that the last run observed."""
+    roster: Optional[dict[str, KnownMember]] = _optional(map_of(formats.KNOWN_MEMBER))
+    """The members according to the events so far."""
+    roster_owner: str = _stored(TEXT, str)
+    """The copy of the project that last changed the roster."""
+    announced: dict[str, str] = _stored(map_of(TEXT), dict)
+    """The lasting conditions, such as a failure, whose start has had its event."""
+    backlog: Optional[Backlog] = _optional(formats.BACKLOG)
+    """The events for the hook ``on_event``, or None if the topology has no such hook."""
     known: dict[str, str] = _stored(map_of(TEXT), dict, merge=_keep_both)
     """Maps member IDs to their names in the source."""
     never_listed: frozenset[str] = _stored(TEXT_SET, frozenset, merge=frozenset.union)

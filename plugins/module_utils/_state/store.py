@@ -65,6 +65,11 @@ class StateStore:
         """Whether other controllers may have stored a pause, a claim or an intent that this run cannot see."""
         return self.is_remote and not self.backend
 
+    @property
+    def is_unusable(self) -> bool:
+        """Whether the state has a back end, which updates do not reach at present."""
+        return bool(self._configured) and not self.backend
+
     def start_round(self) -> None:
         """Make the next update see what other runs have written, and try the back end again after a failure."""
         if self._configured and self._has_started:
@@ -109,6 +114,14 @@ class StateStore:
                 self.stop_using_backend(error)
         change(self.state)
         self._has_unwritten = True
+
+    def update_or_fail(self, change: Change) -> None:
+        """Apply a change to the stored state, outside a round, or raise ``StateError``."""
+        if not self._configured:
+            raise StateError("the topology has no stored state (option memory)")
+        self._configured.expire_cache()
+        self.retry_backend()
+        self.state = self._configured.update(change, self.clock(), False)
 
     def _record_kind_of_run(self, stored: State) -> None:
         own, earlier = self.only_reads, stored.only_read

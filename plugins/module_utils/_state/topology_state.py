@@ -19,6 +19,7 @@ from .backend import Lock, StateBackend, StateError
 from .claims import OtherTopologyNodeFinder
 from .clock import ClockReading, iso_time, now
 from .definitions import read_definition
+from .event_log import EventLog
 from .evictions import Evictions
 from .holds import Holds
 from .intents import MembershipChangeState
@@ -80,7 +81,8 @@ class TopologyState:
         self.maintenance = MaintenanceRecords(self.store)
         self.prune_budget = PruneBudget(self.store)
         self.evictions = Evictions(self.store, topology.policy.fence)
-        self.run_log = RunLog(self.store)
+        self.run_log = RunLog(self.store, context.is_scheduled)
+        self.events = EventLog(self.store, self.run_log, copy.owner, self.warn)
         self.table = MembershipChangeState(self.store)
         self.processes = MemberProcesses(self.store, self.copies)
         self.successors = Successors(self.store)

@@ -29,7 +29,7 @@ from .run_variables import (
     parse_survey_answer,
 )
 
-_VARIABLES = {**RUN_VARIABLES, "cluster_file": "topology_file"}
+_VARIABLES = {**RUN_VARIABLES, "cluster_file": "topology_file", "queue_events": "topology_on_event"}
 _SHORTEST_SECRET = 6
 """A shorter secret often occurs inside other words, which are then masked too."""
 _TYPE_ERRORS = (ArgumentTypeError, ElementError, SubParameterTypeError)
@@ -63,6 +63,8 @@ def arguments_from_host_variables(
     arguments["topology"] = arguments.get("topology") or host
     if "memory" in dict(names) and arguments.get("memory") is None and DEFAULT_MEMORY in variables:
         arguments["memory"] = resolve(DEFAULT_MEMORY)
+    if "queue_events" in dict(names):
+        arguments["queue_events"] = bool(arguments.get("queue_events"))
     if "fail_on" in dict(names) and ALSO_FAIL_ON in variables:
         own, added = arguments.get("fail_on") or [], resolve(ALSO_FAIL_ON) or []
         arguments["fail_on"] = [word for one in (own, added) for word in (one if isinstance(one, list) else [one])]

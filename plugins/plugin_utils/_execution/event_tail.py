@@ -18,6 +18,7 @@ from ansible import constants as C
 from ansible.utils.display import Display
 
 from ...module_utils._io.text import make_printable
+from ...module_utils._results.events import repeats_loop_event
 from ...module_utils._results.operations import event_display_name
 from .interruption import SignalMaskedThread
 
@@ -131,10 +132,12 @@ def print_to_stderr(line: str) -> None:
 
 
 def format_event(line: bytes) -> str | None:
-    """Format a JSON event as a readable line without control characters. Return None if it is not an event."""
+    """Format a JSON event as a readable line without control characters. Return None if there is nothing to show."""
     try:
         event: Any = json.loads(line)
         clock = event["time"][11:19]
+        if repeats_loop_event(event):
+            return None
         word = event_display_name(event["event"], event.get("operation"))
         what = f"{word} {event['node']}" if event["node"] else word
         text = f"{event['topology']} {clock} {what}: {event['reason']}"

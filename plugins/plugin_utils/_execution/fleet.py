@@ -35,10 +35,11 @@ from .arguments import MistypedValueError, arguments_from_host_variables, build_
 from .event_tail import follow_event_files, with_absolute_events_file
 from .in_process import can_share_process
 from .loop_supervisor import report_failure
+from .on_event.loops import prepare_hooks_of_loop
 from .role_options import RoleOptions
 from .run_variables import REMOVE, assign_names, parse_names, parse_survey_answer
 from .runner import print_debug_log, run_topologies
-from .trial import check_task_file, check_vault_password
+from .trial import check_task_file, check_vault_password, send_test_event
 
 _INVALID_VARIABLE_ERRORS = (AnsibleError, TypeError, ValueError)
 
@@ -125,15 +126,8 @@ class PlayRunner:
             if health:
                 for name, result in self.results.items():
                     health.mark_loop_failed(name, self._public_causes.get(name) or parse_result(name, result).failure)
-            if not requests:
-                return
-            if any(options.loops for _host, options in hosts) and self._converges:
-                with follow_event_files([path]):
-                    for name, result in self.results.items():  # the final table may be hours away
-                        report_failure(path, name, parse_result(name, result).failure, is_final=True)
-            files = [path, *(one.params["events_file"] for one in requests.values() if self._converges)]
-            events = follow_event_files(files)
-            self.results.update(run_topologies(self._command, requests, directory, events, restart_loops=True))
+            if requests:
+                self._run_requests(hosts, requests, directory, path)
         for host, options in hosts:
             result = self.results[host.name]
             print_debug_log(result)
@@ -141,6 +135,27 @@ class PlayRunner:
                 self.pending[host.name] = "hooks/run"
             if TRIAL_VARIABLE in host.variables and host.name in requests:
                 self._check_vault_password(host, requests[host.name])
+
+    def _run_requests(
+        self,
+        hosts: list[tuple[TopologyHost, RoleOptions]],
+        requests: Mapping[str, CommandRequest],
+        directory: str,
+        events_file: str,
+    ) -> None:
+        dispatchers = {}
+        if self._has_loops:
+            with follow_event_files([events_file]):
+                for name, result in self.results.items():  # the final table may be hours away
+                    report_failure(events_file, name, parse_result(name, result).failure, is_final=True)
+            for host in (host for host, options in hosts if options.has_hooks):
+                if dispatcher := prepare_hooks_of_loop(self._task, host.variables, host.templar, events_file):
+                    dispatchers[host.name], dispatcher.has_failed_early = dispatcher, host.name not in requests
+        files = [events_file, *(one.params["events_file"] for one in requests.values() if self._converges)]
+        events = follow_event_files(files)
+        self.results.update(run_topologies(self._command, requests, directory, events, True, dispatchers))
+        for name in dispatchers:
+            self.results[name]["on_event_ran"] = True
 
     def _build_requests(
         self, hosts: list[TopologyHost], added: Mapping[str, Any], directory: str, events_file: str
@@ -203,6 +218,8 @@ class PlayRunner:
                         raise TopologyError(problem)
                     for option, path in options.task_files() if is_trial else ():
                         check_task_file(option, path, self._task.get_loader())
+                    if is_trial and host.resolve(TRIAL_VARIABLE).get("test_event") and (hook := options.event_hook()):
+                        send_test_event(self._task, hook)
                     suits = together and not options.has_task_files
                     suits = suits and can_share_process(host.name, host.variables, host.templar, self._task)
                     (for_runner if suits else for_role).append((host, options))

@@ -15,20 +15,44 @@ from ...module_utils._io.text import make_printable
 from ...module_utils._model.machines import Identity
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._model.results import Identities
+from ...module_utils._model.roster import LEFT
 from ...module_utils._reconcile.machines import find_machines
 from .exit_report import set_exit_report
-from .role_options import HOOKS
 from .user_hosts import choose_fallback_host, describe_missing_hosts, describe_user_hosts
+
+HOOKS = {
+    "joined": "on_join",
+    "left": "on_leave",
+    "verdict_changed": "on_verdict",
+    "awaiting_start": "on_awaiting_start",
+}
+"""The option that names the hook for each event or refusal. The role's variables hold the same table."""
+_DEPARTURES = ("left", "came_back", LEFT)
 
 Event = Mapping[str, Any]
 
 
+def begin_event_hook(stored: Event, variables: Mapping[str, Any], templar: Templar) -> Event:
+    """Return a stored event as the hook ``on_event`` gets it. See :func:`begin_hooks`."""
+    topology = str(templar.template(variables.get("topology_name")) or variables["inventory_hostname"])
+    event = {key: value for key, value in stored.items() if key != "identity"}
+    what = " ".join(filter(None, (event["event"], event["node"])))
+    event |= {"topology": topology, "text": make_printable(f"{topology}: {what}: {event['reason']}")}
+    known = {event["node"]: stored["identity"]} if "identity" in stored else {}
+    return begin_hooks([event], {"added": known, "removed": known}, variables, templar, "on_event")[0]
+
+
 def begin_hooks(
-    events: Sequence[Event], identities: Identities | None, variables: Mapping[str, Any], templar: Templar
+    events: Sequence[Event],
+    identities: Identities | None,
+    variables: Mapping[str, Any],
+    templar: Templar,
+    hook: str = "",
 ) -> Sequence[Event]:
     """Return the events with ``address`` and ``host``, and prepare a report for the case that a host is unreachable.
 
     :param events: events of the result, or the members of its table that await their start.
+    :param hook: the hook's name, if it does not follow from the events.
     :raises OptionError: ``rolling_hosts`` names an unknown group or host.
     """
     events = [
@@ -44,7 +68,7 @@ def begin_hooks(
             located.append({**event, "address": None, "host": None})
             continue
         # A discovered host with the name of a member that has left would be its replacement.
-        discovered = () if event["event"] == "left" else variables["groups"]["all"]
+        discovered = () if event["event"] in _DEPARTURES else variables["groups"]["all"]
         fallback = choose_fallback_host(topology, event["node"], identity.address, discovered)
         located.append({**event, "address": identity.address, "host": hosts[0] if len(hosts) == 1 else fallback})
         if not hosts:
@@ -56,7 +80,7 @@ def begin_hooks(
             )
     if unmatched:
         problems.append(describe_missing_hosts(unmatched, variables, templar))
-    hooks = " or ".join(dict.fromkeys(HOOKS[event["event"]] for event in events))
+    hooks = hook or " or ".join(dict.fromkeys(HOOKS[event["event"]] for event in events))
     lines = [f"{topology}: the hook {hooks} did not finish", *(f"  {problem}" for problem in problems)]
     set_exit_report(topology, [make_printable(line) for line in lines])
     return located
@@ -87,7 +111,7 @@ def _match_hosts(
         members = {
             key: node
             for key, node, event in zip(keys, nodes, events)
-            if node and (event["event"] == "left") == has_left
+            if node and (event["event"] in _DEPARTURES) == has_left
         }
         if members and machines:
             # The host of a member that has left is often gone too, so a similar name would be another machine's.

@@ -99,15 +99,15 @@ def report_failure(events_file: str, topology: str, problem: str, is_final: bool
     The caller must already have masked any secrets in the problem.
     """
     event, reason = ("ended", f"the loop failed: {problem}") if is_final else ("round_failed", f"{problem}; retrying")
-    _append_event(events_file, topology, event, reason)
+    append_event(events_file, topology, event, reason)
 
 
 def report_warning(request: CommandRequest, text: str) -> None:
     """Write a problem of the loops' monitor to a loop's events file."""
-    _append_event(request.params["events_file"], request.topology, "warning", request.mask_secrets(text))
+    append_event(request.params["events_file"], request.topology, "warning", request.mask_secrets(text))
 
 
-def _append_event(events_file: str, topology: str, event: str, reason: str) -> None:
+def append_event(events_file: str, topology: str, event: str, reason: str) -> None:
     described = add_timestamp(build_event(event, None, reason))
     with suppress(ClusterError):  # the loop reports an unusable file itself
         EventsFile(topology, events_file, lambda shown: shown).append(described)

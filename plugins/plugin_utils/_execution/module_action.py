@@ -44,6 +44,7 @@ class ModuleAction(ActionBase):
     _supports_async = True
     module: str
     command: Command
+    is_interruptible = True
     _reporter: TaskReporter | None = None
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
@@ -82,15 +83,16 @@ class ModuleAction(ActionBase):
             arguments = with_absolute_events_file(with_controller_paths(arguments, directory), directory)
         for warning in short_secret_warnings(self.command.spec, arguments):
             Display().warning(warning)
-        if is_interrupted():
+        if self.is_interruptible and is_interrupted():
             topology = arguments.get("topology") or "default"
             return {"failed": True, "msg": f"topology {topology!r}: interrupted before the run started"}
         with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as directory:
             events: AbstractContextManager[Any] = nullcontext()
+            log_file = f"{directory}/events"
             if "events_file" in self.command.spec and self._runs_on_controller and not self._task.no_log:
-                path = arguments["events_file"] = arguments.get("events_file") or f"{directory}/events"
-                events = follow_event_files([path], self._reporter.record_event if self._reporter else None)
-            result = self._run_module(arguments, variables, events)
+                path = arguments["events_file"] = arguments.get("events_file") or log_file
+                events = follow_event_files([path, log_file], self._reporter.record_event if self._reporter else None)
+            result = self._run_module(arguments, variables, events, log_file)
         if not self._task.no_log:
             print_debug_log(result)
         return result
@@ -106,18 +108,26 @@ class ModuleAction(ActionBase):
             self._connection.become = None
 
     def _run_module(
-        self, arguments: dict[str, Any], variables: dict[str, Any], events: AbstractContextManager[Any]
+        self, arguments: dict[str, Any], variables: dict[str, Any], events: AbstractContextManager[Any], log_file: str
     ) -> dict[str, Any]:
         is_reported = "__playbook_step" in variables and "__converge_own_task" in variables
         target = self._task.delegate_to
         target_variables = variables["ansible_delegated_vars"][target] if target else variables
-        if can_run_in_process(self._task, target_variables, self._templar, self._runs_on_controller):
+        is_in_process = can_run_in_process(self._task, target_variables, self._templar, self._runs_on_controller)
+        hook = None
+        if "__converge_own_task" in variables and total_loop_duration_seconds(arguments.get("duration") or 0):
+            from .on_event.loops import prepare_hooks_of_loop  # most tasks are not loops
+
+            hook = prepare_hooks_of_loop(self._task, variables, self._templar, log_file, is_in_process)
+        if is_in_process:
             try:
                 request = build_validated_request(arguments, self.command.spec, self._task.check_mode)
             except (TypeError, ValueError, TopologyError):
                 pass  # the module reports invalid arguments in Ansible's usual words
             else:
-                result = run_topologies(self.command, {"": request}, self._loader.get_basedir(), events)[""]
+                directory, hooks = self._loader.get_basedir(), {"": hook} if hook else {}
+                result = run_topologies(self.command, {"": request}, directory, events, dispatchers=hooks)[""]
+                result.update({"on_event_ran": True} if hook else {})
                 topology = request.mask_secrets(request.topology)
                 if is_reported and (warnings := warnings_beside_report(topology, result, result.pop("warnings", ()))):
                     result["warnings"] = warnings

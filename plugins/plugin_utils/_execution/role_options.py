@@ -15,15 +15,13 @@ from ansible.module_utils.datatag import native_type_name
 
 from ...module_utils._config.values import parse_duration
 from ...module_utils._model.errors import OptionError
+from ...module_utils._reconcile.event_delivery import DEFAULT_TIMEOUT
+from ...module_utils._state.location import turns_state_off
+from .._report.trial import TRIAL_VARIABLE
+from .hooks import HOOKS
 from .loop_supervisor import total_loop_duration_seconds
+from .on_event.hook import Hook
 
-HOOKS = {
-    "joined": "on_join",
-    "left": "on_leave",
-    "verdict_changed": "on_verdict",
-    "awaiting_start": "on_awaiting_start",
-}
-"""The option that names the hook for each event or refusal. The role's variables hold the same table."""
 _DRIVER_TASKS = ("list_nodes_tasks", "connect_tasks", "disconnect_tasks")
 _DRIVER_OPTIONS = ("driver", "driver_config", "connect", "disconnect", "list_nodes")
 _TASK_FILE_OPTIONS = "list_nodes_tasks, connect_tasks and disconnect_tasks"
@@ -38,12 +36,22 @@ class RoleOptions:
     def __init__(self, variables: Mapping[str, Any], resolve: Callable[[str], Any]) -> None:
         self._variables = variables
         self._resolve = resolve
-        named = ((option, self._option_value(option)) for option in (*HOOKS.values(), *_DRIVER_TASKS))
+        named = ((option, self._option_value(option)) for option in ("on_event", *HOOKS.values(), *_DRIVER_TASKS))
         self._files = {option: file for option, file in named if file}
         self.has_task_files = any(option in self._files for option in _DRIVER_TASKS)
+        self.has_hooks = not self._files.keys() <= {*_DRIVER_TASKS}
         self.loops = total_loop_duration_seconds(self._option_value("duration")) > 0
 
+    def event_hook(self) -> Hook | None:
+        """Return the hook ``on_event``, if the topology has one and its options are valid."""
+        path = dict(self.task_files()).get("on_event") if "on_event" in self._files else None
+        if not (path and os.path.isfile(path)) or any(self._event_hook_problems()):
+            return None
+        return Hook(str(self._variables["inventory_hostname"]), path, self._event_timeout(), self._variables)
+
     def has_hook_for_events(self, result: Mapping[str, Any]) -> bool:
+        if not result.get("on_event_ran") and result.get("waiting_events", True) and self.event_hook():
+            return True
         event_names = {event["event"] for event in result.get("events", ())}
         event_names |= {refusal["reason"] for refusal in result.get("refused", ())}
         return any(HOOKS[name] in self._files for name in event_names & HOOKS.keys())
@@ -55,7 +63,7 @@ class RoleOptions:
             Ansible's forks until it ends.
         """
         checks = self._missing_files(), self._option_conflicts(), self._bad_durations(), self._loop_problems(needs_fork)
-        problems = "; ".join(chain(*checks))
+        problems = "; ".join(chain(*checks, self._event_hook_problems()))
         name = self._option_value("name") or self._variables["inventory_hostname"]
         return f"topology {str(name)!r}: {problems}" if problems else None
 
@@ -98,6 +106,21 @@ class RoleOptions:
                 parse_duration(option, self._option_value(option) or 0)
             except OptionError as error:
                 yield str(error)
+
+    def _event_timeout(self) -> float:
+        given = self._option_value("event_timeout")
+        return parse_duration("event_timeout", DEFAULT_TIMEOUT if given in (None, "") else given, 1, 86400)
+
+    def _event_hook_problems(self) -> Iterator[str]:
+        try:
+            self._event_timeout()
+        except OptionError as error:
+            yield str(error)
+        if "on_event" in self._files and TRIAL_VARIABLE not in self._variables:  # a trial may turn the state off
+            memory = self._option_value("memory")
+            name = self._option_value("name") or self._variables["inventory_hostname"]
+            if name == "default" if memory is None else turns_state_off(str(memory)):
+                yield "on_event: needs stored state for its events. Set memory to a directory or kubernetes://NAMESPACE"
 
     def _loop_problems(self, needs_fork: bool) -> Iterator[str]:
         if not self.loops:

@@ -34,6 +34,7 @@ from .loop_supervisor import report_failure, report_warning, supervise_loop, tot
 
 if TYPE_CHECKING:
     from .._monitor.loop_reporter import LoopReporter
+    from .on_event.dispatcher import Dispatcher
 
 _MAX_THREADS = 100
 """The maximum number of concurrent single runs. Loops are not limited, because they must all run at once."""
@@ -52,6 +53,7 @@ def run_topologies(
     directory: str,
     events: AbstractContextManager[Any],
     restart_loops: bool = False,
+    dispatchers: Mapping[str, Dispatcher] | None = None,
 ) -> dict[str, dict[str, Any]]:
     """Run a module's logic for all topologies in a child process, and return the results, keyed like ``requests``.
 
@@ -59,6 +61,7 @@ def run_topologies(
     :param events: a context manager that prints events during the runs. It starts a thread, so it is entered after the
         fork.
     :param restart_loops: whether a loop that fails is started again until its duration is over.
+    :param dispatchers: run the hook ``on_event`` beside the loops. They are keyed like ``requests``.
     """
     with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as scratch:
 
@@ -68,7 +71,7 @@ def run_topologies(
             # The kubernetes client writes keys to temporary files. Its atexit handler does not run in a fork.
             tempfile.tempdir = scratch
             with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null), redirect_stderr(null):
-                run_in_threads(command, requests, send, restart_loops)
+                run_in_threads(command, requests, send, restart_loops, dispatchers)
 
         child = ChildProcess(run_worker)
         with child, events, forward_interrupts_to_runner():
@@ -81,11 +84,15 @@ def run_topologies(
 
 
 def run_in_threads(
-    command: Command, requests: Mapping[str, CommandRequest], send: Send, restart_loops: bool = False
+    command: Command,
+    requests: Mapping[str, CommandRequest],
+    send: Send,
+    restart_loops: bool = False,
+    dispatchers: Mapping[str, Dispatcher] | None = None,
 ) -> None:
     """Run the command for each request, and send each result as soon as it is ready."""
     loops = {key: request for key, request in requests.items() if _is_loop_request(request)}
-    has_loops = bool(loops)
+    has_loops, hooks = bool(loops), dispatchers or {}
     open_files = _raise_open_files_limit()
     limit = len(requests) if has_loops else max(1, min(_MAX_THREADS, open_files // _OPEN_FILES_PER_RUN))
     with (
@@ -93,18 +100,21 @@ def run_in_threads(
         share_instances(),
         _share_kubernetes_watches(has_loops and len(requests) > 1),
         cancel_threads_on_signal() as is_interrupted,
+        _dispatch_events(hooks, reporters, is_interrupted),
     ):
 
-        def run_request(request: CommandRequest, reporter: LoopReporter | None) -> dict[str, Any]:
+        def run_request(
+            request: CommandRequest, reporter: LoopReporter | None, hook: Dispatcher | None
+        ) -> dict[str, Any]:
+            run = partial(hook.execute_loop if hook else execute_command, command)
             if is_interrupted():
                 return _failed_result(request, "interrupted before the run started")
             if reporter or (restart_loops and _is_loop_request(request)):
-                run = partial(execute_command, command)
                 return task_result(request, supervise_loop(run, request, is_interrupted, reporter))
-            return run_command(command, request)
+            return task_result(request, run(request))
 
         def run_worker(key: str, request: CommandRequest) -> None:
-            send(key, run_request(request, reporters.get(key)))
+            send(key, run_request(request, reporters.get(key), hooks.get(key)))
             if key in reporters:
                 reporters[key].record_end()
 
@@ -131,11 +141,6 @@ def run_in_threads(
                 send(key, _failed_result(requests[key], f"{reporter.hang}, and could not be cancelled"))
         for key, request in without_thread:
             run_worker(key, request)
-
-
-def run_command(command: Command, request: CommandRequest) -> dict[str, Any]:
-    """Run a module's logic in this process, and return its Ansible result with secrets masked."""
-    return task_result(request, execute_command(command, request))
 
 
 def task_result(request: CommandRequest, done: CommandResult) -> dict[str, Any]:
@@ -195,6 +200,16 @@ class _RunThreads:
         if os.getppid() != self._parent:
             self._parent = os.getppid()
             os.kill(os.getpid(), signal.SIGTERM)
+
+
+def _dispatch_events(
+    dispatchers: Mapping[str, Dispatcher], reporters: Mapping[str, LoopReporter], is_interrupted: Callable[[], bool]
+) -> AbstractContextManager[None]:
+    if not dispatchers:
+        return nullcontext()
+    from .on_event.dispatcher import run_dispatchers
+
+    return run_dispatchers(dispatchers, reporters, is_interrupted)
 
 
 def _share_kubernetes_watches(is_needed: bool) -> AbstractContextManager[None]:

@@ -38,6 +38,7 @@ _OPTIONS_SPEC: dict[str, dict[str, Any]] = {
     "paused_until": {"type": "str"},
     "policy": {"type": "dict", "default": {}, "apply_defaults": True, "options": POLICY_SPEC},
     "policy_override": {"type": "dict"},
+    "queue_events": {"type": "bool"},
     "remove": {"type": "list", "elements": "str"},
     "watch": {"type": "str"},
 }

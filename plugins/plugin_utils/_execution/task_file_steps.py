@@ -16,6 +16,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from ...module_utils._drivers.tasks import TaskDriver, TaskFileRunner, parse_observation
+from ...module_utils._io.secrets import mask
 from ...module_utils._model.errors import RoundAborted, RoundError
 from ...module_utils._model.nodes import Discovery, Node
 from ...module_utils._model.observation import Observation
@@ -51,6 +52,7 @@ def next_step(
     inspect: bool = False,
     clear_holds: bool = False,
     make_current: bool = False,
+    queue_events: bool | None = None,
     cluster_file: str | None = None,
     memory: str | None = None,
     learned: Sequence[Any] = (),
@@ -73,6 +75,8 @@ def next_step(
     replay = Replay(learned)
     state = replay.open_state(topology, memory, not (inspect or check_mode), cluster_file)
     state.copies.makes_current = make_current
+    state.events.has_hook = queue_events
+    state.events.mask_secrets = lambda value: mask(value, ())
     if clear_holds:
         state.holds.clear(for_later_runs=not check_mode)
     record = RunRecord(

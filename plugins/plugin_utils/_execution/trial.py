@@ -15,6 +15,9 @@ from ansible.parsing.dataloader import DataLoader
 from ...module_utils._config.sources import written_sources
 from ...module_utils._model.nodes import PARTIAL
 from ...module_utils._model.reasons import Verdict
+from .on_event.command_line import CommandLine
+from .on_event.hook import Hook, build_test_event
+from .on_event.hook_process import start_hook_process
 
 
 def check_vault_password(
@@ -50,3 +53,19 @@ def check_task_file(option: str, path: str, loader: DataLoader) -> None:
         raise ValueError(f"{option}: the file {path} cannot be read: {error}") from None
     if tasks is not None and not isinstance(tasks, list):
         raise ValueError(f"{option}: the file {path} is not a list of tasks")
+
+
+def send_test_event(task: Any, hook: Hook) -> None:
+    """Run the hook ``on_event`` for a test event.
+
+    :raises ValueError: the hook has failed.
+    """
+    lines: list[str] = []
+    try:
+        with start_hook_process(CommandLine(task, hook.variables), hook, lines.append) as process:
+            problem = process.deliver(build_test_event())
+    except OSError as error:
+        problem = str(error)
+    if problem:
+        errors = [line.removeprefix("[ERROR]: ") for line in lines if line.startswith(("[ERROR]: ", "fatal: "))]
+        raise ValueError(f"on_event: the hook failed for the test event: {(errors or [problem])[0]}")

@@ -40,6 +40,7 @@ _ROLE_OPTIONS: dict[str, dict[str, Any]] = {
     "connect_tasks": {"type": "str"},
     "disconnect_tasks": {"type": "str"},
     "duration": {"type": "str"},
+    "event_timeout": {"type": "str"},
     "events_file": {"type": "str"},
     "facts": {"type": "dict", "options": FACTS_SPEC},
     "fail_on": {"type": "list", "elements": "str"},
@@ -49,6 +50,7 @@ _ROLE_OPTIONS: dict[str, dict[str, Any]] = {
     "list_nodes_tasks": {"type": "str"},
     "max_rounds": {"type": "int"},
     "on_awaiting_start": {"type": "str"},
+    "on_event": {"type": "str"},
     "on_join": {"type": "str"},
     "on_leave": {"type": "str"},
     "on_verdict": {"type": "str"},
@@ -80,6 +82,13 @@ _LOCAL_CONNECTION: dict[str, Any] = {
 _FAILING_TEMPLATE = "{{ undef(hint=topology_problem) }}"
 RESERVED_NAMES = ("all", "ungrouped", "topologies", "localhost", "127.0.0.1", "::1")
 """Names that are reserved in an inventory and cannot be used for a topology."""
+
+
+def describe_late_hooks(options: Collection[str]) -> str:
+    """Return the warning for a loop that has these options, or nothing if none of them is a hook that runs late."""
+    late = [name for name in ("on_join", "on_leave", "on_verdict") if name in options]
+    advice = "To act on each event at once, use the hook on_event"
+    return f"a loop runs {' and '.join(late)} only when its duration is over. {advice}" if late else ""
 
 
 def check_topology_name(name: Any) -> None:

@@ -16,7 +16,7 @@ from ansible.parsing.vault import PromptVaultSecret, VaultSecretsContext
 from ...module_utils._state.jobs import SCHEDULE_VARIABLE
 
 _VAULT_ERRORS = ("no vault secrets", "undecryptable", "vault password must be specified")
-_MEMORY = "/dev/shm"  # noqa: S108 - tempfile creates a private file there
+MEMORY_DIRECTORY = "/dev/shm"  # noqa: S108 - tempfile creates a private file there
 _PROMPTS = ("prompt", "prompt_ask_vault_pass")
 
 
@@ -38,21 +38,27 @@ def describe_missing_password() -> str:
 def vault_ids_of_run() -> list[str]:
     """Return the values for ``--vault-id`` that give another process the passwords of this run's command line."""
     given = [*(context.CLIARGS.get("vault_ids") or ()), *(context.CLIARGS.get("vault_password_files") or ())]
-    return [*(str(one) for one in given if str(one).rpartition("@")[2] not in _PROMPTS), *_share_typed(os.getpid())]
+    files = (str(one) for one in given if str(one).rpartition("@")[2] not in _PROMPTS)
+    return [*files, *_share_passwords(os.getpid(), only_typed=True)]
+
+
+def share_vault_passwords() -> list[str]:
+    """Return Vault IDs for all passwords of this run, so that no pipe or password script has to be read again."""
+    return _share_passwords(os.getpid(), only_typed=False) or vault_ids_of_run()
 
 
 @cache
-def _share_typed(process: int) -> list[str]:
-    """Return a Vault ID for each password that was typed at a prompt, or none on a system other than Linux.
+def _share_passwords(process: int, only_typed: bool) -> list[str]:
+    """Return a Vault ID for each password, or none on a system other than Linux.
 
     Each password is in an anonymous file in memory, which only this user can open and which ends with this process.
     """
     current = VaultSecretsContext.current(optional=True)
     shared = []
     for label, secret in current.secrets if current else ():
-        if isinstance(secret, PromptVaultSecret):
+        if isinstance(secret, PromptVaultSecret) or not only_typed:
             # Without /dev/shm, the discovery reports the missing password. Some Pythons lack os.memfd_create.
-            with suppress(OSError), tempfile.TemporaryFile(dir=_MEMORY) as file:
+            with suppress(OSError), tempfile.TemporaryFile(dir=MEMORY_DIRECTORY) as file:
                 file.write(secret.bytes)
                 shared.append(f"{label}@/proc/{process}/fd/{os.dup(file.fileno())}")
     return shared

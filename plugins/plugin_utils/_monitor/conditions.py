@@ -10,9 +10,9 @@ import time
 from ...module_utils._model.findings import Code
 from ...module_utils._model.results import MembershipResult
 from ...module_utils._module import CommandRequest
+from ...module_utils._results.events import LASTING_EVENTS
 from .health_files import Condition, HealthFiles
 
-_LASTING = ("connect_failed", "connect_refused", "prune_refused")
 _STATE_CODES = (Code.STATE_UNUSABLE.value, Code.STATE_UNAVAILABLE.value)
 _SETTLING_SECONDS = 60.0
 """A new loop may need several rounds to find a condition again, because it does not wait for unresponsive nodes."""
@@ -48,7 +48,7 @@ class Conditions:
         if not result["verdict"]:
             return False
         pause = result["memory"]["paused"]
-        lasting = (one for one in result["events"] if one["event"] in _LASTING)
+        lasting = (one for one in result["events"] if one["event"] in LASTING_EVENTS)
         current = {self._build(one["event"], one["node"], one["reason"]) for one in lasting} | self._watch
         current |= {self._build("memory", None, text) for text in state_problems(result)}
         current |= {self._build("paused", None, pause)} if pause else set()

@@ -16,9 +16,11 @@ from ...module_utils._model.errors import add_topology_prefix
 from ...module_utils._model.findings import Code
 from ...module_utils._model.reasons import Verdict
 from ...module_utils._model.results import MembershipResult, TimedEvent
+from ...module_utils._model.roster import DROPPED, FAILED, MEMBER_EVENTS
 from ...module_utils._module import CommandRequest
 from ...module_utils._reconcile.loop_observer import LoopObserver
 from ...module_utils._reconcile.runs import match_fail_on
+from ...module_utils._results.events import repeats_loop_event
 from ...module_utils._results.operations import event_display_name
 from .._report.metrics import topology_samples
 from .._report.topology_result import parse_result
@@ -30,7 +32,7 @@ if TYPE_CHECKING:
     from .pod_events import PodEvents
 
 _NORMAL = ("joined", "added", "left", "back", "connect_refused", "prune_refused", "paused", "resumed", "watch")
-_WARNINGS = ("connect_failed", "came_back", "lost", "held")
+_WARNINGS = ("connect_failed", "came_back", "lost", "held", FAILED, DROPPED, "hook_failed")
 """The events of a loop that become Events. The monitor derives the Events for failed rounds from the health files."""
 _REFUSALS = ("connect_refused", "prune_refused")
 """These wait for the end of their round. A round that a renewal interrupts refuses what it had yet to confirm."""
@@ -95,7 +97,9 @@ class LoopReporter(LoopObserver):
 
     def _publish(self, event: TimedEvent) -> None:
         name = event["event"]
-        is_published = name in (*_NORMAL, *_WARNINGS, "verdict_changed")
+        is_published = name in (*_NORMAL, *_WARNINGS, *MEMBER_EVENTS, "verdict_changed") and not repeats_loop_event(
+            event
+        )
         if is_published and self._conditions.is_news(name, event["node"], event["reason"]):
             is_warning = name in _WARNINGS or event.get("after") not in (None, Verdict.WHOLE, Verdict.CHANGING)
             what = " ".join(filter(None, (event_display_name(name, event["operation"]), event["node"])))

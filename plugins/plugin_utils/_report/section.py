@@ -25,6 +25,7 @@ from .node_list import NodeGroup, node_groups
 from .topology_result import ActionRow, MemberList, TopologyResult
 from .words import (
     Status,
+    describe_origin,
     describe_outlook,
     describe_reason,
     format_count,
@@ -232,7 +233,8 @@ def _titled_lists(result: TopologyResult, command: str) -> Iterator[TitledList]:
     if result.data["changing"]:
         yield _build_titled_list("Change in progress", [ListRow(truncate(result.data["changing"], _MAX_REASON_LENGTH))])
     yield _build_titled_list(
-        "Recent changes", (_event_row(event, result) for event in reversed(result.data["changes"]))
+        "Recent changes",
+        (_event_row(event, result) for event in reversed(result.data["history"] or result.data["changes"])),
     )
     newest = reversed(result.data["events"][-_MAX_EVENTS:])
     yield _build_titled_list(
@@ -262,7 +264,7 @@ def _action_row(row: ActionRow, result: TopologyResult) -> ListRow:
 
 def _event_row(event: RunEvent, result: TopologyResult) -> ListRow:
     why = describe_reason(truncate(event["reason"], _MAX_REASON_LENGTH))
-    if run := event.get("run"):
-        why = f"{why}, by the run {run}"
+    if event.get("run"):
+        why = f"{why} ({describe_origin(event)})"
     word = event_display_name(event["event"], event["operation"]).replace("_", " ")
     return ListRow(word=word, node=result.display_name(event["node"] or ""), time=str(event.get("time") or ""), why=why)

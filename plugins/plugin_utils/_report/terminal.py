@@ -18,7 +18,7 @@ from ansible.utils.display import Display
 from ...module_utils._results.events import utc_now
 from .check import Criteria, format_check_json, format_check_lines, omitted_from_check_line
 from .files import ReportFile
-from .footer import removal_lines, state_lines
+from .footer import history_lines, removal_lines, state_lines
 from .node_explanation import node_explanations, omitted_from_explanation
 from .table import TableLine, diagram_lines, format_report_table, omitted_from_table
 from .topology_result import TopologyResult
@@ -60,7 +60,9 @@ def show_table(
             topology_results, check_mode, width, is_limited=bool(variables.get("ansible_limit"))
         )
         lines += removal_lines(topology_results, variables)
-        lines += () if TRIAL_VARIABLE in variables else state_lines(topology_results)
+        lines += (
+            () if TRIAL_VARIABLE in variables else (*state_lines(topology_results), *history_lines(topology_results))
+        )
         _warn_of_omitted_findings(topology_results, omitted_from_table)
     print_lines([*diagram_lines(topology_results), *lines] if Display().verbosity else lines)
     if TRIAL_VARIABLE in variables:

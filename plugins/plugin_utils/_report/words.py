@@ -5,12 +5,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sized
+from collections.abc import Iterable, Iterator, Mapping, Sized
 from typing import NamedTuple
 
 from ...module_utils._model.findings import NO_ANSWER_CODES, OUTSIDE_CODES
 from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.reasons import STATE_UNKNOWN, Operation, Reason, Role, Verdict
+from ...module_utils._model.roster import DROPPED, MEMBER_EVENTS, SCHEDULE
 from .topology_result import UNDER_WAY, ActionRow, MemberList, TopologyResult
 
 BAD, WARN, NOTICE, GOOD = "bad", "warn", "notice", "good"
@@ -265,3 +266,11 @@ REASONS: dict[str, str] = {
 
 def describe_reason(reason: str) -> str:
     return f"{reason}: {REASONS[reason]}" if reason in REASONS else reason
+
+
+def describe_origin(event: Mapping[str, object]) -> str:
+    """Return who caused an event of the history."""
+    host = str(event["run"]).partition("@")[2]
+    if event.get("by"):
+        return f"by {'the schedule' if event['by'] == SCHEDULE else 'a person'} on {host}"
+    return "observed" if event["event"] in (*MEMBER_EVENTS, DROPPED) else f"by a run on {host}"

@@ -135,7 +135,7 @@ class _Finder:
                 "Use an absolute path to which the schedule can write"
             )
         for option in filter(options.get, TASK_FILES):
-            self._scan.has_tasks = True
+            self._scan.task_options.add(option)
             with _errors_of(option):
                 # A template is left to the trial, which reports a missing task file.
                 file = options[option]
@@ -254,6 +254,7 @@ class _Finder:
             warnings=list(dict.fromkeys(self._scan.warnings)),
             origin=hashlib.sha256(os.fsencode(f"{socket.gethostname()} {top}")).hexdigest()[:12],
             revision=revision.to_text() if revision else "",
+            task_options=sorted(self._scan.task_options),
         )
 
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
@@ -26,7 +26,7 @@ class Project(NamedTuple):
     ``directory``: the working directory of a run.
     ``config``: the project's ``ansible.cfg``, or empty.
     ``has_remote_tmp``: whether that file sets ``remote_tmp``.
-    ``has_tasks``: whether a topology has hooks or other task files.
+    ``has_tasks``: whether a topology has hooks or other task files. ``task_options`` has their options.
     ``private``: the files that are used as secrets, whatever they look like.
     ``encrypted``: the files that are wholly encrypted with Ansible Vault.
     ``expected``: the absolute paths that must already exist where the schedule runs.
@@ -48,6 +48,7 @@ class Project(NamedTuple):
     warnings: list[str]
     origin: str
     revision: str = ""
+    task_options: Sequence[str] = ()
 
 
 class Controller(NamedTuple):

@@ -19,7 +19,7 @@ from .plain_secrets import find_files_with_secret_values
 from .project import VAULT_HEADER, Controller, read_file, walk
 
 TASK_FILES = (
-    *("on_join", "on_leave", "on_verdict", "on_awaiting_start"),
+    *("on_event", "on_join", "on_leave", "on_verdict", "on_awaiting_start"),
     *("list_nodes_tasks", "connect_tasks", "disconnect_tasks"),
 )
 VARIABLE_DIRECTORIES = ("group_vars", "host_vars")
@@ -39,7 +39,8 @@ class FileScan:
         self.bases = {controller.directory}
         """The directories in which to search for a mentioned file."""
         self.warnings: list[str] = []
-        self.has_tasks = False
+        self.task_options: set[str] = set()
+        """The options that name a hook or another task file."""
         self._decrypt = controller.decrypt
         self._passwords = set(map(os.path.realpath, controller.password_files))
         self._named: set[str] = set()
@@ -52,6 +53,10 @@ class FileScan:
         self._variables: dict[str, list[tuple[str, Value]]] = {}
         """The strings of the variables that nothing has used so far, by variable."""
         self._used_names: set[str] = set()
+
+    @property
+    def has_tasks(self) -> bool:
+        return bool(self.task_options)
 
     def find_private_files(self) -> set[str]:
         """Return the files that are used as secrets, whatever they look like."""
@@ -176,7 +181,7 @@ class FileScan:
             if kind != "text" or is_cluster:
                 self._definitions.append((path, value))
             name = value.key if kind == "inventory" or not value.keys else value.keys[0]
-            self.has_tasks |= name.removeprefix("topology_") in TASK_FILES
+            self.task_options.update({name.removeprefix("topology_")}.intersection(TASK_FILES))
             if is_all_used or name in self._used_names or name.startswith("topology_"):
                 self._values.append((path, value))
             else:

@@ -72,7 +72,7 @@ argument_specs:
           - How long to keep running as a loop after the first run, such as V(1h). The default is 0, which means a
             single run.
           - The hooks O(topology_on_join), O(topology_on_leave) and O(topology_on_verdict) run only when the loop has
-            ended.
+            ended. O(topology_on_event) runs at once.
         type: str
       topology_interval:
         description: With O(topology_duration), the time from one run to the next, or V(ttl) for the time to live of the DNS records.
@@ -124,6 +124,16 @@ argument_specs:
           - With O(topology_duration), whether to start a run as soon as the source changes. V(auto), the default,
             watches if the strategy supports it, as C(kubernetes) and the DNS strategies do. V(true) with any other
             strategy gives a warning.
+        type: str
+      topology_on_event:
+        description:
+          - A task file that is included for each event, in order and at least once, with the event in C(converge_event).
+          - It also gets the changes that no run has made, and failures. It needs stored state (O(topology_memory)).
+        type: str
+      topology_event_timeout:
+        description:
+          - The time limit of O(topology_on_event), such as V(5m). The default is 60 seconds.
+          - In a loop it applies to each event, and otherwise to each task of the hook.
         type: str
       topology_on_join:
         description:

@@ -24,5 +24,5 @@
   # Hooks also run for the changes that were made before a failure
   always:
     - name: Run the event hooks
-      ansible.builtin.include_tasks: hooks/events.yml
-      when: __converge_events | length > 0
+      ansible.builtin.include_tasks: hooks/after_run.yml
+      when: __converge_events | length > 0 or __converge_has_backlog

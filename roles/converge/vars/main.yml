@@ -6,6 +6,7 @@ __converge_name: "{{ topology_name | default(inventory_hostname) }}"
 
 # The task file paths as configured. __converge_files has the absolute paths.
 __converge_configured_files:
+  on_event: "{{ topology_on_event | default('', true) }}"
   on_join: "{{ topology_on_join | default('', true) }}"
   on_leave: "{{ topology_on_leave | default('', true) }}"
   on_verdict: "{{ topology_on_verdict | default('', true) }}"
@@ -27,6 +28,12 @@ __converge_hook_options: {joined: on_join, left: on_leave, verdict_changed: on_v
 __converge_events: >-
   {{ converge_result.events | default([])
      | selectattr('event', 'in', __converge_hook_options | dict2items | selectattr('value', 'in', __converge_given) | map(attribute='key')) }}
+
+# Whether events may be waiting for on_event. A run that has failed early has no count, and a loop delivers its own events.
+__converge_has_backlog: >-
+  {{ 'on_event' in __converge_given and not ansible_check_mode
+     and converge_result.waiting_events | default(1) > 0 and converge_result.on_event_ran is not defined }}
+__converge_event_timeout: "{{ topology_event_timeout | default(60, true) | selfheal.cluster.seconds('event_timeout') | round(0, 'ceil') | int }}"
 
 # The added members that on_awaiting_start has to start
 __converge_awaiting: >-

@@ -67,6 +67,12 @@ argument_specs:
           - There is no trial in check mode, with O(schedule_kubernetes_output) or with O(schedule_systemd_start=false).
         type: bool
         default: true
+      schedule_test_event:
+        description:
+          - Whether the trial sends a test event through the hook C(on_event) of each topology, with the schedule's own
+            variables, secrets and network. A hook that fails counts as a mistake in the project.
+        type: bool
+        default: false
       schedule_make_current:
         description:
           - Whether the installed node lists become the newest, although another copy of the project has used a newer one.

@@ -68,8 +68,17 @@
     inventories: "{{ __schedule_given_inventories }}"
     files: "{{ __schedule_given_files }}"
     has_vault_password: "{{ __schedule_has_vault_password }}"
+    loops: "{{ __schedule_loops }}"
   register: __schedule_found
   when: schedule_backend != 'awx'
+
+- name: Check that schedule_test_event has a trial and a hook
+  ansible.builtin.assert:
+    that: schedule_trial | bool if schedule_backend == 'awx' else __schedule_can_try and 'on_event' in __schedule_project.task_options
+    quiet: true
+    fail_msg: >-
+      {{ __schedule_subject }}: schedule_test_event: needs a trial (see schedule_trial), and a topology with the hook on_event
+  when: schedule_test_event | bool
 
 - name: Check the absolute paths of sources, commands and task files
   when: schedule_backend in ['systemd', 'cron'] and __schedule_project.expected | length > 0

@@ -43,6 +43,7 @@ __schedule_has_revision: >-
   {{ __schedule_project.revision | length > 0 and not (schedule_backend == 'kubernetes' and schedule_kubernetes_output is defined) }}
 __schedule_trial_variables:
   __schedule_trial:
+    test_event: "{{ schedule_test_event | bool and __schedule_to_make_current is not defined }}"
     # A few are enough to tell whether the Vault password works
     encrypted: "{{ [] if schedule_backend == 'awx' else [__schedule_run_root] | product(__schedule_project.encrypted[:10]) | map('join', '/') }}"
 # Setting topology_fail_on instead would replace each topology's own fail_on, and an image with an older collection

@@ -10,6 +10,7 @@ import logging
 import multiprocessing
 import os
 import signal
+import subprocess
 import time
 import traceback
 from collections.abc import Mapping
@@ -24,21 +25,20 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import run_loop
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop_observer import (
-    LoopObserver,
     current_observer,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import parse_loop_timing
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.jobs import SCHEDULE_VARIABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import format_metrics
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
+from tests.harness.ansible.background import descendants_of
 from tests.soak.network import CONTROLLER, enter
 from tests.soak.ordinary.journal import Journal
+from tests.soak.ordinary.recorder import Recorder
 from tests.soak.ordinary.settings import Settings
+from tests.soak.ordinary.webhook import prepare_playbook
 
-TOPOLOGY = "soak"
 RUN_GAP = 3.0
 """Seconds between two scheduled runs, in place of a minute."""
 _MAX_ROUNDS, _LOCK_TIMEOUT = 5, 30.0
@@ -75,6 +75,9 @@ class Controller:
         assert process
         assert process.pid
         self._journal.write("controller", running=False)
+        for pid in [process.pid, *descendants_of(process.pid)] if kill else ():  # Ansible's workers leave the group
+            with suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
         deadline = time.monotonic() + (0 if kill else _GRACE_PERIOD)
         with suppress(ProcessLookupError):
             os.killpg(process.pid, signal.SIGKILL if kill else signal.SIGTERM)
@@ -102,33 +105,17 @@ def _run_by_hand(options: Mapping[str, Any], journal: Journal, memory: str) -> N
     journal.write("hand", result=converge(topology, False, _MAX_ROUNDS, False, state).values)
 
 
-class _Recorder(LoopObserver):
-    """Writes rounds and events to the journal."""
-
-    def __init__(self, journal: Journal) -> None:
-        self._journal = journal
-        self._began: float | None = None
-
-    def record_progress(self) -> None:
-        self._began = self._began or time.time()
-
-    def record_event(self, event: Mapping[str, Any]) -> None:
-        self._journal.write("event", event=event)
-
-    def record_round(self, result: Mapping[str, Any], problem: str | None) -> None:
-        metrics = format_metrics([parse_result(TOPOLOGY, {**result, "failed": bool(problem), "msg": problem or ""})])
-        began, self._began = self._began or time.time(), None
-        self._journal.write("round", began=began, result=result, problem=problem, metrics=metrics)
-
-
 def _run(options: Mapping[str, Any], settings: Settings, journal: Journal, memory: str, log: Path) -> None:
     os.setpgid(0, 0)
     enter(CONTROLLER)
     os.environ[SCHEDULE_VARIABLE] = "1"
     logging.basicConfig(filename=log, level=logging.DEBUG, format="%(asctime)s %(process)d %(message)s")
     logging.getLogger(run_loop.__module__.rsplit(".", 2)[0]).propagate = True  # the debug log of module_utils
-    topology, recorder = parse_topology(options), _Recorder(journal)
+    topology, recorder = parse_topology(options), Recorder(journal)
     journal.write("controller", running=True)
+    if settings.hook:
+        _run_playbook(options, settings, journal, memory, log)
+        return
     if settings.controller == "scheduled":
         _run_on_schedule(topology, memory, recorder)
         return
@@ -141,7 +128,7 @@ def _run(options: Mapping[str, Any], settings: Settings, journal: Journal, memor
         logging.exception("the loop ended")
 
 
-def _run_on_schedule(topology: Topology, memory: str, recorder: _Recorder) -> None:
+def _run_on_schedule(topology: Topology, memory: str, recorder: Recorder) -> None:
     """Fork a process for each run, so that the runs share only the state directory."""
     signals: list[int] = []
     signal.signal(signal.SIGTERM, lambda number, _frame: signals.append(number))
@@ -159,11 +146,19 @@ def _run_on_schedule(topology: Topology, memory: str, recorder: _Recorder) -> No
         time.sleep(RUN_GAP)
 
 
-def _run_once(topology: Topology, memory: str, recorder: _Recorder) -> None:
-    recorder.record_progress()
+def _run_once(topology: Topology, memory: str, recorder: Recorder) -> None:
     state = open_state(topology, memory, _LOCK_TIMEOUT, converges=True)
-    try:
-        values, warnings = converge(topology, False, _MAX_ROUNDS, False, state)
-        recorder.record_round({**values, "warnings": list(warnings)}, None)
-    except RoundError as error:
-        recorder.record_round({**error.result, "warnings": list(error.warnings)}, str(error))
+    with suppress(RoundError):
+        recorder.record_run(lambda: converge(topology, False, _MAX_ROUNDS, False, state))
+
+
+def _run_playbook(options: Mapping[str, Any], settings: Settings, journal: Journal, memory: str, log: Path) -> None:
+    command, environment = prepare_playbook(options, settings, Path(memory), journal.path)
+    signals: list[int] = []
+    signal.signal(signal.SIGTERM, lambda number, _frame: signals.append(number))
+    with log.open("ab") as output:
+        while not signals:
+            subprocess.call(command, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+            if settings.has_loop or signals:
+                return
+            time.sleep(RUN_GAP)

@@ -8,6 +8,7 @@ It fails on any of these:
 1. A run or round fails although a listed node answers, a step is held, or a message blames a wrong cause.
 2. A shipped alert would fire. After the events that are not ordinary, it fails if no alert would fire.
 3. The cluster is not complete again in time. For Erlang, see ``*_checks.py`` and ``application.py``.
+4. With the setting ``hook``: the member list that a webhook builds from the events differs from the cluster's.
 
 Alerts need minutes, so an event can stretch a moment on the alert clock. It chooses a moment whose state would last in
 real life, such as the drain of a node, and first waits for a round that has seen this state.
@@ -23,15 +24,18 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any, NoReturn
 
+from tests.harness.http_service import status
 from tests.soak.ordinary.alerts import find_firing_alerts
-from tests.soak.ordinary.controller import RUN_GAP, TOPOLOGY, Controller, converge_by_hand
+from tests.soak.ordinary.controller import RUN_GAP, Controller, converge_by_hand
 from tests.soak.ordinary.events import Event, Overlap
 from tests.soak.ordinary.history import History
 from tests.soak.ordinary.journal import Entry, Journal
 from tests.soak.ordinary.network import PodNetwork
+from tests.soak.ordinary.recorder import TOPOLOGY
 from tests.soak.ordinary.round_checks import Problem, check_report
 from tests.soak.ordinary.settings import Settings
 from tests.soak.ordinary.sources import DnsListing, Listing, PodListing, ProjectListing
+from tests.soak.ordinary.webhook import start_receiver
 from tests.soak.soak import Violation
 
 LONG = 900.0
@@ -41,6 +45,7 @@ PATIENCE = 240.0
 _ROUNDS_BEHIND = 5
 """More rounds than any removal takes in a soak."""
 _POLL_INTERVAL = 0.25
+_RECEIVER_OUTAGE = 8.0
 _SETTLES_WITHIN = 3.0
 """Seconds after a change from which a round sees its final effect."""
 
@@ -72,6 +77,8 @@ class Life(ABC):
         self._stretches: dict[float, float] = {}
         self._must_alert = False
         self._began = time.time()
+        self._receiver = start_receiver(disks) if settings.hook else None
+        self._first_members: set[str] = set()
 
     @abstractmethod
     async def start_cluster(self) -> None:
@@ -89,12 +96,17 @@ class Life(ABC):
     async def resize(self) -> None:
         """Add a node, or remove the node that the last call has added."""
 
+    @abstractmethod
+    def member_addresses(self) -> set[str]:
+        """Return the addresses of the members that :meth:`settle` has found in the cluster."""
+
     def check(self, now: float) -> Iterable[Problem]:
         """Return what the checks of this system have found."""
         return ()
 
     def start(self) -> None:
         self._run(self.start_cluster)
+        self._run(self._note_first_members)
         self.counts.clear()
 
     def perform(self, step: Overlap) -> None:
@@ -105,10 +117,11 @@ class Life(ABC):
 
         async def perform_all() -> None:
             began, self._stretches, self._must_alert = time.time(), {}, False
-            await asyncio.gather(*map(self._perform_event, step))
+            await asyncio.gather(*map(self._perform_event, step), self._take_receiver_down())
             await self.settle()
             if self._stretches:
                 self._check_alerts(began)
+            await self._check_receiver()
 
         self.counts["events"] += len(step)
         self.journal.write("step", name=f"step {len(self.history.steps) + 1} ({step})")
@@ -254,6 +267,36 @@ class Life(ABC):
         if text := self._describe_problems():
             self.problems.clear()
             raise FailedStep(text)
+
+    async def _note_first_members(self) -> None:
+        if self._receiver:
+            await self.next_round()
+            await self.require(lambda: not self.history.rounds[-1]["result"]["waiting_events"], "the first events")
+            self._first_members = set(self.history.rounds[-1]["result"]["members"])
+            self._receiver.posts.clear()
+
+    async def _take_receiver_down(self) -> None:
+        if self._receiver and self.counts["compared lists"] % 5 == 1:
+            self._receiver.fault = status(503)
+            await asyncio.sleep(_RECEIVER_OUTAGE)
+            self._receiver.fault = None
+
+    async def _check_receiver(self) -> None:
+        """Compare the lists. After every seventh step, first kill the controller, which may be delivering events."""
+        if not (receiver := self._receiver):
+            return
+        if self.counts["compared lists"] % 7 == 3:
+            await self.restart_controller(0, 1)
+            await self.next_round()
+
+        def addresses() -> set[str]:
+            return {name.rpartition("@")[2].partition(":")[0] for name in receiver.running_members(self._first_members)}
+
+        if not await self.wait_for(lambda: addresses() == self.member_addresses(), PATIENCE):
+            self.fail("webhook", f"its list is {sorted(addresses())}, not {sorted(self.member_addresses())}")
+        self.counts["compared lists"] += 1
+        self.counts["member events"] = len(receiver.named("member_"))
+        self.counts["repeated deliveries"] = len(receiver.posts) - len(receiver.events)
 
     def _describe_problems(self) -> str:
         return "".join(f"\n- {check}: {text}" for check, text in self.problems.items())

@@ -78,6 +78,9 @@ class MeshLife(Life):
         for pod in self._pods.all:
             pod.is_taken = False
 
+    def member_addresses(self) -> set[str]:
+        return {pod.server.address for pod in self._pods.all}
+
     def figures(self) -> Figures:
         counts = {**self.counts, **self._application.count(time.time()), **self._leaves.count(), **self._links.counts}
         lost = {step: self._application.lost[step] for step in self.history.steps}

@@ -13,14 +13,15 @@ CONTROLLERS = ("loop", "scheduled")
 SOURCES = ("dns", "kubernetes", "project")
 SETUPS = ("us", "poller", "both")
 """What connects the Erlang nodes: the controller, a poller on each node that acts like dns_cluster, or both."""
-NUMBERS = ("interval", "ticktime", "handover", "allow_empty", "resend_for")
+NUMBERS = ("interval", "ticktime", "handover", "allow_empty", "resend_for", "hook")
 """The settings of the option ``--set``."""
 
 
 class Settings(NamedTuple):
     """``interval``: the loop's option, in seconds. ``ticktime``: the ``net_ticktime`` of the Erlang nodes.
     ``handover``: 1 sets ``policy.handover_for``. ``allow_empty``: 1 sets ``policy.allow_empty`` at the start.
-    ``resend_for``: the seconds for which the application keeps sending to a peer that it has lost."""
+    ``resend_for``: the seconds for which the application keeps sending to a peer that it has lost.
+    ``hook``: 1 runs the real playbook, with the hook ``on_event``."""
 
     controller: str
     source: str
@@ -30,6 +31,7 @@ class Settings(NamedTuple):
     allow_empty: int
     resend_for: int = 20
     setup: str = "us"
+    hook: int = 0
 
     @property
     def has_controller(self) -> bool:

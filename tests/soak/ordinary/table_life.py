@@ -70,6 +70,9 @@ class TableLife(Life):
         )
         self.counts["acknowledged elements"] = len(acknowledged)
 
+    def member_addresses(self) -> set[str]:
+        return {server.address for server in self._listed}
+
     async def rolling(self) -> None:
         """Restart each server in place with SIGTERM, once the cluster is healthy."""
         for server in self._listed:

@@ -10,5 +10,5 @@
 
   always:
     - name: Run the event hooks
-      ansible.builtin.include_tasks: hooks/events.yml
-      when: __converge_events | length > 0
+      ansible.builtin.include_tasks: hooks/after_run.yml
+      when: __converge_events | length > 0 or __converge_has_backlog

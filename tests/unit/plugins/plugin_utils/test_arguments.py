@@ -15,21 +15,22 @@ import pytest
 from ansible.errors import AnsibleError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
-from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest
+from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest, execute_command
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import (
     MistypedValueError,
     build_validated_request,
     short_secret_warnings,
 )
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.in_process import is_equivalent_interpreter
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import run_command
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import task_result
 
 SECRET = "True"
 """The secret looks like the boolean True, which must not be masked."""
 
 
 def result(work: Any) -> dict[str, Any]:
-    return run_command(Command({}, work), CommandRequest({"topology": "chat"}, False, {SECRET}))
+    request = CommandRequest({"topology": "chat"}, False, {SECRET})
+    return task_result(request, execute_command(Command({}, work), request))
 
 
 def test_secret_masking_changes_only_the_strings_in_a_result() -> None:

@@ -1,0 +1,43 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The roster: the members of a cluster as the events have announced them."""
+
+from __future__ import annotations
+
+from typing import Mapping, NamedTuple, Optional
+
+JOINED, LEFT, FAILED, RECOVERED = "member_joined", "member_left", "member_failed", "member_recovered"
+MEMBER_EVENTS = (JOINED, LEFT, FAILED, RECOVERED)
+RUN_FAILED, RUN_RECOVERED, DROPPED = "run_failed", "run_recovered", "events_dropped"
+SCHEDULE, PERSON = "schedule", "person"
+"""The values of an event's key ``by``."""
+
+
+class KnownMember(NamedTuple):
+    """One member of the roster.
+
+    ``id``: the member's ID in a table, or its incarnation in a mesh. It is empty if it is not known.
+    ``address``: where the member runs, or empty if that is the host in its name.
+    ``has_failed``: whether the cluster still lists the member, and reports it as down.
+    """
+
+    id: str = ""
+    address: str = ""
+    has_failed: bool = False
+
+    def may_be(self, other: KnownMember) -> bool:
+        return self.id == other.id or not (self.id and other.id)
+
+
+Roster = Mapping[str, KnownMember]
+
+
+class RosterChange(NamedTuple):
+    """A difference between two rosters. ``event`` is empty if only a detail of the member has become known."""
+
+    event: str
+    node: str
+    reason: str
+    before: Optional[KnownMember]
+    after: Optional[KnownMember]

@@ -1,0 +1,130 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Turns what a run has seen and done into stored events."""
+
+from __future__ import annotations
+
+from typing import Any, Iterator, Optional
+
+from .._model.machines import identify_members
+from .._model.nodes import COMPLETE, FAILED
+from .._model.policy import Policy
+from .._model.reasons import Verdict
+from .._model.results import NodeIdentity, RunEvent
+from .._model.roster import JOINED, LEFT, KnownMember, Roster, RosterChange
+from .._results.events import LASTING_EVENTS
+from .._results.identities import identify_removed_member
+from .._results.record import FLAPPING_REASONS, RunRecord
+from .._results.roster import Sighting, compare_rosters, member_address, update_roster
+from .._state.event_log import VERDICT, Event, News
+from .._state.topology_state import TopologyState
+
+_UNKNOWN: tuple[str, Optional[Event]] = ("", None)
+
+
+class Announcer:
+    def __init__(self, state: TopologyState, policy: Policy) -> None:
+        self._state, self._log, self._policy = state, state.events, policy
+        self._steps: set[tuple[str, Optional[str]]] = set()
+        self._conditions: dict[str, str] = {}
+
+    def start_run(self) -> None:
+        self._steps = set()
+
+    def announce(self, record: RunRecord, is_final: bool) -> None:
+        """Store the events so far, and add them to the record.
+
+        :param is_final: whether the run is over, and was not interrupted.
+        """
+        baseline, changes = self._find_changes(record, is_final)
+        is_wanted = self._log.has_hook or self._state.store.state.backlog
+        events = record.events.build_events() if is_wanted else []
+        conditions = self._find_conditions(record, events) if is_wanted and is_final else None
+        steps = list(self._find_new_steps(record, events, is_final))
+        record.stored_events += self._log.record(News(baseline, changes, steps, conditions))
+        record.extras.waiting_events = self._log.waiting_count
+        if self._state.store.is_unusable:
+            self._conditions = {}
+
+    def _find_changes(
+        self, record: RunRecord, is_final: bool
+    ) -> tuple[Optional[Roster], list[tuple[RosterChange, Event]]]:
+        """Return the first roster if none is stored, and the changes with their events."""
+        if not record.sightings or (record.discovery and record.discovery.status == FAILED):
+            return None, []
+        first, last = record.sightings[0], record.sightings[-1]
+        before, baseline = self._log.roster, None
+        if before is None or self._is_another_cluster(before, last):
+            before = baseline = update_roster({}, first, True) or update_roster({}, last, True)
+            if not (baseline or self._is_scaled_to_zero({}, last)):
+                return None, []
+        after = {} if is_final and self._is_scaled_to_zero(before, last) else update_roster(before, last, is_final)
+        changes = compare_rosters(before, after, last) if after != before else ()
+        return baseline, [(one, self._describe_change(one, record)) for one in changes]
+
+    def _is_another_cluster(self, roster: Roster, seen: Sighting) -> bool:
+        """Return True for the written list of another project, whose topology only has the same name."""
+        if not roster or self._state.copies.may_lag or not self._log.is_roster_from_another_copy:
+            return False
+        return roster.keys().isdisjoint(seen.discovery.names | seen.observation.members)
+
+    def _is_scaled_to_zero(self, roster: Roster, seen: Sighting) -> bool:
+        """Return True if the source may be empty and is, and the run has found each member of a mesh stopped."""
+        is_empty = seen.discovery.status == COMPLETE and not (seen.discovery.nodes or seen.observation.peer_lists)
+        stored = self._state.store.state
+        # Only the state of a mesh whose former members are queried has list owners.
+        are_stopped = bool(stored.list_owners) and roster.keys().isdisjoint(stored.processes)
+        return is_empty and self._policy.allow_empty and (are_stopped or not roster)
+
+    def _describe_change(self, change: RosterChange, record: RunRecord) -> Event:
+        member = change.after or change.before or KnownMember()
+        removed = {seen.member_key(name) for name, seen in record.changes.pruned_in.items()}
+        is_removed = change.event == LEFT and not removed.isdisjoint((member.id, change.node))
+        is_own = is_removed or (change.event == JOINED and change.node in record.nodes_connected_by_run)
+        address = member_address(change.node, member)
+        # The replacement of a member that has left may have its other names.
+        identity = _identify(change.node, record) if change.after else {"names": [address], "hosts": [address]}
+        reason = "the member was removed" if is_removed else change.reason
+        return self._log.build_event(change.event, change.node, reason, is_own, identity=identity)
+
+    def _find_new_steps(self, record: RunRecord, events: list[RunEvent], is_final: bool) -> Iterator[Event]:
+        for one in events:
+            name, node = one["event"], one["node"]
+            if name not in LASTING_EVENTS and (name, node) not in self._steps and (is_final or name != "added"):
+                self._steps.add((name, node))
+                yield self._copy_event(one, record, name != "joined" or node in record.nodes_connected_by_run)
+
+    def _find_conditions(self, record: RunRecord, events: list[RunEvent]) -> dict[str, tuple[str, Optional[Event]]]:
+        """Return the verdict and the refusals.
+
+        Only those that are new to this loop have an event, or the events would alternate while two loops disagree.
+        """
+        earlier, found = self._conditions, {}
+        if not record.observation.peer_lists or record.observation.yet_to_respond:  # the refusals may still apply
+            found = dict.fromkeys(self._state.store.state.announced, _UNKNOWN)
+        for one in events if record.observation.peer_lists else ():
+            if one["event"] in LASTING_EVENTS and one["reason"] not in FLAPPING_REASONS:
+                key = f"{one['event']} {one['node']}"
+                code = "failed" if one["event"] == "connect_failed" else one["reason"].partition(":")[0]
+                found[key] = code, None if earlier.get(key) == code else self._copy_event(one, record, True)
+        verdict = record.verdict_unless_transient
+        found[VERDICT] = earlier.get(VERDICT, ""), None
+        if verdict and (verdict == Verdict.WHOLE or verdict != earlier.get(VERDICT)):
+            details = {"before": record.verdict_before, "after": verdict}
+            found[VERDICT] = verdict, self._log.build_event("verdict_changed", None, "", False, **details)
+        self._conditions = {key: value for key, (value, _event) in found.items()}
+        return found
+
+    def _copy_event(self, event: RunEvent, record: RunRecord, is_own: bool) -> Event:
+        node = event["node"] or ""
+        details: dict[str, Any] = {"observer": event["observer"], "operation": event["operation"]}
+        removed_from = record.changes.pruned_in.get(node) if event["event"] in ("left", "came_back") else None
+        details["identity"] = identify_removed_member(node, removed_from) if removed_from else _identify(node, record)
+        return self._log.build_event(event["event"], node, event["reason"], is_own, **details)
+
+
+def _identify(node: str, record: RunRecord) -> NodeIdentity:
+    discovery, observation, _plan = record.sightings[-1]
+    identity = identify_members([node], discovery.nodes, observation)[node]
+    return {"names": list(identity.names), "hosts": list(identity.hosts)}

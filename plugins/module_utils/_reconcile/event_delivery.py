@@ -1,0 +1,33 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Opens the backlog of the hook ``on_event`` outside a run, for the code that delivers its events."""
+
+from __future__ import annotations
+
+from typing import Any, Mapping
+
+from .._config.argument_spec import TOPOLOGY_SPEC
+from .._config.topology import parse_topology_for_state
+from .._state.backlog import EventQueue
+from .._state.topology_state import open_state
+
+QUEUE_SPEC: dict[str, dict[str, Any]] = {**TOPOLOGY_SPEC, "cluster_file": {"type": "path"}}
+DEFAULT_TIMEOUT = "60"
+"""The default of the option ``event_timeout``."""
+_EARLY_FAILURE = "the run failed before it read the cluster. Its output has the cause"
+"""Ansible's own message may quote a secret."""
+
+
+def open_queue(params: Mapping[str, Any], holder: str, timeout: float, has_failed_early: bool) -> EventQueue:
+    """Return the topology's queue of events.
+
+    :param has_failed_early: whether the run has failed, and may not have got far enough to store that event.
+    :raises OptionError: the options that locate the state are invalid.
+    """
+    topology = parse_topology_for_state(params)
+    state = open_state(topology, params["memory"], converges=True, cluster_file=params["cluster_file"])
+    if has_failed_early:
+        state.events.has_hook = True
+        state.events.record_failure(_EARLY_FAILURE)
+    return EventQueue(state.store, holder, timeout)

@@ -1,0 +1,260 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Stores each event once, however many controllers see its cause.
+
+One write changes the roster and adds the events to the hook's backlog, so a run that is killed loses no event.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from contextlib import contextmanager
+from contextvars import ContextVar
+from dataclasses import replace
+from typing import Any, Callable, Iterator, Mapping, NamedTuple, Optional, Sequence, cast
+
+from .._model.errors import ClusterError, RoundError
+from .._model.findings import Code, Finding
+from .._model.results import StoredEvent
+from .._model.roster import (
+    DROPPED,
+    JOINED,
+    MEMBER_EVENTS,
+    PERSON,
+    RUN_FAILED,
+    RUN_RECOVERED,
+    Roster,
+    RosterChange,
+)
+from .backlog import MAX_EVENTS, new_event, with_events
+from .clock import iso_time
+from .records import Backlog
+from .run_log import RunLog
+from .schema import State
+from .store import StateStore
+
+backlog_listener: ContextVar[Optional[Callable[[], None]]] = ContextVar("backlog_listener", default=None)
+"""Called in a loop's thread while events are waiting for the hook."""
+
+VERDICT = "verdict"
+_FAILURE = "failure of a "
+"""The keys of ``State.announced``, beside one for each refusal. A failure's key ends with the kind of run."""
+_MAX_REASON_LENGTH = 600
+_ABANDONED_AFTER = 8 * 86400.0
+"""Seconds after which a backlog that no run delivers is deleted. A weekly schedule keeps its backlog."""
+_RESET = (
+    "an older release or a damaged file has reset the stored events, so the hook on_event may have missed some. "
+    "Use the same release on all controllers"
+)
+
+Event = Mapping[str, Any]
+
+
+class News(NamedTuple):
+    """What a run has found since it last reported.
+
+    ``baseline``: the members that get no event, if the roster starts now.
+    ``changes``: the changes of the roster, each with its event.
+    ``steps``: the events of the run's own steps.
+    ``conditions``: the value of each lasting condition, with the event for its start. None if they are not known.
+        A condition without an event is only kept from ending.
+    """
+
+    baseline: Optional[Roster] = None
+    changes: Sequence[tuple[RosterChange, Event]] = ()
+    steps: Sequence[Event] = ()
+    conditions: Optional[Mapping[str, tuple[str, Optional[Event]]]] = None
+
+
+class EventLog:
+    """The stored events of one topology.
+
+    ``roster``: the roster from before this run read the cluster, with the run's own changes. A change that another
+    run has stored since then is newer than the observation, and must not be undone.
+    ``has_hook``: whether this run's topology has the hook ``on_event``, or None if that is not known.
+    ``mask_secrets``: is applied to each event before it is stored.
+
+    :param owner: identifies this run's copy of the project.
+    """
+
+    def __init__(self, store: StateStore, log: RunLog, owner: str, warn: Callable[[Finding], None]) -> None:
+        self.roster: Optional[Roster] = None
+        self.has_hook: Optional[bool] = None
+        self.mask_secrets: Callable[[Any], Any] = lambda value: value
+        self._store, self._log, self._owner, self._warn = store, log, owner, warn
+        self._unsaved: deque[Event] = deque(maxlen=MAX_EVENTS)
+        self._is_failing = False
+
+    @property
+    def is_roster_from_another_copy(self) -> bool:
+        return self._store.state.roster_owner != self._owner
+
+    @property
+    def waiting_count(self) -> int:
+        backlog = self._store.state.backlog
+        return len(backlog.events) if backlog and not self._store.is_unusable else 0
+
+    def note_roster(self) -> None:
+        """Keep the stored roster for the comparison. Call this before reading the cluster."""
+        self.roster = self._store.state.roster
+
+    def build_event(self, event: str, node: Optional[str], reason: str, is_own: bool, **details: Any) -> Event:
+        """Return an event with an ID and a time. ``is_own`` says whether this run has caused it."""
+        reason = " ".join(self.mask_secrets(reason).split())
+        reason = reason if len(reason) <= _MAX_REASON_LENGTH else f"{reason[:_MAX_REASON_LENGTH]}…"
+        by = self._log.by if is_own else None
+        built = new_event(event, self.mask_secrets(node), reason, self._store.clock().wall, by)
+        return {**built, **self.mask_secrets(details)}
+
+    def note_outcome(self, failure: str) -> None:
+        """Keep why the run has failed, or that it has not, for the next call of :meth:`record`.
+
+        A loop notes only the start of its failure, or the events would alternate while another controller succeeds.
+        """
+        is_announced = any(key.startswith(_FAILURE) for key in self._store.state.announced)
+        if failure and not self._is_failing:
+            self._unsaved.append(self.build_event(RUN_FAILED, None, failure, True))
+        elif not failure and (self._is_failing or (is_announced and not self._store.is_unusable)):
+            self._unsaved.append(self.build_event(RUN_RECOVERED, None, "runs are succeeding again", True))
+        self._is_failing = bool(failure)
+
+    def record_failure(self, failure: str) -> list[StoredEvent]:
+        self.note_outcome(failure)
+        return self.record(News())
+
+    @contextmanager
+    def recording_failure(self) -> Iterator[None]:
+        """Record a failure that keeps a round from starting, such as a missing cookie file."""
+        try:
+            yield
+        except ClusterError as error:
+            if not isinstance(error, RoundError):
+                self.record_failure(str(error))
+            raise
+
+    def record(self, news: News) -> list[StoredEvent]:
+        """Store what no other run has stored, and return the events that the run's result does not have yet.
+
+        While the state is unusable, steps and failures wait in memory. The rest follows from a later observation.
+        """
+        self._unsaved.extend(news.steps)
+        before, events = self._store.state, cast("list[Event]", [])
+        if self._store.is_unusable:
+            return []
+        is_reset = self.has_hook and not before.backlog and before.roster is None and self._log.has_had_roster
+
+        def change(state: State) -> None:
+            events[:] = [self.build_event(DROPPED, None, _RESET, False)] if is_reset else []
+            events.extend(self._apply(state, news))
+
+        draft = replace(before)
+        change(draft)
+        if draft != before:
+            self._store.update(change)
+        if self._store.is_unusable:
+            return []
+        self._unsaved.clear()
+        if news.changes or news.baseline is not None:
+            members = {**(news.baseline or self.roster or {}), **{one.node: one.after for one, _event in news.changes}}
+            self.roster = {name: one for name, one in members.items() if one}
+        if self.waiting_count and (listener := backlog_listener.get()):
+            listener()
+        return self._report(events)
+
+    def _report(self, events: Sequence[Event]) -> list[StoredEvent]:
+        new = [one for one in events if one["event"] in (*MEMBER_EVENTS, RUN_FAILED, RUN_RECOVERED, DROPPED)]
+        for one in new:
+            if one["event"] == DROPPED:
+                self._warn(Finding(one["reason"], Code.EVENTS_DROPPED))
+        # The log has the run's own changes as ``joined`` and ``left``.
+        self._log.append_events(one for one in new if not (one["by"] and one["event"] in MEMBER_EVENTS))
+        return [cast(StoredEvent, {key: one[key] for key in StoredEvent.__annotations__}) for one in new]
+
+    def _apply(self, state: State, news: News) -> Iterator[Event]:
+        """Update the state's fields without changing their old values in place, and yield the events."""
+        yield from self._open_or_close_backlog(state)
+        state.announced = dict(state.announced)
+        changes = list(self._change_roster(state, news))
+        joined = {one["node"] for one in changes if one["event"] == JOINED}
+        # Each loop sees a node join, whichever of them has connected it.
+        own = [one for one in self._unsaved if one["by"] or one["node"] in joined]
+        own = [one for one in own if _announce_outcome(state, one)]
+        conditions = _announce_conditions(state, news) if state.backlog else []
+        events = sorted((*changes, *own, *conditions), key=lambda one: str(one["time"]))
+        yield from events
+        if backlog := state.backlog:
+            state.backlog = with_events(backlog, events)
+            if count := state.backlog.missed - backlog.missed:
+                text = f"{MAX_EVENTS} events are waiting for the hook on_event, so the oldest {count} had to be dropped"
+                yield self.build_event(DROPPED, None, text, False)
+
+    def _open_or_close_backlog(self, state: State) -> Iterator[Event]:
+        backlog = state.backlog
+        if self.has_hook:
+            if not backlog or self._log.by != PERSON:
+                state.backlog = (backlog or Backlog(""))._replace(owner=self._owner)
+            return
+        if not backlog:
+            return
+        is_removed = self.has_hook is False and backlog.owner == self._owner
+        oldest = iso_time(self._store.clock().wall - _ABANDONED_AFTER)
+        if is_removed or (backlog.events and backlog.events[0]["time"] < oldest):
+            state.backlog = None
+            state.announced = {key: value for key, value in state.announced.items() if key.startswith(_FAILURE)}
+            if backlog.events:
+                text = (
+                    f"the hook on_event is no longer used, so its waiting events ({len(backlog.events)}) were dropped"
+                )
+                yield self.build_event(DROPPED, None, text, False)
+
+    def _change_roster(self, state: State, news: News) -> Iterator[Event]:
+        stored = news.baseline if news.baseline is not None and state.roster == self.roster else state.roster
+        if stored is None:
+            return
+        roster = dict(stored)
+        for change, event in news.changes:
+            if roster.get(change.node) != change.before:
+                continue
+            if change.after:
+                roster[change.node] = change.after
+            else:
+                del roster[change.node]
+            if change.event:
+                yield event
+        if roster != state.roster:
+            state.roster, state.roster_owner = roster, self._owner
+
+
+def _announce_outcome(state: State, event: Event) -> bool:
+    """Store the start or the end of a failure. Return False if the state has that already.
+
+    A run by hand does not show that the schedule works again.
+    """
+    key, count = f"{_FAILURE}{event['by']}", len(state.announced)
+    if event["event"] == RUN_FAILED:
+        state.announced.setdefault(key, event["time"])
+    elif event["event"] == RUN_RECOVERED:
+        state.announced.pop(key, None)
+        state.announced.pop(_FAILURE + PERSON, None)
+        return len(state.announced) != count and not any(one.startswith(_FAILURE) for one in state.announced)
+    else:
+        return True
+    return len(state.announced) != count
+
+
+def _announce_conditions(state: State, news: News) -> list[Event]:
+    """Store the lasting conditions, and return the events of those that have begun."""
+    if news.conditions is None:
+        return []
+    before, events = state.announced, []
+    state.announced = {key: one for key, one in before.items() if key in news.conditions or key.startswith(_FAILURE)}
+    for key, (value, event) in news.conditions.items():
+        if not event or before.get(key) == value:
+            continue
+        state.announced[key] = value
+        if key != VERDICT:
+            events.append(event)
+        elif (old := before.get(key, event["before"])) not in (None, value):
+            events.append({**event, "before": old, "reason": f"{value} (was {old})"})
+    return events

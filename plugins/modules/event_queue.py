@@ -1,0 +1,123 @@
+#!/usr/bin/python
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The module with which the role ``converge`` takes the events for the hook ``on_event`` from the stored state."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: event_queue
+short_description: Internal - take the next event for the hook on_event
+version_added: 1.0.0
+author:
+  - The selfheal.cluster maintainers (@selfheal)
+description:
+  - For the role P(selfheal.cluster.converge#role) only. It may change in any release.
+extends_documentation_fragment:
+  - selfheal.cluster.discovery
+  - selfheal.cluster.membership
+  - selfheal.cluster.attributes
+  - selfheal.cluster.attributes.action_group
+  - selfheal.cluster.attributes.in_process
+options:
+  step:
+    description:
+      - V(next) takes the next event, and V(finish) takes none. V(fail) records that the hook has failed.
+    type: str
+    choices: [next, finish, fail]
+    required: true
+  delivered:
+    description: The ID of the event for which the hook has succeeded.
+    type: str
+  failed_early:
+    description: Whether the run has failed before it read the cluster.
+    type: bool
+    default: false
+  holder:
+    description: The process that runs the hook. The action plugin sets this.
+    type: str
+  event_timeout:
+    description: The time limit of the hook.
+    type: str
+    default: "60"
+  cluster_file:
+    description: See O(selfheal.cluster.membership#module:cluster_file).
+    type: path
+attributes:
+  check_mode:
+    description: Can run in check mode and return changed status prediction without modifying target.
+    support: full
+  diff_mode:
+    description: Will return details on what has changed (or possibly needs changing in check mode), when in diff mode.
+    support: none
+  idempotent:
+    description: When run twice in a row outside check mode, with the same arguments, the second invocation indicates
+      no change.
+    support: full
+"""
+
+EXAMPLES = r"""
+- name: Take the next event
+  selfheal.cluster.event_queue:
+    topology: web
+    strategy: dns
+    config:
+      query: web.example.net
+      node_basename: web
+    step: next
+"""
+
+RETURN = r"""
+event:
+  description: The event for which to run the hook.
+  returned: if one is due
+  type: dict
+  sample: {id: 3f9c2a7be0d14c55, event: member_left, node: web@10.0.0.4}
+"""
+
+from ..module_utils._config.values import parse_duration
+from ..module_utils._model.errors import ClusterError
+from ..module_utils._model.results import ModuleResult
+from ..module_utils._module import Command, CommandRequest, run_as_module
+from ..module_utils._reconcile.event_delivery import DEFAULT_TIMEOUT, QUEUE_SPEC, open_queue
+from ..module_utils._state.jobs import detect_run_context
+
+
+def run_module(request: CommandRequest) -> ModuleResult:
+    params, unchanged = request.params, {"changed": False}
+    if request.check_mode:
+        return ModuleResult(unchanged)
+    try:
+        timeout = parse_duration("event_timeout", params["event_timeout"])
+        queue = open_queue(params, params["holder"], timeout, params["failed_early"])
+        if params["step"] == "fail":
+            queue.record_failure()
+            return ModuleResult(unchanged)
+        delivery = queue.advance(params["delivered"], params["step"] == "next", not detect_run_context().is_scheduled)
+    except ClusterError as error:  # after an early failure, the run has reported the same error
+        problems = [] if params["failed_early"] else [f"the events for the hook on_event have to wait: {error}"]
+        return ModuleResult(unchanged, list(map(request.format_failure, problems)))
+    warnings = [request.format_failure(delivery.warning)] if delivery.warning else []
+    return ModuleResult({**unchanged, **({"event": delivery.event} if delivery.event else {})}, warnings)
+
+
+COMMAND = Command(
+    {
+        **QUEUE_SPEC,
+        "step": {"type": "str", "required": True, "choices": ["next", "finish", "fail"]},
+        "delivered": {"type": "str"},
+        "failed_early": {"type": "bool", "default": False},
+        "holder": {"type": "str"},
+        "event_timeout": {"type": "str", "default": DEFAULT_TIMEOUT},
+    },
+    run_module,
+)
+
+
+def main() -> None:
+    run_as_module(COMMAND)
+
+
+if __name__ == "__main__":
+    main()

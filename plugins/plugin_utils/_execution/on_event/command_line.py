@@ -1,0 +1,120 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Builds the ``ansible-playbook`` command that runs a hook with the inventory, variables and logins of this run."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+import yaml
+from ansible import constants as C
+from ansible import context
+from ansible.parsing.vault import VaultHelper
+from ansible.template import is_trusted_as_template
+
+from ..._inventory.vault import share_vault_passwords
+from ..._monitor.health_files import DIRECTORY_VARIABLE
+from .hook import Hook
+
+_OPTIONS = {
+    "remote_user": "--user",
+    "private_key_file": "--private-key",
+    **{
+        name: f"--{name.replace('_', '-')}"
+        for name in (
+            *("timeout", "become_method", "become_user", "become_password_file", "connection_password_file"),
+            *("ssh_common_args", "ssh_extra_args", "sftp_extra_args", "scp_extra_args"),
+        )
+    },
+}
+_SET_BY_ANSIBLE = (
+    *("ansible_", "inventory_", "role_name", "role_path", "role_uuid", "__converge", "__playbook"),
+    *("hostvars", "play_hosts", "playbook_dir", "group_names"),
+)
+_RESERVED = ("groups", "vars", "omit", "environment", "converge_event", "converge_result")
+
+
+def why_no_second_playbook(variables: Mapping[str, Any]) -> str:
+    """Return why another process of Ansible cannot run a hook for this host, or nothing if it can."""
+    files = (context.CLIARGS.get(name) for name in ("become_password_file", "connection_password_file"))
+    is_piped = any(file and not os.path.isfile(file) for file in files)
+    if is_piped or context.CLIARGS.get("ask_pass") or context.CLIARGS.get("become_ask_pass"):
+        return "a password was typed or piped in. Use --become-password-file or --connection-password-file with a file"
+    if not all("," in one or os.path.exists(one) for one in variables.get("ansible_inventory_sources", ())):
+        return "an inventory cannot be read again" if variables.get("inventory_file") else ""
+    if not variables.get("inventory_file") and variables["inventory_hostname"] in variables["groups"]["all"]:
+        return "a task has added the topology's host. Put the host into an inventory"
+    return ""
+
+
+class CommandLine:
+    """The command for the hooks of this run. Create it in Ansible's worker, which shares its Vault passwords.
+
+    :param task: the task that runs the loops.
+    """
+
+    def __init__(self, task: Any, variables: Mapping[str, Any]) -> None:
+        self.directory = os.getcwd()
+        self._extra = task.get_variable_manager().extra_vars
+        self._is_users_playbook = not all(one.startswith("selfheal.cluster.") for one in context.CLIARGS["args"])
+        self._arguments = [*_options_of_run(variables), f"--connection={task.connection}"]
+        playbooks = [os.path.dirname(os.path.abspath(one)) for one in context.CLIARGS["args"] if os.path.isfile(one)]
+        self.environment = {
+            **{name: value for name, value in os.environ.items() if name != DIRECTORY_VARIABLE},
+            "ANSIBLE_COLLECTIONS_PATH": _search_path(playbooks, "collections", "COLLECTIONS_PATHS"),
+            "ANSIBLE_ROLES_PATH": _search_path(playbooks, "roles", "DEFAULT_ROLES_PATH"),
+            "ANSIBLE_STDOUT_CALLBACK": "selfheal.cluster.summary",
+            "ANSIBLE_LOCAL_TEMP": C.DEFAULT_LOCAL_TMP,
+            "ANSIBLE_ASK_VAULT_PASS": "false",
+            "ANSIBLE_FORCE_COLOR": "false",
+            "PYTHONUNBUFFERED": "1",
+        }
+
+    def build(self, hook: Hook, private: Path) -> list[str]:
+        """Write the variables to files in a private directory, and return the command that reads them."""
+        own = {"host": hook.host, "path": hook.path, "timeout": hook.timeout, "mailbox": str(private)}
+        own["has_play_variables"] = self._is_users_playbook
+        of_play = {
+            name: hook.variables[name]
+            for name in (hook.variables if self._is_users_playbook else ())
+            if not (name in _RESERVED or name in self._extra or name.startswith(_SET_BY_ANSIBLE))
+        }
+        for name, values in (("extra", {**self._extra, "__event": own}), ("play", of_play)):
+            (private / f"{name}.yml").write_text(yaml.serialize(_to_node(values)), encoding="utf-8")
+        arguments = [*self._arguments, f"--extra-vars=@{private}/extra.yml", "selfheal.cluster.internal.run_event_hook"]
+        return [sys.executable, "-P", "-m", "ansible.cli.playbook", *arguments]
+
+
+def _options_of_run(variables: Mapping[str, Any]) -> Iterator[str]:
+    given = context.CLIARGS
+    yield from (f"--inventory={source}" for source in variables.get("ansible_inventory_sources", ()))
+    yield from (f"--vault-id={one}" for one in share_vault_passwords())
+    yield from (f"{option}={given[name]}" for name, option in _OPTIONS.items() if given.get(name))
+    yield from (f"--module-path={path}" for path in given.get("module_path") or ())
+    yield from (f"--{name}" for name in ("become", "diff") if given.get(name))
+    yield from ["-v"] * given.get("verbosity", 0)
+
+
+def _search_path(playbooks: list[str], name: str, setting: str) -> str:
+    return os.pathsep.join([*(os.path.join(one, name) for one in playbooks), *C.config.get_config_value(setting)])
+
+
+def _to_node(value: Any) -> yaml.Node:
+    """Return a value as YAML, in which templates stay templates, text stays text, and Vault values stay encrypted."""
+    if ciphertext := VaultHelper.get_ciphertext(value, with_tags=False):
+        return yaml.ScalarNode("!vault", ciphertext, style="|")
+    if isinstance(value, Mapping):
+        return yaml.MappingNode("tag:yaml.org,2002:map", [(_to_node(key), _to_node(one)) for key, one in value.items()])
+    if isinstance(value, (list, tuple, set)):
+        return yaml.SequenceNode("tag:yaml.org,2002:seq", list(map(_to_node, value)))
+    for kind in (bool, int, float):
+        if value is None or isinstance(value, kind):
+            return yaml.representer.SafeRepresenter().represent_data(None if value is None else kind(value))
+    # Ansible reads an unsafe "1" as a number.
+    is_unsafe = not is_trusted_as_template(value) and ("{" in str(value) or str(value).startswith("#jinja2"))
+    return yaml.ScalarNode("!unsafe" if is_unsafe else "tag:yaml.org,2002:str", str(value), style='"')

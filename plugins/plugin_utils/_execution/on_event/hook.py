@@ -1,0 +1,72 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The hook ``on_event`` of one topology, and what its delivery needs from the topology's variables."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping
+from contextlib import suppress
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from ansible import constants as C
+from ansible.errors import AnsibleError
+from ansible.template import Templar
+
+from ....module_utils._config.topology import discovery_options_with_defaults
+from ....module_utils._reconcile.event_delivery import QUEUE_SPEC
+from ....module_utils._state.backlog import new_event
+from ....module_utils._state.jobs import detect_run_context
+from ..._inventory.source_options import TopologyError
+from ..arguments import arguments_from_host_variables, build_validated_request
+from ..interruption import is_interrupted
+
+_SECONDS_IN_SCHEDULED_RUN = 45.0
+"""The time after which a scheduled run starts no further hook, because the next run's joins would have to wait."""
+
+
+class Hook(NamedTuple):
+    """``host``: the topology's inventory host. ``path``: the task file. ``timeout``: the seconds for one event.
+
+    ``variables``: the host's variables, of which the hook's own process cannot read some from the inventory.
+    """
+
+    host: str
+    path: str
+    timeout: float
+    variables: Mapping[str, Any]
+
+
+def build_test_event() -> Mapping[str, Any]:
+    return {**new_event("test", None, "this is a test of the hook on_event", time.time()), "members": [], "missed": 0}
+
+
+def find_queue_arguments(variables: Mapping[str, Any], templar: Templar, given: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the module arguments that locate the topology's state, or nothing if they are invalid.
+
+    A secret that cannot be read must not keep the hook from reporting that runs fail.
+
+    :param given: the task's arguments, such as ``module_defaults``.
+    """
+    defaults = {option: given[option] for option in QUEUE_SPEC.keys() & given.keys()}
+    for options in (QUEUE_SPEC.keys(), QUEUE_SPEC.keys() - {"driver_config"}):
+        with suppress(AnsibleError, TopologyError, TypeError, ValueError):
+            found = defaults | arguments_from_host_variables(
+                variables["inventory_hostname"], variables, options, lambda name: templar.template(variables[name])
+            )
+            task_file = variables.get("topology_list_nodes_tasks")
+            found |= discovery_options_with_defaults({**found, "list_nodes_tasks": task_file})
+            build_validated_request(found, QUEUE_SPEC, False)
+            return found
+    return {}
+
+
+def has_time_for_event() -> bool:
+    """Return False if this playbook should leave the remaining events to the next run."""
+    first = Path(C.DEFAULT_LOCAL_TMP, "first-event")
+    with suppress(FileExistsError):
+        first.touch(exist_ok=False)
+    is_late = is_interrupted() or time.time() - first.stat().st_mtime > _SECONDS_IN_SCHEDULED_RUN
+    return not (is_late and detect_run_context().is_scheduled)

@@ -1,0 +1,47 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decides how the hooks of a loop are run, and says so when the loop starts."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ansible.template import Templar
+
+from ....module_utils._reconcile.event_delivery import QUEUE_SPEC
+from ..._inventory.cluster_file import describe_late_hooks
+from ..._inventory.controller_paths import with_controller_paths
+from ..._report.terminal import print_warning
+from ..arguments import build_validated_request
+from ..role_options import RoleOptions
+from .command_line import CommandLine, why_no_second_playbook
+from .dispatcher import Dispatcher
+from .hook import find_queue_arguments
+
+_AS_MODULE = (
+    "the loop runs as a separate module. Run it on the controller with Ansible's own Python, and without become, "
+    "environment or a task timeout"
+)
+
+
+def prepare_hooks_of_loop(
+    task: Any, variables: Mapping[str, Any], templar: Templar, log_file: str, is_in_process: bool = True
+) -> Dispatcher | None:
+    """Warn of the hooks that run only when the loop ends. Return the dispatcher if ``on_event`` can run at once."""
+    options = RoleOptions(variables, lambda name: templar.template(variables[name]))
+    subject = f"topology {str(variables['inventory_hostname'])!r}"
+    if task.check_mode:
+        return None
+    if late := describe_late_hooks(dict(options.task_files())):
+        print_warning(f"{subject}: {late}")
+    hook = options.event_hook()
+    obstacle = why_no_second_playbook(variables) if is_in_process else _AS_MODULE
+    if hook and obstacle:
+        print_warning(f"{subject}: the hook on_event runs only when this loop ends, because {obstacle}")
+    if not hook or obstacle or not (arguments := find_queue_arguments(variables, templar, task.args)):
+        return None
+    directory = templar.template(variables.get("topology_directory")) or task.get_loader().get_basedir()
+    request = build_validated_request(with_controller_paths(arguments, directory), QUEUE_SPEC, False)
+    return Dispatcher(hook, CommandLine(task, variables), request, log_file)

@@ -1,0 +1,67 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The directory through which a loop passes events to the playbook that runs its hook.
+
+The playbook creates the file ``ready`` when it has finished an event. The loop replaces that file with ``event``.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import json
+import os
+import shutil
+import time
+from collections.abc import Mapping
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+POLL_SECONDS = 0.02
+
+
+class Mailbox:
+    """The loop's side. It holds a lock on the directory, by which the playbook sees that the loop is alive."""
+
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
+        self._lock = os.open(directory, os.O_RDONLY)
+        fcntl.flock(self._lock, fcntl.LOCK_EX)
+
+    @property
+    def is_taken(self) -> bool:
+        return not (self.directory / "event").exists()
+
+    @property
+    def is_done(self) -> bool:
+        return (self.directory / "ready").exists()
+
+    def send(self, event: Mapping[str, Any]) -> None:
+        (self.directory / "ready").unlink(missing_ok=True)
+        (self.directory / "draft").write_text(json.dumps(event))
+        (self.directory / "draft").replace(self.directory / "event")
+
+    def close(self) -> None:
+        os.close(self._lock)
+
+
+def receive(directory: Path, is_first: bool) -> Any:
+    """Report that the last event is finished, and wait for the next one. Return None if no further event will come."""
+    if is_first:
+        for variables in directory.glob("*.yml"):  # Ansible has read them, and they may hold secrets
+            variables.unlink()
+    else:
+        (directory / "ready").touch()
+    lock = os.open(directory, os.O_RDONLY)
+    try:
+        while True:
+            with suppress(BlockingIOError):
+                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                shutil.rmtree(directory, ignore_errors=True)
+                return None
+            with suppress(FileNotFoundError):
+                return json.loads((directory / "event").replace(directory / "taken").read_text())
+            time.sleep(POLL_SECONDS)
+    finally:
+        os.close(lock)

@@ -1,0 +1,20 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Handle the event
+  timeout: "{{ __converge_event_timeout }}"
+  block:
+    - name: Run the hook on_event
+      ansible.builtin.include_tasks: "{{ __converge_files.on_event }}"
+      vars:
+        converge_event: "{{ __converge_delivery.event }}"
+      when: __converge_delivery.event is defined
+
+- name: Mark the event as delivered
+  selfheal.cluster.event_queue:
+    step: "{{ 'next' if __converge_remaining > 1 else 'finish' }}"
+    delivered: "{{ __converge_delivery.event.id }}"
+    event_timeout: "{{ __converge_event_timeout | string }}"
+  register: __converge_delivery
+  when: __converge_delivery.event is defined

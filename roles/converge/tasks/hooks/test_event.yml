@@ -1,0 +1,36 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Fail if the topology is invalid
+  ansible.builtin.fail:
+    msg: "{{ topology_problem }}"
+  when: topology_problem is defined
+
+- name: Validate the hook options
+  selfheal.cluster.playbook_step:
+    step: check_options
+
+- name: Fail if no topology has the hook
+  ansible.builtin.fail:
+    msg: "topology '{{ __converge_name }}': there is no hook to test. Set on_event to a task file"
+  when: ansible_play_hosts_all | map('extract', hostvars) | selectattr('topology_on_event', 'defined') | length == 0
+
+- name: Test the hook
+  when: "'on_event' in __converge_given and not ansible_check_mode"
+  timeout: "{{ __converge_event_timeout }}"
+  block:
+    - name: Create a test event
+      selfheal.cluster.event_step:
+      register: __converge_delivery
+
+    - name: Run the hook on_event
+      ansible.builtin.include_tasks: "{{ __converge_files.on_event }}"
+      loop: ["{{ __converge_delivery.event | default({}) }}"]
+      loop_control:
+        loop_var: converge_event
+        label: test
+
+    - name: Show the outcome
+      ansible.builtin.debug:
+        msg: "{{ __converge_name }}: the hook on_event has handled the test event"

@@ -1,0 +1,108 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tests on real nodes that single runs deliver each event to the hook ``on_event``."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+
+from tests.harness.erlang.beam import COOKIE, beams, join, wait_whole
+from tests.harness.http_service import status
+from tests.harness.receiver import POST
+
+STATUS, TEST_EVENT = "selfheal.cluster.status", "selfheal.cluster.test_event"
+SCHEDULED = {"SELFHEAL_CLUSTER_SCHEDULE": "selfheal"}
+
+
+def test_changes_between_runs_reach_only_the_new_hook_and_a_failed_hook_is_repeated(hooked):
+    receiver = hooked.receiver
+    hooked.write("old.yml", [{"ansible.builtin.fail": {"msg": "an old hook ran"}}])
+    with beams(4) as (first, second, old, new):
+        join([first, second, old])
+        hooked.define([first, second, old], on_join="old.yml", on_leave="old.yml")
+        assert hooked.run().ok().of("chat", "")["events"] == []
+
+        old.kill()
+        new.connect(first)
+        wait_whole([first, second, new])
+        hooked.list([first, second, new])
+        receiver.fault = status(503)
+        failed = hooked.run(**SCHEDULED)
+        expected = [("member_joined", new.name), ("member_left", old.name)]
+        assert [(one["event"], one["node"]) for one in failed.of("chat", "")["events"]] == expected
+        assert not failed.of("chat", "")["changed"]
+        assert failed.code == 2
+        assert "on_event failed for member_joined: Status code was 503" in failed.text
+        assert "an old hook ran" not in failed.text
+
+        receiver.fault = None
+        hooked.run("--check").ok()
+        shown = hooked.run(playbook=STATUS).ok()
+        assert f"member left {old.name} (observed)" in shown.text
+        assert "2 events are waiting" in shown.text
+        assert shown.of("chat", "")["changes"] == []
+        assert receiver.posts == []
+
+        hooked.write("hosts", f"web3 ip={old.address}\n")
+        hooked.run("-i", "hosts").ok()
+        assert hooked.run().ok().of("chat", "")["waiting_events"] == 0
+    assert [(one["event"], one["node"]) for one in receiver.posts] == expected
+    left = receiver.posts[1]
+    assert (left["host"], left["address"], left["by"], left["topology"]) == ("web3", old.address, None, "chat")
+    assert left["members"] == sorted(node.name for node in (first, second, new))
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("together", ["true", "false"])
+def test_run_that_fails_before_its_verdict_has_one_event_and_so_has_the_recovery(hooked, together):
+    arguments = ("-e", f"converge_together={together}")
+    with beams(1) as nodes:
+        for broken in ({"cookie_file": "/no/such/{% raw %}{{ 7 * 7 }}{% endraw %}"}, {"cookie": "{{ unknown }}"}):
+            hooked.receiver.posts.clear()
+            hooked.define(nodes, driver_config=broken)
+            assert [hooked.run(*arguments, **SCHEDULED).code for _run in range(2)] == [2, 2]
+            hooked.define(nodes)
+            hooked.run(*arguments, **SCHEDULED).ok()
+            assert hooked.receiver.named("") == [("run_failed", None), ("run_recovered", None)]
+            assert ("{{ 7 * 7 }}" in hooked.receiver.posts[0]["text"]) == ("cookie_file" in broken)
+        assert re.search(r"UTC chat: run failed \(by the schedule on", hooked.run(playbook=STATUS).text)
+
+
+@pytest.mark.long
+def test_each_topology_gets_its_events_beside_a_hanging_hook_and_with_run_once(hooked):
+    hooked.write("event.yml", [{**POST, "run_once": True, "when": "converge_event.event == 'member_joined'"}])
+    hooked.write("hang.yml", [{"ansible.builtin.raw": "sleep 8"}])
+    with beams(6) as nodes:
+        hooked.define(nodes[:2], "a", on_event="hang.yml", event_timeout=2)
+        hooked.define(nodes[2:4], "b")
+        hooked.define(nodes[4:], "c")
+        run = hooked.run()
+    assert "Timed out after 2 second" in run.text
+    assert sorted((one["topology"], one["by"]) for one in hooked.receiver.posts) == [("b", "person"), ("c", "person")]
+    assert COOKIE not in str(hooked.receiver.posts)
+
+
+@pytest.mark.long
+def test_test_event_and_mistakes(hooked):
+    with beams(2) as nodes:
+        hooked.define(nodes)
+        hooked.run("--check", playbook=TEST_EVENT).ok()
+        run = hooked.run(playbook=TEST_EVENT).ok()
+        assert hooked.receiver.named("") == [("test", None)]
+        assert "did not finish" not in run.text
+
+        hooked.write("group_vars/all.yml", {})
+        assert "'webhook_url' is undefined" in hooked.run(playbook=TEST_EVENT).text
+        hooked.define(nodes, on_event=None)
+        assert "there is no hook to test" in hooked.run(playbook=TEST_EVENT).text
+        for mistake, message in [
+            ({"memory": "false"}, "on_event: needs stored state"),
+            ({"event_timeout": "soon"}, "event_timeout: 'soon'"),
+            ({"on_event": "none.yml"}, "none.yml does not exist"),
+        ]:
+            hooked.define(nodes, **mistake)
+            assert message in hooked.run().text
+        assert not nodes[0].peers()

@@ -1,0 +1,141 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tests on real nodes that a loop runs the hook ``on_event`` at once, beside its rounds."""
+
+from __future__ import annotations
+
+import signal
+from contextlib import suppress
+from pathlib import Path
+
+import pytest
+
+from tests.harness.ansible.background import is_alive
+from tests.harness.ansible.command import AS_MODULE
+from tests.harness.erlang.beam import beams, wait_whole
+from tests.harness.http_service import silence, status
+from tests.harness.receiver import POST
+from tests.harness.waiting import wait_until
+
+
+def _posting(**more):
+    body = "{{ converge_event | combine(more) }}"
+    return {"ansible.builtin.uri": {**POST["ansible.builtin.uri"], "body": body}, "vars": {"more": more}}
+
+
+def _start_with_one(hooked, nodes, **options):
+    hooked.define(nodes[:1], **options)
+    hooked.run().ok()
+    hooked.list(nodes)
+
+
+def test_hook_runs_during_the_loop_with_its_inventory_variables_and_vault(hooked):
+    receiver, vault = hooked.receiver, ("--vault-password-file", "password")
+    hooked.write("event.yml", [_posting(values="{{ [token, inline, number, derived, text] }}")])
+    hooked.write("extra.yml", "number: '007'\nderived: '{{ inline }}!'\ntext: !unsafe '{{ 7 * 7 }}'\n")
+    hooked.write("old.yml", [])
+    with beams(2) as nodes:
+        _start_with_one(hooked, nodes, on_leave="old.yml")
+        hooked.write("password", "vault-password")
+        hooked.write("group_vars/topologies.yml", {"token": "vaulted-token"})
+        hooked.ansible.run("ansible-vault", "encrypt", *vault, "group_vars/topologies.yml").ok()
+        hooked.write("hosts", f"web2 ip={nodes[1].address}\n")
+        with hooked.loop(*vault, "-e", "inline=inline-secret", "-e", "@extra.yml", "-i", "hosts") as loop:
+            joined = receiver.wait_for("member_joined", nodes[1].name)
+            commands = []
+            for pid in loop.descendants():
+                with suppress(OSError):
+                    commands.append(Path(f"/proc/{pid}/cmdline").read_text())
+            nodes[1].kill()
+            receiver.wait_for("member_left", nodes[1].name)
+            loop.process.send_signal(signal.SIGTERM)
+            assert loop.shows("PLAY RECAP")
+            output = loop.ends()
+    assert joined["values"] == ["vaulted-token", "inline-secret", "007", "inline-secret!", "{{ 7 * 7 }}"]
+    assert (joined["host"], joined["by"]) == ("web2", "person")
+    (command,) = {one for one in commands if "run_event_hook" in one}
+    assert "inline-secret" not in command
+    assert "a loop runs on_leave only when its duration is over" in output
+    assert f"member_left {nodes[1].name}" in output
+    assert "member_joined" not in output
+
+
+@pytest.mark.long
+def test_events_survive_a_failing_receiver_and_a_killed_loop_and_two_loops_deliver_them_once(hooked):
+    receiver = hooked.receiver
+    with beams(4) as nodes:
+        _start_with_one(hooked, nodes[:2])
+        receiver.fault = status(503)
+        with hooked.loop() as loop:
+            assert loop.shows("hook_failed: the hook on_event failed for the event member_joined", 120)
+            assert "Status code was 503" in loop.output
+            receiver.fault, count = silence, len(receiver.requests)
+            hooked.list(nodes[:3])
+            assert loop.shows(f"joined {nodes[2].name}")
+            wait_until(lambda: len(receiver.requests) > count, 120, "the second attempt")
+        receiver.fault = None
+        nodes[1].kill()
+        with hooked.loop(), hooked.loop():
+            receiver.wait_for("member_left", nodes[1].name)
+            hooked.list(nodes)
+            receiver.wait_for("member_joined", nodes[3].name)
+    kinds = [("member_joined", 1), ("member_joined", 2), ("member_left", 1), ("member_joined", 3)]
+    assert receiver.named("member_") == [(kind, nodes[number].name) for kind, number in kinds]
+    assert receiver.posts == receiver.events
+
+
+@pytest.mark.long
+def test_hanging_hook_delays_no_join_and_no_other_hook_and_is_stopped(hooked):
+    hooked.write("hang.yml", [{"ansible.builtin.raw": "echo $$ >~/{{ inventory_hostname }}.pid; exec sleep 600"}])
+    with beams(7) as nodes:
+        hooked.define(nodes[:2], "slow", on_event="hang.yml", event_timeout="10m")
+        hooked.define(nodes[3:5], "limited", on_event="hang.yml", event_timeout=10)
+        hooked.define(nodes[5:6])
+        with hooked.loop() as loop:
+            assert loop.shows("(option event_timeout)", 120)
+            limited = int((hooked.home / "limited.pid").read_text())
+            wait_until(lambda: not is_alive(limited), 20, "the end of the hook's command")
+            hooked.list(nodes[:3], "slow")
+            hooked.list(nodes[5:])
+            wait_whole(nodes[:3])
+            hooked.receiver.wait_for("member_joined", nodes[6].name)
+            assert is_alive(int((hooked.home / "slow.pid").read_text()))
+            loop.descendants()
+            loop.process.send_signal(signal.SIGTERM)
+            assert loop.shows("PLAY RECAP")
+            assert "some events are still waiting" in loop.ends()
+
+
+@pytest.mark.long
+def test_loop_in_the_users_own_play_passes_its_variables_or_says_that_it_delivers_at_its_end(hooked):
+    hooked.write("event.yml", [_posting(greeting="{{ greeting }}")])
+    greeting = {"greeting": "hello {{ converge_event.node }}"}
+    play = {"hosts": "topologies", "gather_facts": False, "vars": greeting, "roles": ["selfheal.cluster.converge"]}
+    hooked.write("site.yml", [play])
+    with beams(3) as nodes:
+        _start_with_one(hooked, nodes[:2])
+        with hooked.loop(playbook="site.yml"):
+            assert hooked.receiver.wait_for("member_joined", nodes[1].name)["greeting"] == f"hello {nodes[1].name}"
+        hooked.list(nodes)
+        late = hooked.run("-e", "topology_duration=1", playbook=[{**play, **AS_MODULE}]).ok()
+    assert "on_event runs only when this loop ends, because the loop runs as a separate module" in late.text
+    assert ("member_joined", nodes[2].name) in hooked.receiver.named("member_")
+
+
+@pytest.mark.long
+def test_failed_discovery_and_a_loop_that_cannot_start_are_failures_and_no_departures(hooked):
+    with beams(2) as nodes:
+        _start_with_one(hooked, nodes)
+        hooked.define(nodes, "broken", driver_config={"cookie": "{{ unknown }}"})
+        with hooked.loop() as loop:
+            assert hooked.receiver.wait_for("run_failed")["topology"] == "broken"
+            hooked.receiver.wait_for("member_joined", nodes[1].name)
+            (hooked.home / "chat.nodes").unlink()
+            assert loop.shows("round_failed: discovery failed")
+            hooked.list(nodes)
+            assert hooked.receiver.wait_for("run_recovered")["topology"] == "chat"
+    assert [name for name, _node in hooked.receiver.named("run_", "member_left")] == [
+        *["run_failed"] * 2,
+        "run_recovered",
+    ]
