@@ -11,4 +11,4 @@ topologies:
     config:
       nodes: [chat@10.0.0.1, chat@10.0.0.2, chat@10.0.0.3]
     driver_config: {cookie_file: /etc/chat/cookie, port: 9100}
-    on_verdict: verdict.yml
+    on_event: chat.yml
