@@ -35,6 +35,7 @@ ROWS = (
     "fleet_loop",
     "pod_loop",
     "dns_loop",
+    "hook",
     "state",
     "node_lists",
     "etcd",

@@ -62,7 +62,7 @@ def test_pruned_node_that_reconnects_is_reported(rows: list[Row], tmp_path: Path
         events = [
             event["event"] for result in five.results for event in result["events"] if event["node"] == stray.name
         ]
-        assert events == ["left", "came_back", "came_back"]
+        assert [one for one in events if not one.startswith("member_")] == ["left", "came_back", "came_back"]
 
 
 def test_no_node_is_pruned_if_absent_for_is_set_without_a_state_directory(rows: list[Row]) -> None:

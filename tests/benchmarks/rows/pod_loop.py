@@ -9,10 +9,12 @@ real Erlang nodes, and the others are simulated. The metrics are scraped; the pr
 
 from __future__ import annotations
 
+import json
 import os
 import time
 import urllib.request
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -24,10 +26,12 @@ from tests.harness.ansible.background import descendants_of, stat_of
 from tests.harness.ansible.command import Ansible
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole
 from tests.harness.erlang.simulated import address, simulated
+from tests.harness.http_service import running
 from tests.harness.kubernetes import objects
 from tests.harness.kubernetes.double import RealCluster, any_kube_api
 from tests.harness.kubernetes.loop_pod import running_loop
 from tests.harness.loopback import free_port, loopback_addresses
+from tests.harness.receiver import POST, Receiver
 from tests.harness.schedule.kubernetes import Schedule, connection
 from tests.harness.waiting import wait_until
 
@@ -40,6 +44,37 @@ _POD, _LOOPS = "all processes of the pod", "the loop process"
 def findings(quick: bool) -> Iterator[Finding]:
     yield from _measure(quick, 1)
     yield next(_measure(quick, 3, ", three sources"))
+    yield _measure_hooks(3 if quick else 100)
+
+
+def _measure_hooks(count: int) -> Finding:
+    """Let each topology have an event at the same moment, and sample the pod's memory until all are delivered."""
+    with TemporaryDirectory() as home, any_kube_api() as api, simulated() as port, running(Receiver()) as receiver:
+        options = {"secrets": {"COOKIE": COOKIE}, "kubernetes_namespace": api.namespace}
+        schedule = Schedule(Ansible(Path(home)), loop=True, **options)
+        post = {**POST, "vars": {"webhook_url": receiver.url}, "when": "converge_event.event == 'member_joined'"}
+        Path(home, "event.yml").write_text(json.dumps([post]))
+        clusters = {f"chat-{one}": range(one * _MEMBERS, (one + 1) * _MEMBERS) for one in range(count)}
+        schedule.topologies(
+            {
+                name: {**_topology(api, name, list(map(address, members[1:])), port), "on_event": "event.yml"}
+                for name, members in clusters.items()
+            }
+        )
+        schedule.run(**connection(api)).ok()
+        samples = []
+
+        def sample_until_delivered() -> bool:
+            with suppress(OSError, StopIteration):  # a process has just ended
+                samples.append(sum(map(_proportional_memory, descendants_of(loop.process.pid))) / 1024)
+            return len(receiver.events) >= count
+
+        with running_loop(api, Path(home, "pod")) as loop:
+            loop.until(lambda: loop.probe("readiness") is None, 300, "a ready pod")
+            for name, members in clusters.items():
+                api.add_pod(f"{name}-new", address(members[0]), labels={"app": name})
+            loop.until(sample_until_delivered, 900, "all events")
+    return Finding("A loop's pod: peak memory with hooks", count, {_POD: [max(samples)]}, unit="MB", at_most=512)
 
 
 def _measure(quick: bool, sources: int, label: str = "") -> Iterator[Finding]:

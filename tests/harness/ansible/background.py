@@ -133,10 +133,10 @@ def descendants_of(process: int) -> list[int]:
 
 
 def events_in(file: Path) -> list[dict[str, Any]]:
-    """Return the node events that a loop has written to its ``events_file`` so far."""
+    """Return the node events that a loop has written to its ``events_file`` so far, without the stored ones."""
     # Text after the last newline is an event that is still being written.
     lines = file.read_bytes().split(b"\n")[:-1] if file.exists() else []
-    return [event for event in map(json.loads, lines) if event["event"] not in STATUS_EVENTS]
+    return [event for event in map(json.loads, lines) if event["event"] not in STATUS_EVENTS and "id" not in event]
 
 
 def _processes() -> list[int]:

@@ -18,6 +18,8 @@ from ansible.parsing.vault import VaultLib, VaultSecret
 
 from tests.harness.ansible.forked import FAST_START
 from tests.harness.docs.code_blocks import SHELL, Block
+from tests.harness.http_service import running
+from tests.harness.receiver import Receiver
 
 USER = "alice"
 _UID = 41871  # usermod fails if any process on this machine has the same ID
@@ -85,6 +87,13 @@ class Reader:
                 assert block.language in SHELL, f"{block}: this output was not compared"
                 return self.run(_for_test_network(block.text), fails=is_refused)
         raise AssertionError("the page has no further command")
+
+    def follow_chat_section(self) -> None:
+        """Install the page's chat hook, and assert that the schedule's trial sends one test message."""
+        with running(Receiver()) as receiver:
+            self.write_secret("inventory/group_vars/all/chat.yml", "chat_webhook", f"{receiver.url}/token")
+            self.follow_to_command()
+        assert sum("this is a test" in one["text"] for one in receiver.posts) == 1
 
     def compare(self, output: str) -> None:
         """Assert that the output has all lines of the page's next block."""

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import os
 import sys
 import threading
 from collections.abc import Mapping
@@ -45,5 +46,7 @@ def prepare_playbook(
         SELFHEAL_CLUSTER_SCHEDULE="1",
         TEST_SOAK_JOURNAL=str(journal),
     )
+    if collections := os.environ.get("COLLECTIONS"):
+        ansible.environment["ANSIBLE_COLLECTIONS_PATH"] = collections
     program = Path(sys.executable).with_name("ansible-playbook")
     return [str(program), "-i", str(file), "selfheal.cluster.converge"], ansible.environment

@@ -55,7 +55,7 @@ RUN_BY = {
     "nagios": "test_check.py::test_nagios_plugin_converts_the_check_exit_code_to_a_nagios_status",
     "postgresql": "test_recipes.py::test_postgresql_recipe_converges_and_prunes_nothing_if_the_query_fails",
     "prometheus": "test_prometheus.py::test_example_alerts_are_valid_and_pass_their_unit_tests",
-    "webhook": "test_role_events.py::test_webhook_from_the_guide_receives_verdict_changes",
+    "webhook": "test_role_events.py::test_webhook_from_the_guide_receives_joins_and_verdict_changes",
 }
 """The test that runs each directory of docs/examples."""
 RUN_BY_PAGE = {

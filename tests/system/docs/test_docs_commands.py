@@ -46,7 +46,7 @@ class PageFiles:
         text = (GUIDES / block.page if block.page.endswith(".rst") else ROOT / block.page).read_text()
         examples = [file.name for path in re.findall(r"docs/examples/\w+", text) for file in (ROOT / path).iterdir()]
         directories = [file.partition("/")[0] for file in on_page if file]
-        self._files = {*on_page, *directories, *examples, "app.cluster.yml", "hosts"}
+        self._files = {*on_page, *directories, *examples, "app.cluster.yml", "hosts", "inventory"}
 
     def has(self, file: str) -> bool:
         return file in self._files

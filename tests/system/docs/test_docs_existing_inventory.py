@@ -117,7 +117,9 @@ def test_page_leads_from_status_to_a_scheduled_replacement(site: tuple[Reader, l
     _assert_holds_the_data(fifth, ["etcd1", "etcd4", "etcd5"])
     # Only root could create the schedule's own temporary directory on the user's hosts.
     assert fifth.host.run("find", "/var/lib", "-name", "selfheal") == ""
-    assert reader.is_done
 
     reader.run("ansible-playbook -i prod.cluster.yml selfheal.cluster.pause -e for=1h -e why=by-hand")
     assert "by-hand" in reader.run("/etc/selfheal/selfheal/run; cat /var/lib/selfheal/selfheal/output")
+
+    reader.follow_chat_section()
+    assert reader.is_done

@@ -68,6 +68,7 @@ def _assert_pause_reaches_the_schedule(reader: Reader, controller: Booted, topol
 
 
 def _assert_page_ends_by_uninstalling(reader: Reader, controller: Booted) -> None:
+    reader.follow_chat_section()
     reader.follow_to_command()
     assert reader.is_done
     assert controller.ok("find", "/etc", "/var/lib", "-name", "*heal*", "!", "-path", "*/systemd/timers/*") == ""

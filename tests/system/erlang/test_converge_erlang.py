@@ -78,7 +78,9 @@ def test_one_node_is_pruned_and_another_is_connected_in_the_same_round(five_node
     assert lost_links(staying, but=[stray]) == {}
     assert {event["event"]: event["node"] for event in result["events"]} == {
         "left": stray.name,
+        "member_left": stray.name,
         "joined": newcomer.name,
+        "member_joined": newcomer.name,
         "verdict_changed": None,
     }
 
@@ -242,7 +244,7 @@ def test_failed_connect_to_a_dead_member_is_reported_with_its_cause() -> None:
         assert is_whole(nodes[:2])
         assert not result["converged"]
         events = {event["event"]: event for event in result["events"]}
-        assert events.keys() == {"connect_failed", "joined", "verdict_changed"}
+        assert events.keys() == {"connect_failed", "joined", "member_joined", "verdict_changed"}
         known = result["unreachable_nodes"][nodes[2].name]
         assert events["connect_failed"]["reason"].endswith(f"either: {known}")
         assert "Connection refused" in result["unreachable_nodes"][nodes[2].name]

@@ -22,7 +22,7 @@ def run(nodes, memory, **options):
 
 
 def events(result, node):
-    return [one["event"] for one in result["events"] if one["node"] == node.name]
+    return [one["event"] for one in result["events"] if one["node"] == node.name and "id" not in one]
 
 
 @pytest.fixture

@@ -166,7 +166,7 @@ def test_removal_of_several_nodes_is_verified_only_on_the_remaining_members(tmp_
     result = files.heal(staying, disconnect=shell(forget, str(tmp_path), "{node}"), **options)
     assert (result["changed"], result["converged"], result["warnings"]) == (True, True, [])
     assert {link["node"] for link in result["pruned"]} == set(strays)
-    left = [(event["event"], event["node"]) for event in result["events"] if event["node"]]
+    left = [(event["event"], event["node"]) for event in result["events"] if event["node"] and "id" not in event]
     assert left == [("left", name) for name in strays]
     assert (tmp_path / strays[0]).exists() is they_stay
     assert files.heal(staying, **options)["changed"] is False

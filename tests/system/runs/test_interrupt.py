@@ -158,7 +158,11 @@ def test_interrupt_finishes_the_current_prune_and_starts_no_connect(
             assert "topology 'chat': interrupted" in running.result["msg"]
             done = [link["node"] for link in running.result["pruned"]]
             assert done == ([stray.name] if signals == 1 else []), "only a verified prune is reported"
-            left = [(event["event"], event["node"]) for event in running.result["events"] if event["node"]]
+            left = [
+                (event["event"], event["node"])
+                for event in running.result["events"]
+                if event["node"] and "id" not in event
+            ]
             assert left == [("left", name) for name in done]
             assert running.result["connected"] == []
         assert not newcomer.peers(), "the connect stage must not start"

@@ -117,7 +117,11 @@ def test_loop_handles_discovery_changes_and_failures_without_reconnecting(
             result = running.result
         assert is_whole(nodes)
     assert not result.get("failed"), result
-    in_result = [(event["event"], event["node"]) for event in result["events"] if event["event"] not in STATUS_EVENTS]
+    in_result = [
+        (event["event"], event["node"])
+        for event in result["events"]
+        if event["event"] not in STATUS_EVENTS and "id" not in event
+    ]
     assert in_result == events.all
     assert (result["changed"], result["converged"], result["status"]) == (True, True, "complete"), json.dumps(result)
     assert COOKIE not in output

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 from pathlib import Path
 from typing import Any
 
@@ -15,7 +14,8 @@ import yaml
 from tests.harness.ansible.command import Ansible
 from tests.harness.docs.recipes import Recipe
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join
-from tests.harness.http_service import Handler, HttpService, running
+from tests.harness.http_service import running, status
+from tests.harness.receiver import Receiver
 
 CONVERGE = "selfheal.cluster.converge"
 EVENT_LOG = "events.txt"
@@ -131,30 +131,21 @@ def test_missing_task_file_is_an_error_before_any_change(ansible: Ansible, tmp_p
         assert not nodes[0].peers()
 
 
-class Webhook(HttpService):
-    """A webhook that fails its first request, and records the bodies of later ones in ``received``."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.received: list[Any] = []
-        self.fault = self._fail_once
-
-    def _fail_once(self, handler: Handler) -> None:
-        self.fault = None
-        handler.answer(503, b"")
-
-    def respond(self, handler: Handler) -> None:
-        self.received.append(json.loads(handler.rfile.read(int(handler.headers["Content-Length"]))))
-        handler.answer(200, b"ok")
-
-
-def test_webhook_from_the_guide_receives_verdict_changes(ansible: Ansible, tmp_path: Path) -> None:
-    with beams(3, basename="chat") as nodes, running(Webhook()) as webhook:
+def test_webhook_from_the_guide_receives_joins_and_verdict_changes(ansible: Ansible, tmp_path: Path) -> None:
+    with beams(3, basename="chat") as nodes, running(Receiver()) as webhook:
         recipe = Recipe(ansible, tmp_path, "webhook", nodes)
-        recipe.replace("https://hooks.example.net", webhook.url)
         for number, node in enumerate(nodes, 1):
             recipe.replace(f"chat@10.0.0.{number}", node.name)
         join(nodes[:2])
-        recipe.run().ok()
-        recipe.run().ok()
-        assert webhook.received == [{"text": "chat: whole (was split)", "unreachable": []}]
+        verdict = _logging_hook(tmp_path, "verdict.yml")
+        command = (CONVERGE, "-e", f"chat_webhook={webhook.url}/token topology_on_verdict={tmp_path / verdict}")
+        webhook.fault = status(503)
+        failed = recipe.run(*command)
+        assert (failed.code, "/token" in failed.output) == (2, False)
+        webhook.fault = None
+        recipe.run(*command).ok()
+    assert [one["text"] for one in webhook.posts] == [
+        f"chat: member_joined {nodes[2].name}: the node is now a member",
+        "chat: verdict_changed: whole (was split)",
+    ]
+    assert [line.split()[0] for line in _logged_events(tmp_path)] == ["verdict_changed"]

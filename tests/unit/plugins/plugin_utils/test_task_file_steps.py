@@ -88,7 +88,9 @@ class Cluster:
 
 
 def events(step: Mapping[str, Any]) -> list[tuple[str, str]]:
-    return [(event["event"], event["node"]) for event in step["result"]["events"] if event["node"]]
+    return [
+        (event["event"], event["node"]) for event in step["result"]["events"] if event["node"] and "id" not in event
+    ]
 
 
 def test_healthy_cluster_needs_only_the_discover_and_list_steps() -> None:

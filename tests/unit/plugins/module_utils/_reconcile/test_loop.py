@@ -19,7 +19,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import share_instances
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, NOT_READY, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done
@@ -87,15 +87,15 @@ def loop_in_real_time(monkeypatch: pytest.MonkeyPatch):
     return run_loop
 
 
-LIFECYCLE_EVENTS = ("started", "alive", "ended", "paused", "resumed")
+LIFECYCLE_EVENTS = ("started", "alive", "ended", "paused", "resumed", "note")
 
 
 def kinds(events):
-    """Return ``(event, node)`` pairs, except for lifecycle and verdict events, which have their own tests."""
+    """Return ``(event, node)`` pairs, except for lifecycle, verdict and stored events, which have their own tests."""
     return [
         (event["event"], event["node"])
         for event in events
-        if event["event"] not in (*LIFECYCLE_EVENTS, "verdict_changed")
+        if event["event"] not in (*LIFECYCLE_EVENTS, "verdict_changed") and "id" not in event
     ]
 
 
@@ -594,3 +594,16 @@ def test_connect_does_not_block_the_repair_of_links_that_never_synchronise(peers
         assert history.count_recent(seen).get("c", 0) == count
 
     asyncio.run(count_connects())
+
+
+def test_advice_is_printed_once_in_the_first_round_and_a_healthy_loop_prints_none(loop) -> None:
+    unready = Discovery.complete([Node(name(number), state=NOT_READY) for number in (1, 2)])
+    scenario = Scenario(SimulatedDriver(Cluster(names(1), names(2))), [unready])
+    loop(scenario, LoopTiming(duration=600, interval=5))
+    (note,) = texts(scenario.emitted, "note")
+    assert "config.include_not_ready: true" in note
+    assert scenario.emitted[1]["event"] == "note"
+
+    healthy = Scenario(SimulatedDriver(Cluster(names(1), names(2))), [discovered(1, 2)])
+    loop(healthy, LoopTiming(duration=600, interval=5))
+    assert texts(healthy.emitted, "note") == []

@@ -109,7 +109,7 @@ class Unsteady(SimulatedDriver):
 
 
 def events(result):
-    return [(event["event"], event["node"]) for event in result["events"] if event["node"]]
+    return [(event["event"], event["node"]) for event in result["events"] if event["node"] and "id" not in event]
 
 
 def test_node_connected_twice_in_a_run_has_one_joined_event(run) -> None:

@@ -11,6 +11,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm import Baseline, Hold, StepKey
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import DnsAnswerMetadata
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.revision import Commit
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.roster import KnownMember
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import (
     MissingMember,
     NodeListSnapshot,
@@ -21,6 +22,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._planner.node_lis
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import ClockReading
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.records import (
     AbsenceCount,
+    Backlog,
     Definition,
     Eviction,
     KnownCluster,
@@ -64,6 +66,10 @@ def test_absence_in_a_state_with_a_rounded_total_is_not_negative():
 
 EVERY_FIELD = State(
     topology="chat",
+    roster={"app@a": KnownMember("7", "10.0.0.1", True)},
+    roster_owner="the schedule",
+    announced={"verdict": "whole"},
+    backlog=Backlog("the schedule", ({"id": "1", "time": "2027", "event": "left", "by": None},), 2, "1@ctl", 9.0, 3),
     schedule_gaps=[60.0],
     schedule_failure=ScheduleFailure(40.0, "the cookie is wrong"),
     polls=PollHistory(

@@ -133,7 +133,7 @@ def test_discoveries_whose_nodes_are_all_unreachable_do_not_count_towards_absenc
 
 
 def events(result: Mapping[str, Any]) -> list[tuple[str, str]]:
-    return [(event["event"], event["node"]) for event in result["events"] if event["node"]]
+    return [(event["event"], event["node"]) for event in result["events"] if event["node"] and "id" not in event]
 
 
 @pytest.mark.parametrize(("seconds_out", "event"), [(299, "prune_refused"), (300, "came_back")])

@@ -1,0 +1,36 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tests the events of changes to a real etcd cluster that no run has made."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.harness.etcd import etcds
+from tests.harness.etcd_runs import heal
+from tests.harness.waiting import wait_until
+
+pytestmark = pytest.mark.long
+
+
+def test_crash_recovery_and_removal_by_hand_keep_the_name_that_the_source_gave():
+    events = []
+
+    def run(nodes):
+        result = heal(nodes, policy={"prune": False})
+        events.extend((one["event"], one["node"], one["by"]) for one in result["events"] if "id" in one)
+        return len(events)
+
+    with etcds(3) as members:
+        *others, last = sorted(members, key=lambda one: not one.leads())
+        last_id, last.name = last.id, "listed-name"
+        assert run(members) == run(others) == 0
+        last.kill()
+        wait_until(lambda: run(others), 60, "the failure")
+        last.start(new=members)
+        wait_until(lambda: run(members) > 1, 60, "the recovery")
+        others[0].wait_for_changes()
+        others[0].call("cluster/member/remove", ID=str(int(last_id, 16)))
+        wait_until(lambda: run(others) > 2, 60, "the departure")
+    assert events == [(f"member_{word}", "listed-name", None) for word in ("failed", "recovered", "left")]

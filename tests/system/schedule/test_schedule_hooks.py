@@ -1,0 +1,34 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tests what the installation of a schedule says about hooks."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from tests.harness.receiver import POST
+from tests.harness.schedule.role import scheduler
+
+TOPOLOGY = {"strategy": "static", "config": {"nodes": []}, "driver_config": {"cookie": "a-cookie"}}
+
+pytestmark = pytest.mark.long
+
+
+def test_variable_that_the_schedule_lacks_fails_the_test_event_and_installs_nothing(tmp_path):
+    with scheduler(tmp_path, backend="cron", cron_user="nobody") as schedule:
+        schedule.host.write(schedule.file.with_name("event.yml"), json.dumps([{**POST, "no_log": True}]))
+        schedule.inventory(chat={**TOPOLOGY, "on_event": "event.yml"})
+        run = schedule.apply(schedule_trial=True, schedule_test_event=True, webhook_url="http://127.0.0.1:1")
+        assert "the trial run failed: topology 'chat': on_event: the hook failed for the test event" in run.text
+        assert "'webhook_url' is undefined" in run.text
+        assert schedule.host.run("test", "-e", "/etc/cron.d/selfheal").returncode
+
+
+def test_loop_warns_of_hooks_that_run_late(tmp_path):
+    with scheduler(tmp_path, backend="systemd", loop=True) as schedule:
+        schedule.host.write(schedule.file.with_name("event.yml"), "[]")
+        schedule.inventory(chat={**TOPOLOGY, "on_join": "event.yml"})
+        assert "a loop runs on_join only when its duration is over" in schedule.apply("--check").ok().text
