@@ -7,12 +7,7 @@
   hosts: "{{ __event.host | default('topologies') }}"
   gather_facts: false
   strategy: ansible.builtin.linear
+  vars_files: ["{{ __event.mailbox }}/play.yml"]
   tasks:
-    - name: Read the variables of the play that runs the loop
-      ansible.builtin.include_vars:
-        file: "{{ __event.mailbox }}/play.yml"
-      no_log: true
-      when: __event.has_play_variables
-
     - name: Run the hook for each event
       ansible.builtin.import_tasks: ../tasks/next_event.yml

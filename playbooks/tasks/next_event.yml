@@ -18,6 +18,9 @@
       vars:
         converge_event: "{{ __event_next.event }}"
 
+    - name: Run the handlers of the hook's roles
+      ansible.builtin.meta: flush_handlers
+
 - name: Continue with the next event
   ansible.builtin.include_tasks: next_event.yml
   when: __event_next.event is not none

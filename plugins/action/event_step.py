@@ -28,5 +28,5 @@ class ActionModule(ActionBase):
         else:
             from ..plugin_utils._execution.on_event.hook import build_test_event
 
-            event = build_test_event()
+            event = build_test_event(variables.get("converge_result", {}))
         return {"changed": False, "event": event and begin_event_hook(event, variables, self._templar)}

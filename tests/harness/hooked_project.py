@@ -28,7 +28,7 @@ class Project:
         self.write("event.yml", [POST])
 
     def write(self, name: str, content: Any) -> None:
-        (self.home / name).parent.mkdir(exist_ok=True)
+        (self.home / name).parent.mkdir(parents=True, exist_ok=True)
         (self.home / "draft").write_text(content if isinstance(content, str) else yaml.safe_dump(content))
         (self.home / "draft").replace(self.home / name)
 

@@ -20,6 +20,8 @@ from .._results.roster import Sighting, compare_rosters, member_address, update_
 from .._state.event_log import VERDICT, Event, News
 from .._state.topology_state import TopologyState
 
+_FAILURES = (Verdict.DISCOVERY_FAILED, Verdict.NO_NODE_ANSWERS)
+"""The verdicts that describe one controller, and for which the hook gets ``run_failed``."""
 _UNKNOWN: tuple[str, Optional[Event]] = ("", None)
 
 
@@ -59,7 +61,8 @@ class Announcer:
             before = baseline = update_roster({}, first, True) or update_roster({}, last, True)
             if not (baseline or self._is_scaled_to_zero({}, last)):
                 return None, []
-        after = {} if is_final and self._is_scaled_to_zero(before, last) else update_roster(before, last, is_final)
+        is_empty = is_final and self._is_scaled_to_zero(before, last)
+        after = {} if is_empty else update_roster(before, last, is_final, self._state.store.state.processes)
         changes = compare_rosters(before, after, last) if after != before else ()
         return baseline, [(one, self._describe_change(one, record)) for one in changes]
 
@@ -110,7 +113,7 @@ class Announcer:
                 found[key] = code, None if earlier.get(key) == code else self._copy_event(one, record, True)
         verdict = record.verdict_unless_transient
         found[VERDICT] = earlier.get(VERDICT, ""), None
-        if verdict and (verdict == Verdict.WHOLE or verdict != earlier.get(VERDICT)):
+        if verdict and verdict not in _FAILURES and (verdict == Verdict.WHOLE or verdict != earlier.get(VERDICT)):
             details = {"before": record.verdict_before, "after": verdict}
             found[VERDICT] = verdict, self._log.build_event("verdict_changed", None, "", False, **details)
         self._conditions = {key: value for key, (value, _event) in found.items()}

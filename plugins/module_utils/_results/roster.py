@@ -8,13 +8,13 @@ A hook may take a member out of a load balancer, so whatever the observation lea
 
 from __future__ import annotations
 
-from typing import AbstractSet, Iterator, NamedTuple
+from typing import AbstractSet, Collection, Iterator, NamedTuple
 
 from .._model.findings import Code
 from .._model.graph import find_connected_groups
 from .._model.machines import identify_members
-from .._model.member_table import DEAD, RUNS, UNSTARTED, MemberTable
-from .._model.nodes import COMPLETE, Discovery
+from .._model.member_table import DEAD, RUNS, UNSTARTED, MemberEntry, MemberTable
+from .._model.nodes import COMPLETE, READY, Discovery
 from .._model.observation import Observation
 from .._model.plan import KEEP, Plan
 from .._model.roster import FAILED, JOINED, LEFT, RECOVERED, KnownMember, Roster, RosterChange
@@ -28,15 +28,16 @@ class Sighting(NamedTuple):
     plan: Plan
 
 
-def update_roster(roster: Roster, seen: Sighting, is_final: bool) -> Roster:
+def update_roster(roster: Roster, seen: Sighting, is_final: bool, may_run: Collection[str] = ()) -> Roster:
     """Return the roster after an observation.
 
     :param is_final: whether the run is over. Until then, it may still make or repair the links of a node.
+    :param may_run: the members of a mesh that no run has found stopped.
     """
     table = seen.observation.member_table
     if not seen.observation.peer_lists:
         return roster
-    found = _read_table(roster, table, seen) if table else _read_mesh(roster, seen, is_final)
+    found = _read_table(roster, table, seen) if table else _read_mesh(roster, seen, is_final, may_run)
     new = [name for name, one in found.items() if name not in roster or not one.may_be(roster[name])]
     updated = {
         name: KnownMember(one.id or roster[name].id, roster[name].address, one.has_failed)
@@ -56,17 +57,29 @@ def _read_table(roster: Roster, table: MemberTable, seen: Sighting) -> Roster:
         # A driver names a member differently once the source omits it.
         is_listed = entry.state == RUNS and entry.name in seen.discovery.names
         name = entry.name if is_listed else names_by_id.get(entry.id, entry.name)
-        is_joining = (entry.state == UNSTARTED or entry.awaits_vote) and entry.id not in names_by_id
-        if not is_joining and (is_listed or name not in found):
+        is_down = _is_reported_down(entry, table, seen.observation)
+        # Redis keeps the entry of a member that was emptied, and has left the roster.
+        is_leftover = bool(roster) and entry.state != RUNS and (is_down or entry.name not in seen.discovery.names)
+        is_member = entry.id in names_by_id or not (entry.state == UNSTARTED or entry.awaits_vote or is_leftover)
+        if is_member and (is_listed or name not in found):
             had_failed = name in roster and roster[name].has_failed
-            found[name] = KnownMember(entry.id, has_failed=entry.state == DEAD or (had_failed and entry.state != RUNS))
-    # A node with an emptied disk has a table too, and may be the only node that this controller can reach.
-    if table.blocker or len(_find_unreachable(roster.keys() - found.keys(), seen)) >= len(found):
+            found[name] = KnownMember(entry.id, has_failed=is_down or (had_failed and entry.state != RUNS))
+    # A new or emptied node has a table too, and may be the only node that is listed or that this controller reaches.
+    is_foreign = names_by_id.keys().isdisjoint(entry.id for entry in table.entries)
+    is_lone_node = len(found) == 1 < len(roster) and is_foreign
+    if table.blocker or is_lone_node or len(_find_unreachable(roster.keys() - found.keys(), seen)) >= len(found):
         return {name: found[name] if name in found and found[name].may_be(one) else one for name, one in roster.items()}
     return found
 
 
-def _read_mesh(roster: Roster, seen: Sighting, is_final: bool) -> Roster:
+def _is_reported_down(entry: MemberEntry, table: MemberTable, observation: Observation) -> bool:
+    """Return True if the other members miss this one. A driver may need more proof before it calls a member dead."""
+    views = [view for name, view in observation.views.items() if name in table.running_member_names]
+    is_missed = 2 * len(views) >= len(table.entries) and all(entry.name in view.down for view in views)
+    return entry.state == DEAD or (entry.state != RUNS and is_missed)
+
+
+def _read_mesh(roster: Roster, seen: Sighting, is_final: bool, may_run: Collection[str]) -> Roster:
     discovery, observation, plan = seen
     views, listed, candidates = observation.views, discovery.names, plan.managed.union(roster)
     running = {name: KnownMember(observation.incarnations.get(name, "")) for name in views}
@@ -77,13 +90,19 @@ def _read_mesh(roster: Roster, seen: Sighting, is_final: bool) -> Roster:
         key=lambda one: (len(one & unchanged & listed), not one.isdisjoint(listed), len(one & unchanged), len(one)),
         default=frozenset(),
     )
+    in_doubt = _find_unreachable(roster.keys() - island, seen)
     if roster and island.isdisjoint(unchanged):  # the whole cluster seems to be replaced
-        in_doubt = _find_unreachable(roster.keys() - island, seen)
-        if not is_final or discovery.status != COMPLETE or len(in_doubt) >= len(island):
+        is_outnumbered = len(in_doubt) >= len(island) or len((roster.keys() - listed).intersection(may_run)) > len(
+            island
+        )
+        if is_outnumbered or not is_final or discovery.status != COMPLETE:
             return roster
     found = {name: running.get(name, KnownMember()) for name in island}
     down = candidates.intersection(frozenset().union(*(views[name].down for name in island if name in views)))
     found.update({name: KnownMember(has_failed=True) for name in down - island})
+    silent = {name: roster[name] for name in in_doubt if not observation.unreachable[name].refused}
+    if len(silent) > len(island):  # this controller may be on the small side of a partition
+        found.update(silent)
     if is_final:
         return found
     peers = listed.intersection(island, views).difference(action.node for action in plan.actions_of_kind(KEEP))
@@ -97,7 +116,8 @@ def _read_mesh(roster: Roster, seen: Sighting, is_final: bool) -> Roster:
 def _find_unreachable(names: AbstractSet[str], seen: Sighting) -> list[str]:
     """Return the listed nodes among these that may be running, although this controller cannot query them."""
     why = seen.observation.unreachable
-    return [name for name in names & seen.discovery.names if name in why and why[name].code != Code.NOT_RUNNING]
+    ready = (node.name for node in seen.discovery.nodes if node.name in names and node.state == READY)
+    return [name for name in ready if name in why and why[name].code != Code.NOT_RUNNING]
 
 
 def compare_rosters(before: Roster, after: Roster, seen: Sighting) -> Iterator[RosterChange]:

@@ -106,7 +106,8 @@ class EventQueue:
             if backlog and backlog.holder == self._holder:
                 backlog = backlog._replace(holder="", until=0.0)
             if backlog and backlog.events and takes_next:
-                backlog, delivery = self._take_first(backlog, sorted(state.roster or ()), now, ignores_pause)
+                members = sorted(name for name, one in (state.roster or {}).items() if not one.has_failed)
+                backlog, delivery = self._take_first(backlog, members, now, ignores_pause)
             state.backlog = backlog
 
         self._store.update_or_fail(change)

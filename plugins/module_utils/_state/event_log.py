@@ -38,8 +38,8 @@ backlog_listener: ContextVar[Optional[Callable[[], None]]] = ContextVar("backlog
 """Called in a loop's thread while events are waiting for the hook."""
 
 VERDICT = "verdict"
-_FAILURE = "failure of a "
-"""The keys of ``State.announced``, beside one for each refusal. A failure's key ends with the kind of run."""
+_FAILURE = "failure of "
+"""The keys of ``State.announced``, beside one for each refusal. A failure's key ends with who has failed."""
 _MAX_REASON_LENGTH = 600
 _ABANDONED_AFTER = 8 * 86400.0
 """Seconds after which a backlog that no run delivers is deleted. A weekly schedule keeps its backlog."""
@@ -146,6 +146,8 @@ class EventLog:
 
         def change(state: State) -> None:
             events[:] = [self.build_event(DROPPED, None, _RESET, False)] if is_reset else []
+            if is_reset and not state.backlog:
+                state.backlog = Backlog(self._owner, tuple(events), missed=1)
             events.extend(self._apply(state, news))
 
         draft = replace(before)
@@ -179,7 +181,7 @@ class EventLog:
         joined = {one["node"] for one in changes if one["event"] == JOINED}
         # Each loop sees a node join, whichever of them has connected it.
         own = [one for one in self._unsaved if one["by"] or one["node"] in joined]
-        own = [one for one in own if _announce_outcome(state, one)]
+        own = [one for one in own if _announce_outcome(state, one, self._owner)]
         conditions = _announce_conditions(state, news) if state.backlog else []
         events = sorted((*changes, *own, *conditions), key=lambda one: str(one["time"]))
         yield from events
@@ -226,21 +228,22 @@ class EventLog:
             state.roster, state.roster_owner = roster, self._owner
 
 
-def _announce_outcome(state: State, event: Event) -> bool:
+def _announce_outcome(state: State, event: Event, owner: str) -> bool:
     """Store the start or the end of a failure. Return False if the state has that already.
 
-    A run by hand does not show that the schedule works again.
+    Any run that succeeds ends the failure of a run by hand, but only a schedule ends its own.
     """
-    key, count = f"{_FAILURE}{event['by']}", len(state.announced)
+    by_hand, announced = _FAILURE + PERSON, state.announced
+    key = by_hand if event["by"] == PERSON else _FAILURE + owner
+    failures = {one for one in announced if one.startswith(_FAILURE)}
     if event["event"] == RUN_FAILED:
-        state.announced.setdefault(key, event["time"])
-    elif event["event"] == RUN_RECOVERED:
-        state.announced.pop(key, None)
-        state.announced.pop(_FAILURE + PERSON, None)
-        return len(state.announced) != count and not any(one.startswith(_FAILURE) for one in state.announced)
-    else:
-        return True
-    return len(state.announced) != count
+        announced.setdefault(key, event["time"])
+        return key not in failures
+    if event["event"] == RUN_RECOVERED:
+        announced.pop(key, None)
+        announced.pop(by_hand, None)
+        return key in failures - {by_hand} or failures == {by_hand}
+    return True
 
 
 def _announce_conditions(state: State, news: News) -> list[Event]:

@@ -14,6 +14,7 @@ import os
 import socket
 from typing import AbstractSet, Any, Iterable, Iterator, Mapping, Optional, Sequence, cast
 
+from .._model.reasons import Verdict
 from .._model.results import PastChange, PastEvent, RunEvent
 from .._model.roster import PERSON, SCHEDULE
 from .clock import format_utc, iso_time
@@ -23,6 +24,8 @@ from .store import StateStore
 
 _RETENTION_DAYS = 30
 _MAX_SHOWN = 20
+_OUTAGES = (Verdict.NO_QUORUM, Verdict.PARTITIONED)
+"""The verdicts whose start and end the log has, because the members may then be unable to agree on who has failed."""
 _REMOVAL_EVENTS = ("left", "came_back")
 _CHANGE_EVENTS = ("joined", "added", *_REMOVAL_EVENTS)
 """The events that are changes, as opposed to failures and refusals."""
@@ -63,8 +66,8 @@ class RunLog:
 
     @property
     def has_had_roster(self) -> bool:
-        """Whether the log has a line from a release that stores a roster."""
-        return any("by" in one for one in self._read_changes())
+        """Whether the log has a change from a release that stores a roster."""
+        return any("by" in one and one.get("node") for one in self._read_changes())
 
     def removed_members(self) -> frozenset[str]:
         """Return the names and IDs of the members that earlier runs have removed."""
@@ -111,7 +114,12 @@ class RunLog:
 
         if made and self._store.is_remote:
             self._store.retry_backend()
+        before = self.verdict
         self._store.update(store_run_summary, now)
+        if verdict and before and verdict != before and (verdict in _OUTAGES or before in _OUTAGES):
+            self._append(
+                [{"at": iso_time(now.wall), "event": "verdict_changed", "reason": f"{verdict} (was {before})"}]
+            )
         self._append(
             {"time": iso_time(now.wall), **event, "by": self.by, **identities.get(event["node"] or "", {})}
             if event["node"] not in unaided

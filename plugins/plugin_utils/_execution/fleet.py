@@ -35,6 +35,7 @@ from .arguments import MistypedValueError, arguments_from_host_variables, build_
 from .event_tail import follow_event_files, with_absolute_events_file
 from .in_process import can_share_process
 from .loop_supervisor import report_failure
+from .on_event.hook import Hook
 from .on_event.loops import prepare_hooks_of_loop
 from .role_options import RoleOptions
 from .run_variables import REMOVE, assign_names, parse_names, parse_survey_answer
@@ -104,6 +105,7 @@ class PlayRunner:
         self._command = command
         self._converges = "duration" in command.spec
         self._has_loops = False
+        self._hooks_to_test: list[tuple[TopologyHost, Hook]] = []
         self._public_causes: dict[str, str] = {}
         self.results: dict[str, dict[str, Any]] = {}
         self.pending: dict[str, str] = {}
@@ -135,6 +137,7 @@ class PlayRunner:
                 self.pending[host.name] = "hooks/run"
             if TRIAL_VARIABLE in host.variables and host.name in requests:
                 self._check_vault_password(host, requests[host.name])
+        self._send_test_events()
 
     def _run_requests(
         self,
@@ -171,6 +174,14 @@ class PlayRunner:
             except _INVALID_VARIABLE_ERRORS as error:
                 self._mark_host_failed(host, error)
         return requests
+
+    def _send_test_events(self) -> None:
+        for host, hook in self._hooks_to_test:
+            try:
+                send_test_event(self._task, host.variables, hook, self.results.get(host.name, {}))
+            except ValueError as error:
+                self.pending.pop(host.name, None)
+                self._mark_host_failed(host, error)
 
     def _check_vault_password(self, host: TopologyHost, request: CommandRequest) -> None:
         encrypted, loader = host.resolve(TRIAL_VARIABLE)["encrypted"], self._task.get_loader()
@@ -219,7 +230,7 @@ class PlayRunner:
                     for option, path in options.task_files() if is_trial else ():
                         check_task_file(option, path, self._task.get_loader())
                     if is_trial and host.resolve(TRIAL_VARIABLE).get("test_event") and (hook := options.event_hook()):
-                        send_test_event(self._task, hook)
+                        self._hooks_to_test.append((host, hook))
                     suits = together and not options.has_task_files
                     suits = suits and can_share_process(host.name, host.variables, host.templar, self._task)
                     (for_runner if suits else for_role).append((host, options))

@@ -82,6 +82,8 @@ def begin_hooks(
         problems.append(describe_missing_hosts(unmatched, variables, templar))
     hooks = hook or " or ".join(dict.fromkeys(HOOKS[event["event"]] for event in events))
     lines = [f"{topology}: the hook {hooks} did not finish", *(f"  {problem}" for problem in problems)]
+    if hook:
+        lines[0] += ", because a host was unreachable or the play has ended. A later run repeats the event"
     set_exit_report(topology, [make_printable(line) for line in lines])
     return located
 

@@ -47,7 +47,7 @@ class RoleOptions:
         path = dict(self.task_files()).get("on_event") if "on_event" in self._files else None
         if not (path and os.path.isfile(path)) or any(self._event_hook_problems()):
             return None
-        return Hook(str(self._variables["inventory_hostname"]), path, self._event_timeout(), self._variables)
+        return Hook(str(self._variables["inventory_hostname"]), path, self._event_timeout())
 
     def has_hook_for_events(self, result: Mapping[str, Any]) -> bool:
         if not result.get("on_event_ran") and result.get("waiting_events", True) and self.event_hook():
@@ -79,7 +79,9 @@ class RoleOptions:
             if not isinstance(file, str):
                 yield f"{option}: must be the path of one task file, but is of type {native_type_name(file)}"
         for option, path in self.task_files():
-            if not os.path.isfile(path):
+            if "://" in path:  # a webhook's URL is a secret
+                yield f"{option}: must be the path of a task file, but is a URL. Call the URL in that file's tasks"
+            elif not os.path.isfile(path):
                 yield f"{option}: the file {path} does not exist"
 
     def _option_conflicts(self) -> Iterator[str]:

@@ -55,17 +55,19 @@ def check_task_file(option: str, path: str, loader: DataLoader) -> None:
         raise ValueError(f"{option}: the file {path} is not a list of tasks")
 
 
-def send_test_event(task: Any, hook: Hook) -> None:
+def send_test_event(task: Any, variables: Mapping[str, Any], hook: Hook, result: Mapping[str, Any]) -> None:
     """Run the hook ``on_event`` for a test event.
 
     :raises ValueError: the hook has failed.
     """
     lines: list[str] = []
     try:
-        with start_hook_process(CommandLine(task, hook.variables), hook, lines.append) as process:
-            problem = process.deliver(build_test_event())
+        with start_hook_process(CommandLine(task, variables), hook, lines.append) as process:
+            problem = process.deliver(build_test_event(result))
     except OSError as error:
         problem = str(error)
     if problem:
         errors = [line.removeprefix("[ERROR]: ") for line in lines if line.startswith(("[ERROR]: ", "fatal: "))]
-        raise ValueError(f"on_event: the hook failed for the test event: {(errors or [problem])[0]}")
+        cause = (errors or [problem])[0].rstrip(".")
+        advice = ". A schedule has only the variables of its schedule_inventories" if "is undefined" in cause else ""
+        raise ValueError(f"on_event: the hook failed for the test event: {cause}{advice}")

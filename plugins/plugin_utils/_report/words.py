@@ -272,5 +272,6 @@ def describe_origin(event: Mapping[str, object]) -> str:
     """Return who caused an event of the history."""
     host = str(event["run"]).partition("@")[2]
     if event.get("by"):
-        return f"by {'the schedule' if event['by'] == SCHEDULE else 'a person'} on {host}"
-    return "observed" if event["event"] in (*MEMBER_EVENTS, DROPPED) else f"by a run on {host}"
+        origin = f"by {'the schedule' if event['by'] == SCHEDULE else 'a person'} on {host}"
+        return origin if event["node"] else f"started {origin}"
+    return "observed" if event["event"] in (*MEMBER_EVENTS, DROPPED, "verdict_changed") else f"by a run on {host}"

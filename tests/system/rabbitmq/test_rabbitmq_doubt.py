@@ -46,6 +46,21 @@ def test_no_member_is_removed_while_it_is_frozen_or_without_a_quorum(rabbits: Ra
 
 
 @pytest.mark.long
+def test_listed_broker_that_stops_has_its_events_even_if_it_is_half_of_the_cluster(rabbits: Rabbits, tmp_path: Path):
+    def events() -> list[tuple[str, str]]:
+        return [(one["event"], one["node"]) for one in heal(nodes, tmp_path)["events"] if "id" in one]
+
+    with rabbits(2) as nodes:
+        cluster(nodes)
+        assert events() == []
+        nodes[1].stop_app()
+        assert events() == [("member_failed", nodes[1].name)]
+        nodes[1].start_app()
+        assert events() == [("member_recovered", nodes[1].name)]
+    assert "no_quorum (was whole)" in next(tmp_path.glob("*/changes.jsonl")).read_text()
+
+
+@pytest.mark.long
 def test_frozen_member_is_not_dead_even_after_the_others_disconnect_it(rabbits: Rabbits, tmp_path: Path) -> None:
     """The others disconnect it when the net tick fails, after about a minute."""
     with rabbits(3) as nodes:

@@ -68,7 +68,7 @@ def test_run_that_fails_before_its_verdict_has_one_event_and_so_has_the_recovery
             hooked.run(*arguments, **SCHEDULED).ok()
             assert hooked.receiver.named("") == [("run_failed", None), ("run_recovered", None)]
             assert ("{{ 7 * 7 }}" in hooked.receiver.posts[0]["text"]) == ("cookie_file" in broken)
-        assert re.search(r"UTC chat: run failed \(by the schedule on", hooked.run(playbook=STATUS).text)
+        assert re.search(r"UTC chat: run failed \(started by the schedule on", hooked.run(playbook=STATUS).text)
 
 
 @pytest.mark.long
@@ -92,6 +92,7 @@ def test_test_event_and_mistakes(hooked):
         hooked.run("--check", playbook=TEST_EVENT).ok()
         run = hooked.run(playbook=TEST_EVENT).ok()
         assert hooked.receiver.named("") == [("test", None)]
+        assert hooked.receiver.posts[0]["members"] == [min(node.name for node in nodes)]
         assert "did not finish" not in run.text
 
         hooked.write("group_vars/all.yml", {})
@@ -101,8 +102,12 @@ def test_test_event_and_mistakes(hooked):
         for mistake, message in [
             ({"memory": "false"}, "on_event: needs stored state"),
             ({"event_timeout": "soon"}, "event_timeout: 'soon'"),
+            ({"on_event": "https://chat.example.net/token"}, "on_event: must be the path of a task file, but is a URL"),
             ({"on_event": "none.yml"}, "none.yml does not exist"),
         ]:
             hooked.define(nodes, **mistake)
             assert message in hooked.run().text
         assert not nodes[0].peers()
+        hooked.define(nodes)
+    hooked.run("-e", f"webhook_url={hooked.receiver.url}", playbook=TEST_EVENT).ok()
+    assert "members" not in hooked.receiver.posts[1]

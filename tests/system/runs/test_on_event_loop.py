@@ -109,14 +109,18 @@ def test_hanging_hook_delays_no_join_and_no_other_hook_and_is_stopped(hooked):
 
 @pytest.mark.long
 def test_loop_in_the_users_own_play_passes_its_variables_or_says_that_it_delivers_at_its_end(hooked):
-    hooked.write("event.yml", [_posting(greeting="{{ greeting }}")])
-    greeting = {"greeting": "hello {{ converge_event.node }}"}
+    skipped = {"ansible.builtin.fail": {}, "tags": "skipped"}
+    hooked.write("event.yml", [_posting(greeting="{{ word }} {{ name_of_node }}", user="{{ ansible_user }}"), skipped])
+    hooked.write("plays/group_vars/all.yml", {"word": "hello", "more": "the task's own variable wins"})
+    greeting = {"name_of_node": "{{ converge_event.node }}", "ansible_user": "deploy"}
     play = {"hosts": "topologies", "gather_facts": False, "vars": greeting, "roles": ["selfheal.cluster.converge"]}
-    hooked.write("site.yml", [play])
+    hooked.write("plays/site.yml", [play])
     with beams(3) as nodes:
         _start_with_one(hooked, nodes[:2])
-        with hooked.loop(playbook="site.yml"):
-            assert hooked.receiver.wait_for("member_joined", nodes[1].name)["greeting"] == f"hello {nodes[1].name}"
+        with hooked.loop("--skip-tags=skipped", playbook="plays/site.yml"):
+            second = hooked.receiver.wait_for("joined", nodes[1].name)
+        assert (second["greeting"], second["user"]) == (f"hello {nodes[1].name}", "deploy")
+        hooked.write("event.yml", [POST])
         hooked.list(nodes)
         late = hooked.run("-e", "topology_duration=1", playbook=[{**play, **AS_MODULE}]).ok()
     assert "on_event runs only when this loop ends, because the loop runs as a separate module" in late.text
@@ -139,3 +143,19 @@ def test_failed_discovery_and_a_loop_that_cannot_start_are_failures_and_no_depar
         *["run_failed"] * 2,
         "run_recovered",
     ]
+
+
+@pytest.mark.long
+def test_handlers_of_the_hooks_role_run_for_each_event_in_a_single_run_and_in_a_loop(hooked):
+    hooked.write("lb/tasks/main.yml", [{"ansible.builtin.debug": {}, "changed_when": True, "notify": "reload"}])
+    hooked.write("lb/handlers/main.yml", [{"name": "reload", **POST}])
+    role = {"ansible.builtin.include_role": {"name": str(hooked.home / "lb")}}
+    hooked.write("event.yml", [{"block": [role], "when": "converge_event.event == 'member_joined'"}])
+    with beams(5) as nodes:
+        hooked.define(nodes[:3])
+        hooked.run().ok()
+        assert len(hooked.receiver.posts) == 2
+        hooked.list(nodes)
+        with hooked.loop():
+            for node in nodes[3:]:
+                hooked.receiver.wait_for("member_joined", node.name)

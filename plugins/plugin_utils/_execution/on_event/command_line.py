@@ -16,7 +16,9 @@ from ansible import constants as C
 from ansible import context
 from ansible.parsing.vault import VaultHelper
 from ansible.template import is_trusted_as_template
+from ansible.vars.plugins import get_vars_from_path
 
+from ....module_utils._private_api import inventory_host
 from ..._inventory.vault import share_vault_passwords
 from ..._monitor.health_files import DIRECTORY_VARIABLE
 from .hook import Hook
@@ -32,11 +34,18 @@ _OPTIONS = {
         )
     },
 }
-_SET_BY_ANSIBLE = (
-    *("ansible_", "inventory_", "role_name", "role_path", "role_uuid", "__converge", "__playbook"),
-    *("hostvars", "play_hosts", "playbook_dir", "group_names"),
+_NOT_OF_PLAY = (
+    "ansible_play_",
+    "ansible_role_",
+    "ansible_parent_role_",
+    "ansible_dependent_",
+    "__converge",
+    "__playbook",
 )
-_RESERVED = ("groups", "vars", "omit", "environment", "converge_event", "converge_result")
+_SET_BY_ANSIBLE = (
+    *("ansible_collection_name", "ansible_facts", "environment", "group_names", "groups", "play_hosts"),
+    *("role_name", "role_names", "role_path", "role_uuid", "vars"),
+)
 
 
 def why_no_second_playbook(variables: Mapping[str, Any]) -> str:
@@ -45,8 +54,6 @@ def why_no_second_playbook(variables: Mapping[str, Any]) -> str:
     is_piped = any(file and not os.path.isfile(file) for file in files)
     if is_piped or context.CLIARGS.get("ask_pass") or context.CLIARGS.get("become_ask_pass"):
         return "a password was typed or piped in. Use --become-password-file or --connection-password-file with a file"
-    if not all("," in one or os.path.exists(one) for one in variables.get("ansible_inventory_sources", ())):
-        return "an inventory cannot be read again" if variables.get("inventory_file") else ""
     if not variables.get("inventory_file") and variables["inventory_hostname"] in variables["groups"]["all"]:
         return "a task has added the topology's host. Put the host into an inventory"
     return ""
@@ -61,7 +68,7 @@ class CommandLine:
     def __init__(self, task: Any, variables: Mapping[str, Any]) -> None:
         self.directory = os.getcwd()
         self._extra = task.get_variable_manager().extra_vars
-        self._is_users_playbook = not all(one.startswith("selfheal.cluster.") for one in context.CLIARGS["args"])
+        self._of_play = _find_variables_of_play(task, variables)
         self._arguments = [*_options_of_run(variables), f"--connection={task.connection}"]
         playbooks = [os.path.dirname(os.path.abspath(one)) for one in context.CLIARGS["args"] if os.path.isfile(one)]
         self.environment = {
@@ -78,16 +85,35 @@ class CommandLine:
     def build(self, hook: Hook, private: Path) -> list[str]:
         """Write the variables to files in a private directory, and return the command that reads them."""
         own = {"host": hook.host, "path": hook.path, "timeout": hook.timeout, "mailbox": str(private)}
-        own["has_play_variables"] = self._is_users_playbook
-        of_play = {
-            name: hook.variables[name]
-            for name in (hook.variables if self._is_users_playbook else ())
-            if not (name in _RESERVED or name in self._extra or name.startswith(_SET_BY_ANSIBLE))
-        }
-        for name, values in (("extra", {**self._extra, "__event": own}), ("play", of_play)):
+        for name, values in (("extra", {**self._extra, "__event": own}), ("play", self._of_play)):
             (private / f"{name}.yml").write_text(yaml.serialize(_to_node(values)), encoding="utf-8")
         arguments = [*self._arguments, f"--extra-vars=@{private}/extra.yml", "selfheal.cluster.internal.run_event_hook"]
         return [sys.executable, "-P", "-m", "ansible.cli.playbook", *arguments]
+
+
+def _find_variables_of_play(task: Any, variables: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the variables from the user's own play, its roles, and the ``group_vars`` beside its playbook."""
+    name, loader = variables["inventory_hostname"], task.get_loader()
+    host = inventory_host(variables["hostvars"], name)
+    if not host or all(one.startswith("selfheal.cluster.") for one in context.CLIARGS["args"]):
+        return {}
+    # A running task's variables include its local connection, which must not apply to a hook's delegated tasks.
+    in_play = task.get_variable_manager().get_vars(task.get_play(), host, None if task.run_once else task, False)
+    of_host = variables["hostvars"].raw_get(name)
+    sources, directory = variables["ansible_inventory_sources"], loader.get_basedir()
+    is_read_again = directory in (one if os.path.isdir(one) else os.path.dirname(one) for one in sources)
+    beside = {} if is_read_again else get_vars_from_path(loader, directory, [*host.get_groups(), host], "task")
+    return {
+        key: value
+        for key, value in in_play.items()
+        if not (key in _SET_BY_ANSIBLE or key.startswith(_NOT_OF_PLAY))
+        and (key not in of_host or _differs(value, of_host[key]) or (key in beside and not key.startswith("ansible_")))
+    }
+
+
+def _differs(one: Any, other: Any) -> bool:
+    """Compare two values without decrypting them."""
+    return one is not other and yaml.serialize(_to_node(one)) != yaml.serialize(_to_node(other))
 
 
 def _options_of_run(variables: Mapping[str, Any]) -> Iterator[str]:
@@ -97,6 +123,7 @@ def _options_of_run(variables: Mapping[str, Any]) -> Iterator[str]:
     yield from (f"{option}={given[name]}" for name, option in _OPTIONS.items() if given.get(name))
     yield from (f"--module-path={path}" for path in given.get("module_path") or ())
     yield from (f"--{name}" for name in ("become", "diff") if given.get(name))
+    yield from (f"--skip-tags={tag}" for tag in given.get("skip_tags") or ())
     yield from ["-v"] * given.get("verbosity", 0)
 
 

@@ -16,6 +16,7 @@ from ansible.errors import AnsibleError
 from ansible.template import Templar
 
 from ....module_utils._config.topology import discovery_options_with_defaults
+from ....module_utils._model.nodes import COMPLETE
 from ....module_utils._reconcile.event_delivery import QUEUE_SPEC
 from ....module_utils._state.backlog import new_event
 from ....module_utils._state.jobs import detect_run_context
@@ -28,19 +29,21 @@ _SECONDS_IN_SCHEDULED_RUN = 45.0
 
 
 class Hook(NamedTuple):
-    """``host``: the topology's inventory host. ``path``: the task file. ``timeout``: the seconds for one event.
-
-    ``variables``: the host's variables, of which the hook's own process cannot read some from the inventory.
-    """
+    """``host``: the topology's inventory host. ``path``: the task file. ``timeout``: the seconds for one event."""
 
     host: str
     path: str
     timeout: float
-    variables: Mapping[str, Any]
 
 
-def build_test_event() -> Mapping[str, Any]:
-    return {**new_event("test", None, "this is a test of the hook on_event", time.time()), "members": [], "missed": 0}
+def build_test_event(result: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return the test event. A hook may write ``members`` to a load balancer, so that key is either true or missing.
+
+    :param result: the result of reading the cluster.
+    """
+    event = {**new_event("test", None, "this is a test of the hook on_event", time.time()), "missed": 0}
+    is_known = result.get("islands") and result["status"] == COMPLETE and not result["unreachable_nodes"]
+    return {**event, "members": sorted(result["islands"][0])} if is_known else event
 
 
 def find_queue_arguments(variables: Mapping[str, Any], templar: Templar, given: Mapping[str, Any]) -> dict[str, Any]:

@@ -19,7 +19,7 @@ from ansible import constants as C
 from ..._inventory.vault import MEMORY_DIRECTORY
 from .command_line import CommandLine
 from .hook import Hook
-from .mailbox import POLL_SECONDS, Mailbox
+from .mailbox import POLL_SECONDS, PREFIX, Mailbox, remove_leftovers
 
 _START_TIMEOUT = 120.0
 _EXIT_TIMEOUT = 2.0
@@ -29,8 +29,9 @@ _EXIT_TIMEOUT = 2.0
 def start_hook_process(command: CommandLine, hook: Hook, show: Callable[[str], object]) -> Iterator[HookProcess]:
     """Run the playbook during the block, or raise OSError. ``show`` receives each line of its output."""
     in_memory = MEMORY_DIRECTORY if os.access(MEMORY_DIRECTORY, os.W_OK) else C.DEFAULT_LOCAL_TMP
+    remove_leftovers(Path(in_memory))
     with (
-        tempfile.TemporaryDirectory(prefix="selfheal-", dir=in_memory, ignore_cleanup_errors=True) as private,
+        tempfile.TemporaryDirectory(prefix=PREFIX, dir=in_memory, ignore_cleanup_errors=True) as private,
         open(Path(private, "output"), "wb") as output,
         open(Path(private, "output"), encoding="utf-8", errors="replace") as lines,
     ):

@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any
 
 POLL_SECONDS = 0.02
+PREFIX = "selfheal-hook-"
 
 
 class Mailbox:
@@ -49,19 +50,31 @@ class Mailbox:
 def receive(directory: Path, is_first: bool) -> Any:
     """Report that the last event is finished, and wait for the next one. Return None if no further event will come."""
     if is_first:
-        for variables in directory.glob("*.yml"):  # Ansible has read them, and they may hold secrets
-            variables.unlink()
+        (directory / "extra.yml").unlink()  # Ansible has read it, and it may hold secrets
     else:
         (directory / "ready").touch()
-    lock = os.open(directory, os.O_RDONLY)
+    while not _is_closed(directory):
+        with suppress(FileNotFoundError):
+            return json.loads((directory / "event").replace(directory / "taken").read_text())
+        time.sleep(POLL_SECONDS)
+    return None
+
+
+def remove_leftovers(parent: Path) -> None:
+    """Remove this user's mailboxes whose loop and playbook were killed. A new mailbox may not be locked yet."""
+    for directory in parent.glob(f"{PREFIX}*"):
+        with suppress(OSError):
+            status = directory.lstat()
+            if status.st_uid == os.geteuid() and status.st_mtime < time.time() - 60 and _is_closed(directory):
+                shutil.rmtree(directory)
+
+
+def _is_closed(directory: Path) -> bool:
+    lock = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
     try:
-        while True:
-            with suppress(BlockingIOError):
-                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-                shutil.rmtree(directory, ignore_errors=True)
-                return None
-            with suppress(FileNotFoundError):
-                return json.loads((directory / "event").replace(directory / "taken").read_text())
-            time.sleep(POLL_SECONDS)
+        fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        return False
     finally:
         os.close(lock)
+    return True

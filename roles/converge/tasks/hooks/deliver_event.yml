@@ -11,6 +11,11 @@
         converge_event: "{{ __converge_delivery.event }}"
       when: __converge_delivery.event is defined
 
+    # In the user's own play, this would also run the handlers that wait for the end of the play.
+    - name: Run the handlers of the hook's roles
+      ansible.builtin.meta: flush_handlers
+      when: __playbook_step is defined
+
 - name: Mark the event as delivered
   selfheal.cluster.event_queue:
     step: "{{ 'next' if __converge_remaining > 1 else 'finish' }}"

@@ -16,6 +16,17 @@
     msg: "topology '{{ __converge_name }}': there is no hook to test. Set on_event to a task file"
   when: ansible_play_hosts_all | map('extract', hostvars) | selectattr('topology_on_event', 'defined') | length == 0
 
+- name: Say that check mode tests nothing
+  ansible.builtin.debug:
+    msg: "{{ __converge_name }}: check mode sends no test event"
+  when: ansible_check_mode
+
+- name: Read the members
+  ansible.builtin.include_tasks: driver/inspect.yml
+  vars:
+    __converge_fails_later: true
+  when: "'on_event' in __converge_given and not __converge_has_task_files"
+
 - name: Test the hook
   when: "'on_event' in __converge_given and not ansible_check_mode"
   timeout: "{{ __converge_event_timeout }}"
@@ -31,6 +42,9 @@
         loop_var: converge_event
         label: test
 
+    - name: Run the handlers of the hook's roles
+      ansible.builtin.meta: flush_handlers
+
     - name: Show the outcome
       ansible.builtin.debug:
-        msg: "{{ __converge_name }}: the hook on_event has handled the test event"
+        msg: "{{ __converge_name }}: the hook on_event ran without an error. A task that skips the event 'test' was not tested"

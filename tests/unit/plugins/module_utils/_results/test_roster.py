@@ -29,10 +29,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.roster i
 ROSTER = {name: KnownMember(name) for name in "abc"}
 
 
-def _changes(listed, observation, is_final=True, roster=ROSTER, problems=()):
+def _changes(listed, observation, is_final=True, roster=ROSTER, problems=(), may_run=()):
     discovery = Discovery.complete([Node(name) for name in listed]).derive(problems=problems)
     seen = Sighting(discovery, observation, Plan(managed=frozenset("abcdef")))
-    changes = compare_rosters(roster, update_roster(roster, seen, is_final), seen)
+    changes = compare_rosters(roster, update_roster(roster, seen, is_final, may_run), seen)
     return ", ".join(f"{one.node} {one.event.removeprefix('member_')}" for one in changes if one.event)
 
 
@@ -59,6 +59,8 @@ def _mesh(islands, cut_off="", stopped=""):
         ("abc", _mesh("abcd"), "d joined"),
         ("abc", _mesh("ab", cut_off="c"), "c left"),
         ("abc", _mesh("ab c"), "c left"),
+        ("abc", _mesh("a", cut_off="bc"), ""),
+        ("abc", _mesh("a", cut_off="b", stopped="c"), "b left, c left"),
         ("abc", _mesh("abC"), "c left, c joined"),
         ("abd", _mesh("abd"), "d joined, c left"),
         ("abdef", _mesh("ab def"), "c left"),
@@ -76,6 +78,11 @@ def test_mesh(listed, observation, expected):
 
 def test_partial_discovery_does_not_replace_the_whole_cluster():
     assert _changes("de", _mesh("de"), problems=["one source has failed"]) == ""
+
+
+def test_unlisted_members_that_still_run_leave_only_for_as_many_new_ones():
+    assert _changes("de", _mesh("de"), may_run="abc") == ""
+    assert _changes("def", _mesh("def"), may_run="abc").endswith("a left, b left, c left")
 
 
 def test_run_in_progress_announces_a_crash_but_no_node_that_it_may_still_link():
@@ -103,6 +110,9 @@ def _table(*entries, cut_off="", **options):
         ("abcd", _table(*"abc", ("d", "d", UNSTARTED)), ""),
         ("abc", _table(*"ab", cut_off="c"), "c left"),
         ("abc", _table("a", cut_off="bc"), ""),
+        ("d", _table("d"), ""),
+        ("de", _table(*"de"), "d joined, e joined, a left, b left, c left"),
+        ("abc", _table(*"abc", ("old-id", "old-id", DEAD)), ""),
         ("abd", _table(*"abd", blocker=first_blocker("the members disagree")), ""),
     ],
 )

@@ -30,7 +30,7 @@ class HookedRuns(Runs):
     has_hook, copy = True, "schedule"
 
     def open_state(self):
-        context, copy = RunContext("", self.copy == "schedule"), ProjectCopy(owner=self.copy)
+        context, copy = RunContext("", "schedule" in self.copy), ProjectCopy(owner=self.copy)
         state = TopologyState(self.topology, StateFiles(str(self.folder), self.clock), 0, context, copy=copy)
         state.events.has_hook = self.has_hook
         return state
@@ -80,7 +80,9 @@ def test_state_that_an_older_release_has_written_replays_nothing_and_reports_the
     file, new = runs.folder / "state.json", ("roster", "roster_owner", "announced", "backlog")
     file.write_text(json.dumps({key: one for key, one in json.loads(file.read_text()).items() if key not in new}))
     result = runs.stop()
-    assert ([one["event"] for one in result["events"]], result["waiting_events"]) == (["events_dropped"], 0)
+    assert ([one["event"] for one in result["events"]], result["waiting_events"]) == (["events_dropped"], 1)
+    event = runs.queue().advance().event
+    assert (event["event"], event["missed"], event["members"]) == ("events_dropped", 1, [A, B, C])
     assert runs.stop()["events"] == []
 
 
@@ -93,6 +95,23 @@ def test_only_the_schedule_ends_its_own_failure(runs):
     runs.copy = "schedule"
     runs.stop()
     assert runs.waiting()[1:] == [("run_recovered", None, "schedule")]
+
+
+def test_broken_schedule_beside_a_working_one_has_one_event(runs):
+    for _run in range(3):
+        runs.copy = "broken schedule"
+        runs.fail()
+        runs.copy = "schedule"
+        runs.stop()
+    assert runs.waiting("") == [("run_failed", None, "schedule")]
+
+
+def test_hook_that_is_added_after_a_failed_first_run_has_lost_nothing(tmp_path):
+    runs = HookedRuns(tmp_path, Cluster(NODES))
+    runs.has_hook = False
+    runs.fail()
+    runs.has_hook = True
+    assert [one["event"] for one in runs.stop()["events"]] == ["run_recovered"]
 
 
 def test_lasting_refusal_has_one_event_even_across_a_failed_run(runs):
