@@ -91,7 +91,7 @@ ansible: ## Run the main system tests that use Ansible, with each ansible-core; 
 
 kubernetes: ## Run the Kubernetes tests against a real API server, or against the cluster in TEST_KUBECONFIG
 	@scripts/setup test
-	@scripts/with-kubernetes scripts/test -m "$${MARKS-not extended}" --numprocesses $$(nproc) tests/state tests/system/kubernetes_credentials \
+	@scripts/with-conda kubernetes-client=1.34 scripts/with-kubernetes scripts/test -m "$${MARKS-not extended}" --numprocesses $$(nproc) tests/state tests/system/kubernetes_credentials \
 		tests/system/kubernetes tests/system/inventory/test_inventory_cache.py tests/system/schedule/test_schedule_kubernetes*.py
 
 extended: ## Run the slow, low-risk tests: schedule lifecycles, the Elixir guide, and each benchmark once

@@ -21,7 +21,8 @@ _YAML_SUFFIXES = (".yml", ".yaml")
 _CLUSTER_FILE_READERS = {"auto", "ansible.builtin.auto", "ansible.legacy.auto", "selfheal.cluster.nodes"}
 _INVENTORY_HINT = (
     "Pass a file that ends in .cluster.yml with -i, for example 'ansible-playbook -i app.cluster.yml "
-    "selfheal.cluster.converge'. If you already passed one, see the errors above."
+    "selfheal.cluster.converge'. If you already passed one, see the errors above. "
+    "A file with topology_hosts: false is only an inventory."
 )
 
 

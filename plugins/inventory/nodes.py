@@ -81,6 +81,20 @@ options:
     default: true
     env:
       - name: SELFHEAL_CLUSTER_DISCOVER
+  pod_hosts:
+    description:
+      - Whether tasks run inside the pods that the strategy C(kubernetes) lists. Each running pod is then a host
+        C(<topology>.<namespace>.<pod>) with the connection C(kubernetes.core.kubectl), in the cluster that listed it.
+      - The login must be a kubeconfig, or the service account of the pod in which Ansible runs.
+    type: bool
+    default: false
+  topology_hosts:
+    description:
+      - Whether each topology is a host. Set V(false) in a file that is only an inventory, so that a play for all hosts
+        does not run on the controller too. The collection's playbooks cannot use such a file.
+      - With V(false) and O(pod_hosts=true), C(config.namespace) may be V(*) for all namespaces.
+    type: bool
+    default: true
   filters:
     description:
       - Which discovered nodes become hosts. The first entry whose condition is true decides. If none is true, the node
@@ -165,6 +179,7 @@ from ..plugin_utils._inventory.cluster_file import (
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
 from ..plugin_utils._inventory.group_variables import IS_READING_GROUPS
 from ..plugin_utils._inventory.layout import find_slips
+from ..plugin_utils._inventory.pod_hosts import CONTAINER, CONTAINER_VARIABLE, list_pod_hosts
 from ..plugin_utils._inventory.problems import InventoryProblems
 from ..plugin_utils._inventory.raw_text import is_cluster_file, parse_inventory_text
 from ..plugin_utils._inventory.source_options import (
@@ -180,6 +195,7 @@ from ..plugin_utils._inventory.source_options import (
 )
 from ..plugin_utils._inventory.vars_from import TopologyTemplates, deferred_host_vars, keep_topologies
 
+_Nodes = list[dict[str, Any]]
 _MAX_CONCURRENT_DISCOVERIES = 8
 _KEYED_GROUP_VARIABLE = trust_as_template("__keyed_group")
 _LOCAL_TMP_OF_SCHEDULE = trust_as_template(
@@ -260,7 +276,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
 
     def _add_topologies(self, path: str) -> dict[str, Mapping[str, Any]]:
         """Add a host for each topology, and return the options of the valid topologies."""
-        self.inventory.add_group("topologies")
+        if self.get_option("topology_hosts"):
+            self.inventory.add_group("topologies")
         groups: dict[str, str] = {}
         valid = {}
         for topology, options in self.get_option("topologies").items():
@@ -277,13 +294,13 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
 
     def _add_topology(self, path: str, topology: str, options: Any) -> bool:
         check_topology_name(topology)
+        if not self.get_option("topology_hosts"):
+            self._check_topology(path, topology, options)
+            return True
         self._check_name_unused(topology)
         host = self._add_host(topology, "topologies")
         try:
-            check_defined_in_one_file(topology, self._register_topology_file(topology, path))
-            check_keys(topology, options)
-            if topology in self._slips:
-                raise LocatedError(self._slips[topology])
+            self._check_topology(path, topology, options)
         except PluginError as error:
             problem = self._problems.format_with_location(error, topology)
             self._problems.add_error(problem, reported_on_use=True)
@@ -294,6 +311,12 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             variables = deferred_host_vars(variables, options, self.templar.is_template)
         _set_vars(host, variables)
         return True
+
+    def _check_topology(self, path: str, topology: str, options: Any) -> None:
+        check_defined_in_one_file(topology, self._register_topology_file(topology, path))
+        check_keys(topology, options)
+        if topology in self._slips:
+            raise LocatedError(self._slips[topology])
 
     def _register_topology_file(self, topology: str, path: str) -> list[str]:
         """Record that a file defines the topology, and return all inventory files that define it so far."""
@@ -348,21 +371,34 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                     nodes_by_topology[topology] = self._cache[key]["nodes"]
                 elif source := self._call_and_collect_errors(topology, self._build_source, topology, options):
                     keys[topology] = key
-                    futures[topology] = source, pool.submit(poll_source, source)
+                    futures[topology] = source, pool.submit(self._poll, source)
         for topology, (source, poll) in futures.items():
-            discovery = self._call_and_collect_errors(topology, self._check_poll, source, poll, topologies[topology])
-            if discovery is not None:
-                nodes_by_topology[topology] = export_nodes_and_warn(topology, discovery)
-                if (key := keys[topology]) and discovery.status == COMPLETE:
+            if found := self._call_and_collect_errors(topology, self._check_poll, source, poll, topologies[topology]):
+                nodes_by_topology[topology], is_complete = found
+                if (key := keys[topology]) and is_complete:
                     self._cache[key] = {"nodes": nodes_by_topology[topology]}
         return nodes_by_topology
 
-    def _check_poll(self, source: Source, poll: Future[Discovery], options: Mapping[str, Any]) -> Discovery:
-        return check_discovery(source, poll.result(), lambda: self._resolve_secrets(source.topology, options))
+    def _poll(self, source: Source) -> Discovery | _Nodes:
+        if self.get_option("pod_hosts") and any(one.strategy == "kubernetes" for one in source.parts):
+            return list_pod_hosts(source, allows_all_namespaces=not self.get_option("topology_hosts"))
+        return poll_source(source)
+
+    def _check_poll(
+        self, source: Source, poll: Future[Discovery | _Nodes], options: Mapping[str, Any]
+    ) -> tuple[_Nodes, bool]:
+        """Return the nodes, and whether their list is complete."""
+        found = poll.result()
+        if not isinstance(found, Discovery):
+            return found, True
+        discovery = check_discovery(source, found, lambda: self._resolve_secrets(source.topology, options))
+        return export_nodes_and_warn(source.topology, discovery), discovery.status == COMPLETE
 
     def _resolve_secrets(self, topology: str, options: Mapping[str, Any]) -> set[str]:
         """Return the topology's secrets from its file, from inventory variables, and from extra vars."""
-        entities = [self.inventory.groups["all"], self.inventory.groups["topologies"], self.inventory.hosts[topology]]
+        entities: list[Any] = [self.inventory.groups["all"]]
+        if self.get_option("topology_hosts"):
+            entities += [self.inventory.groups["topologies"], self.inventory.hosts[topology]]
         places = [*(context.CLIARGS.get("inventory") or ()), self._path]
         variables: dict[str, Any] = {}
         for entity in entities:
@@ -376,7 +412,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         """Return the topology's cache key. Secrets are not part of the key and are not resolved."""
         public = {**without_secrets(options), VARS_FROM: options.get(VARS_FROM)}
         params = without_secrets(self._templated_source_params(topology, public))
-        return f"{self.get_cache_key(path)}_{source_cache_digest(topology, params)}"
+        kind = "_pods" if self.get_option("pod_hosts") else ""
+        return f"{self.get_cache_key(path)}_{source_cache_digest(topology, params)}{kind}"
 
     def _build_source(self, topology: str, options: Mapping[str, Any]) -> Source:
         params = self._templated_source_params(topology, options)
@@ -401,10 +438,14 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         try:
             for node in nodes:
                 variables = {f"node_{key}": value for key, value in {"port": None, **node}.items()}
+                label = node["name"]
+                if connection := variables.pop("node_connection", {}):
+                    label = f"{node['attributes']['namespace']}.{node['attributes']['pod_name']}"
+                    self.inventory.set_variable(group, CONTAINER_VARIABLE, CONTAINER)
                 if self._passes_filters(variables) and self._call_and_collect_errors(
-                    topology, self._check_host_name_unused, topology, node["name"]
+                    topology, self._check_host_name_unused, topology, label, node["name"]
                 ):
-                    self._add_node(topology, group, variables)
+                    self._add_node(topology, label, group, {**variables, **connection})
         except AnsibleError as error:
             # Remove the nodes added so far. A play on only some of the nodes would look like a play on the whole
             # cluster.
@@ -424,12 +465,12 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                 return bool(decision == "include")
         return True
 
-    def _check_host_name_unused(self, topology: str, node: str) -> bool:
+    def _check_host_name_unused(self, topology: str, label: str, node: str) -> bool:
         """Check that the node's host name is unused, and return True.
 
         :raises PluginError: this file or another inventory already uses the name.
         """
-        name = host_name(topology, node)
+        name = host_name(topology, label)
         known = self.inventory.hosts.get(name)
         if name in RESERVED_NAMES or name in self.inventory.groups or (known and known.vars.get("node_name") != node):
             other = known.vars.get("node_name") if known else None
@@ -440,8 +481,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             )
         return True
 
-    def _add_node(self, topology: str, group: str, variables: Mapping[str, Any]) -> None:
-        name = host_name(topology, variables["node_name"])
+    def _add_node(self, topology: str, label: str, group: str, variables: Mapping[str, Any]) -> None:
+        name = host_name(topology, label)
         host = self._add_host(name, group)
         _set_vars(host, variables)
         if variables["node_address"]:
@@ -457,8 +498,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                     raise
                 key = entry.get("key") if isinstance(entry, Mapping) else entry
                 self._problems.add_error(f"topology {topology!r}: keyed_groups: key {str(key)!r}: {error}")
-        if ":" in variables["node_name"]:
-            _set_vars(host, load_host_vars(self.loader, self._path, f"{topology}.{variables['node_name']}"))
+        if ":" in label:
+            _set_vars(host, load_host_vars(self.loader, self._path, f"{topology}.{label}"))
 
     def _add_to_keyed_group(self, entry: Any, variables: Mapping[str, Any], host: str, strict: bool) -> None:
         """Add the host to a group from ``keyed_groups``.

@@ -171,6 +171,29 @@ def api_server_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
     return configuration.host, namespace
 
 
+def find_kubectl_login(config: Mapping[str, Any]) -> tuple[list[str], str]:
+    """Return the kubeconfig files and the context with which kubectl logs in as this source does.
+
+    Both are empty for the service account of this pod.
+
+    :raises OptionError: the source logs in another way, or the kubeconfig is wrong.
+    """
+    options = _add_environment_defaults(config)
+    for option in ("api_key", "host", "ca_cert", "validate_certs"):
+        if options[option] not in (None, ""):
+            origin = f"(from {_VARIABLES_BY_OPTION[option][0]}) " if config[option] is None else ""
+            raise OptionError(
+                f"config.{option}",
+                f"{origin}cannot be combined with pod_hosts, because kubectl would need the login on its command "
+                "line. Put the server and the login into a kubeconfig, and name that file in config.kubeconfig",
+            )
+    source = _kubeconfig_source(options)
+    if not source:
+        return [], ""
+    chosen = select_context(source, options["context"])
+    return list(map(os.path.abspath, chosen.source.paths)), chosen.context
+
+
 def connection_option_values(config: Mapping[str, Any]) -> tuple[Any, ...]:
     """Return the values of the connection options. Topologies with equal values share a server and credentials."""
     return tuple(config[option] for option in _VARIABLES_BY_OPTION)

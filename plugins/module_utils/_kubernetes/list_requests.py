@@ -30,6 +30,7 @@ from .diagnostics import disconnect_advice, http_error_advice, not_found_advice,
 from .list_connection import ListConnection, borrow_list_connection
 from .resources import RESOURCES, Resource, drop_unused_fields, parse_list_page, peek_continue_token
 
+ALL_NAMESPACES = "*"
 MAX_BYTES = 256 * 1024 * 1024
 MAX_PAGES = 10_000
 MAX_RESTARTS = 3
@@ -85,13 +86,18 @@ class ListRequest:
     field_selector: Optional[str]
     page_size: int
     timeout: float
+    needs_containers: bool = False
+
+    @property
+    def scope(self) -> str:
+        return "all namespaces" if self.namespace == ALL_NAMESPACES else f"namespace {self.namespace!r}"
 
     @property
     def resource(self) -> Resource:
         return RESOURCES[self.lookup]
 
     def describe(self, verb: str = "list") -> str:
-        return f"{verb} {self.resource.plural} in namespace {self.namespace!r}"
+        return f"{verb} {self.resource.plural} in {self.scope}"
 
     def list_path(self, continue_token: str = "") -> str:
         # Without resourceVersion the server reads the current state; with 0 it may answer from a stale cache.
@@ -109,7 +115,8 @@ class ListRequest:
             query["fieldSelector"] = self.field_selector
         if continue_token:
             query["continue"] = continue_token
-        return f"{self.resource.prefix}/namespaces/{self.namespace}/{self.resource.plural}?{urlencode(query)}"
+        scope = "" if self.namespace == ALL_NAMESPACES else f"/namespaces/{self.namespace}"
+        return f"{self.resource.prefix}{scope}/{self.resource.plural}?{urlencode(query)}"
 
 
 class ApiResponse(NamedTuple):
@@ -319,8 +326,9 @@ def read_page(listing: ListRequest, answer: ApiResponse, read: Callable[[Any, Re
     :param read: parses the payload, and raises DiscoveryError if it is invalid.
     :raises ApiError: the response is not a page of this list.
     """
+    drop = partial(drop_unused_fields, kept="containers") if listing.needs_containers else drop_unused_fields
     try:
-        return read(json.loads(answer.body, object_hook=drop_unused_fields), listing.resource)
+        return read(json.loads(answer.body, object_hook=drop), listing.resource)
     except DiscoveryError as error:
         raise ApiError(f"{listing.describe()}: {error}", 200) from None
     except (ValueError, RecursionError):
@@ -356,7 +364,7 @@ def _advice_for_status(connection: ApiConnection, listing: ListRequest, answer: 
     if status == 403:
         return (
             f"; RBAC must allow the verb {verb!r} on {resource.plural!r} of apiGroup {resource.group!r} in "
-            f"namespace {listing.namespace!r}"
+            f"{listing.scope}"
         )
     if status == 404:
         return f"; check that the server provides {resource.prefix}, and {not_found_advice(connection)}"

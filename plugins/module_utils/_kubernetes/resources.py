@@ -71,14 +71,16 @@ def peek_continue_token(body: bytes) -> str:
     return match[1].decode() if match else ""
 
 
-def drop_unused_fields(decoded: dict[str, Any]) -> dict[str, Any]:
+def drop_unused_fields(decoded: dict[str, Any], kept: str = "") -> dict[str, Any]:
     """Delete large unused fields, such as ``managedFields``, from a decoded Kubernetes object to save memory.
 
     This function is a JSON ``object_hook``, so it is called for every nested object. A field is deleted only if its
     value is a list, so that a label with the same name is kept.
+
+    :param kept: a field that this list does need.
     """
     if decoded and not _UNUSED_FIELDS.isdisjoint(decoded):  # managedFields is mostly empty objects
         for key in _UNUSED_FIELDS:
-            if isinstance(decoded.get(key), list):
+            if key != kept and isinstance(decoded.get(key), list):
                 del decoded[key]
     return decoded

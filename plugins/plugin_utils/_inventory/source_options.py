@@ -82,7 +82,7 @@ def validate_source(topology: str, params: Mapping[str, Any]) -> Source:
     :raises PluginError: an option is unknown, missing or invalid.
     """
     valid = validate_options(topology, DISCOVERY_SPEC, {**params, "topology": topology})
-    return _call_with_masked_errors(topology, params, lambda: parse_source(valid))
+    return call_with_masked_errors(topology, params, lambda: parse_source(valid))
 
 
 def poll_source(source: Source) -> Discovery:
@@ -90,7 +90,7 @@ def poll_source(source: Source) -> Discovery:
 
     :raises PluginError: an option turns out to be wrong, or a library is missing.
     """
-    return _call_with_masked_errors(source.topology, options_of_source(source), lambda: discover(source))
+    return call_with_masked_errors(source.topology, options_of_source(source), lambda: discover(source))
 
 
 def options_of_source(source: Source) -> dict[str, Any]:
@@ -211,7 +211,7 @@ def _api_server_cache_key(config: Mapping[str, Any]) -> Any:
         return None
 
 
-def _call_with_masked_errors(topology: str, params: Mapping[str, Any], function: Callable[[], T]) -> T:
+def call_with_masked_errors(topology: str, params: Mapping[str, Any], function: Callable[[], T]) -> T:
     """Call the function, and convert any error into a ``PluginError`` with secrets masked."""
     option = ""
     try:

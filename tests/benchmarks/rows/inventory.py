@@ -10,9 +10,10 @@ from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from tests.benchmarks.api import NAMESPACE, api
+from tests.benchmarks.api import NAMESPACE, Api, api
 from tests.benchmarks.commands import Commands
 from tests.benchmarks.findings import Finding, time_alternately
+from tests.harness.kubernetes.kubeconfig import write_kubeconfig
 
 _STATIC = "the same hosts in static YAML"
 
@@ -48,6 +49,7 @@ def findings(quick: bool) -> Iterator[Finding]:
             }
             goals = {_STATIC: 1.5} if count == 5000 else {}
             yield Finding("Inventory", count, time_alternately(ways, 1 if quick else 5), goals=goals)
+            yield Finding("Inventory with pod_hosts", count, _time_pod_hosts(commands, server, quick), goals=goals)
             yield Finding(
                 "Inventory: requests with a warm cache",
                 count,
@@ -55,3 +57,16 @@ def findings(quick: bool) -> Iterator[Finding]:
                 unit="requests",
                 at_most=0,
             )
+
+
+def _time_pod_hosts(commands: Commands, server: Api, quick: bool) -> dict[str, list[float]]:
+    kubeconfig, auth = commands.home / "kubeconfig", server.auth
+    write_kubeconfig(kubeconfig, auth["host"], auth["ca_cert"], {"token": auth["api_key"]}, NAMESPACE)
+    topologies = {"chat": {"strategy": "kubernetes", "config": {"kubeconfig": str(kubeconfig)}}}
+    file = {"plugin": "selfheal.cluster.nodes", "pod_hosts": True, "topologies": topologies}
+    ours = commands.write("pods.cluster.yml", file)
+    listed = commands.run("ansible-inventory", "-i", ours, "--list", "--yaml")
+    assert "ansible_kubectl_pod" in listed
+    sources = {"selfheal.cluster.nodes": ours, _STATIC: commands.write("pods.yml", listed)}
+    ways = {name: partial(commands.run, "ansible-inventory", "-i", path, "--list") for name, path in sources.items()}
+    return time_alternately(ways, 1 if quick else 5)

@@ -35,6 +35,8 @@ def pod(
     terminating: bool = False,
     hostname: str | None = None,
     node: str | None = None,
+    containers: Sequence[str] = ("main",),
+    ports: Sequence[Mapping[str, Any]] = (),
 ) -> dict[str, Any]:
     """Build a pod. ``ips`` are all its addresses; if both are given, ``ip`` must be the first of them."""
     body: dict[str, Any] = {
@@ -50,10 +52,12 @@ def pod(
         "spec": {
             # No scheduler has this name, so a real cluster never runs the pod or overwrites its status.
             "schedulerName": "nobody",
-            "containers": [{"name": "main", "image": "none.invalid/none"}],
+            "containers": [{"name": one, "image": "none.invalid/none"} for one in containers],
         },
         "status": {"phase": phase, "conditions": [{"type": "Ready", "status": "True" if ready else "False"}]},
     }
+    if ports:
+        body["spec"]["containers"][-1]["ports"] = list(ports)
     if ip:
         body["status"] |= {"podIP": ip, "podIPs": [{"ip": one} for one in (ips or [ip])]}
     if terminating:

@@ -14,7 +14,7 @@ from typing import Any, Callable, Mapping, Optional, Sequence
 from ..._io.tasks import run_until_first_error
 from ..._io.threads import to_thread
 from ..._kubernetes.auth import ApiConnection, build_api_connection
-from ..._kubernetes.list_requests import ApiError, ListRequest, list_all_pages
+from ..._kubernetes.list_requests import ALL_NAMESPACES, ApiError, ListRequest, list_all_pages
 from ..._kubernetes.names import is_dns_label
 from ..._kubernetes.shared_watches import watch_list
 from ..._kubernetes.stream import Backoff
@@ -42,14 +42,14 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises OptionError: an option is wrong: the kubeconfig, its context, a selector, a name, a certificate file.
     :raises MissingLibraryError: the kubernetes client is not installed.
     """
-    _validate_kubernetes_names(config)
+    validate_kubernetes_names(config)
     reader = ApiReader(build_api_connection(config), config)
     page_contents: list[PageContent] = []
     failures: list[str] = []
     namespaces = reader.connection.namespaces(config)
     for position, namespace in enumerate(namespaces):
         try:
-            page_contents += _read_namespace(reader, namespace)
+            page_contents += read_namespace(reader, namespace)
         except DiscoveryError as error:
             failures.append(str(error))
             if isinstance(error, ApiError) and error.affects_all_namespaces:
@@ -80,7 +80,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
 def _cross_check_with_pods(reader: ApiReader, discovery: Discovery, page_contents: Sequence[PageContent]) -> Discovery:
     try:
         running, forbidden = unlisted_live_pods(
-            reader, _naming_rules(reader.config), list(merge_services(page_contents)), discovery
+            reader, naming_rules(reader.config), list(merge_services(page_contents)), discovery
         )
     except DiscoveryError as error:
         return discovery.derive(
@@ -93,7 +93,11 @@ def _cross_check_with_pods(reader: ApiReader, discovery: Discovery, page_content
     return discovery.derive(still_running=running, notes=(skipped,) if forbidden else ())
 
 
-def _validate_kubernetes_names(config: Mapping[str, Any]) -> None:
+def validate_kubernetes_names(config: Mapping[str, Any]) -> None:
+    if config["namespace"] == ALL_NAMESPACES:
+        raise OptionError(
+            "config.namespace", "may be '*' only in a file with pod_hosts: true and topology_hosts: false"
+        )
     for option in ("namespace", "service_name"):
         if config[option] and not is_dns_label(config[option]):
             raise OptionError(f"config.{option}", f"{config[option]!r} is not a valid Kubernetes name")
@@ -104,7 +108,7 @@ def _validate_kubernetes_names(config: Mapping[str, Any]) -> None:
         raise OptionError("config.cluster_domain", f"{config['cluster_domain']!r} is not a domain name")
 
 
-def _naming_rules(config: Mapping[str, Any]) -> NodeNamingRules:
+def naming_rules(config: Mapping[str, Any]) -> NodeNamingRules:
     service = config["service_name"]
     selects = bool(service or config["selector"])
     basename, label = config["node_basename"], config["node_basename_label"]
@@ -119,14 +123,14 @@ def _naming_rules(config: Mapping[str, Any]) -> NodeNamingRules:
     )
 
 
-def _read_namespace(reader: ApiReader, namespace: str) -> list[PageContent]:
+def read_namespace(reader: ApiReader, namespace: str) -> list[PageContent]:
     """List and parse the topology's EndpointSlices, Endpoints or pods in one namespace.
 
     :raises DiscoveryError: the namespace cannot be read, or no object in it matches the selection.
     """
     connection, config = reader
-    lookup, naming = config["lookup"], _naming_rules(config)
-    listing = _build_list_request(config, namespace)
+    lookup, naming = config["lookup"], naming_rules(config)
+    listing = build_list_request(config, namespace)
     page_contents = list_all_pages(connection, config, listing, lambda items: parse_page(lookup, items, naming))
     if lookup != "pods" and not any(page_content.objects for page_content in page_contents):
         raise DiscoveryError(_empty_namespace_reason(reader, namespace, listing.resource.plural))
@@ -155,14 +159,22 @@ def _empty_namespace_reason(reader: ApiReader, namespace: str, plural: str) -> s
     return f"namespace {namespace!r} has no {plural}{which}; check the namespace's name and that the Service exists"
 
 
-def _build_list_request(config: Mapping[str, Any], namespace: str) -> ListRequest:
+def build_list_request(config: Mapping[str, Any], namespace: str) -> ListRequest:
     lookup, service = config["lookup"], config["service_name"]
     label_selector, field_selector = config["selector"], config["field_selector"]
     if service and lookup == "endpoint_slices":
         label_selector = _join_selectors(f"kubernetes.io/service-name={service}", label_selector)
     if service and lookup == "endpoints":
         field_selector = _join_selectors(f"metadata.name={service}", field_selector)
-    return ListRequest(lookup, namespace, label_selector, field_selector, config["page_size"], config["timeout"])
+    return ListRequest(
+        lookup,
+        namespace,
+        label_selector,
+        field_selector,
+        config["page_size"],
+        config["timeout"],
+        bool(config.get("port_name")),
+    )
 
 
 def _join_selectors(first: str, second: Optional[str]) -> str:
@@ -174,11 +186,11 @@ async def watch(config: Mapping[str, Any], changed: Callable[[], None], on_messa
 
     See :func:`registry.watch` for the callbacks.
     """
-    _validate_kubernetes_names(config)
+    validate_kubernetes_names(config)
     reporter = WatchErrorReporter(on_message)
     connection = await _connect_with_retries(config, reporter)
     listings = [
-        replace(_build_list_request(config, namespace), page_size=1) for namespace in connection.namespaces(config)
+        replace(build_list_request(config, namespace), page_size=1) for namespace in connection.namespaces(config)
     ]
     await run_until_first_error(watch_list(config, listing, changed, reporter) for listing in listings)
 
