@@ -35,6 +35,8 @@ def test_hook_runs_during_the_loop_with_its_inventory_variables_and_vault(hooked
     hooked.write("event.yml", [_posting(values="{{ [token, inline, number, derived, text] }}")])
     hooked.write("extra.yml", "number: '007'\nderived: '{{ inline }}!'\ntext: !unsafe '{{ 7 * 7 }}'\n")
     hooked.write("old.yml", [])
+    (hooked.home / "ansible").mkdir()  # the default place, as after ansible-galaxy
+    (hooked.home / "ansible/collections").symlink_to(hooked.ansible.environment.pop("ANSIBLE_COLLECTIONS_PATH"))
     with beams(2) as nodes:
         _start_with_one(hooked, nodes, on_leave="old.yml")
         hooked.write("password", "vault-password")

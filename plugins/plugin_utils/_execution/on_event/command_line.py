@@ -128,7 +128,7 @@ def _options_of_run(variables: Mapping[str, Any]) -> Iterator[str]:
 
 
 def _search_path(playbooks: list[str], name: str, setting: str) -> str:
-    return os.pathsep.join([*(os.path.join(one, name) for one in playbooks), *C.config.get_config_value(setting)])
+    return os.pathsep.join([*(os.path.join(one, name) for one in playbooks), *getattr(C, setting)])
 
 
 def _to_node(value: Any) -> yaml.Node:
