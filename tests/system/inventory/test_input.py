@@ -58,7 +58,8 @@ topologies:
     assert is_whole(nodes)
     assert COOKIE not in run.output
     facts = ("policy.min_tolerance", "cannot be watched", "report_pages")
-    assert ([run.text.count(fact) for fact in facts], run.text.count("[WARNING]")) == ([1, 1, 1], 3), run.output
+    # The loop notes its two findings when they appear, and its result warns of them.
+    assert ([run.text.count(fact) for fact in facts], run.text.count("[WARNING]")) == ([2, 2, 1], 3), run.output
     assert 'content="60"' in (tmp_path / "page.html").read_text()
 
 
