@@ -179,7 +179,8 @@ from ..plugin_utils._inventory.cluster_file import (
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
 from ..plugin_utils._inventory.group_variables import IS_READING_GROUPS
 from ..plugin_utils._inventory.layout import find_slips
-from ..plugin_utils._inventory.pod_hosts import CONTAINER, CONTAINER_VARIABLE, list_pod_hosts
+from ..plugin_utils._inventory.machines import DISCOVERED_VARIABLE
+from ..plugin_utils._inventory.pod_hosts import CONTAINER, CONTAINER_VARIABLE, describe_login, list_pod_hosts
 from ..plugin_utils._inventory.problems import InventoryProblems
 from ..plugin_utils._inventory.raw_text import is_cluster_file, parse_inventory_text
 from ..plugin_utils._inventory.source_options import (
@@ -412,8 +413,9 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         """Return the topology's cache key. Secrets are not part of the key and are not resolved."""
         public = {**without_secrets(options), VARS_FROM: options.get(VARS_FROM)}
         params = without_secrets(self._templated_source_params(topology, public))
-        kind = "_pods" if self.get_option("pod_hosts") else ""
-        return f"{self.get_cache_key(path)}_{source_cache_digest(topology, params)}{kind}"
+        has_login = self.get_option("pod_hosts") and params["strategy"] == "kubernetes"
+        login = describe_login(self._build_source(topology, options)) if has_login else ""
+        return f"{self.get_cache_key(path)}_{source_cache_digest(topology, params)}{login}"
 
     def _build_source(self, topology: str, options: Mapping[str, Any]) -> Source:
         params = self._templated_source_params(topology, options)
@@ -441,7 +443,10 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                 label = node["name"]
                 if connection := variables.pop("node_connection", {}):
                     label = f"{node['attributes']['namespace']}.{node['attributes']['pod_name']}"
-                    self.inventory.set_variable(group, CONTAINER_VARIABLE, CONTAINER)
+                    if CONTAINER_VARIABLE not in self.inventory.groups[group].get_vars():
+                        self.inventory.set_variable(group, CONTAINER_VARIABLE, CONTAINER)
+                if connection or not self.get_option("topology_hosts"):
+                    variables[DISCOVERED_VARIABLE] = True
                 if self._passes_filters(variables) and self._call_and_collect_errors(
                     topology, self._check_host_name_unused, topology, label, node["name"]
                 ):

@@ -71,7 +71,7 @@ The automated tests of the integrations below use simulations, such as a simulat
      - For real
      - Only in simulation
      - Never tested
-   * - :doc:`A schedule in Kubernetes <schedule_kubernetes>`, on one kubelet 1.34
+   * - :doc:`A schedule in Kubernetes <schedule_kubernetes>`, on one kubelet 1.34 with raised time limits
      - - Connecting Erlang pods and storing state, from a CronJob and from a long-running pod
        - The *restricted* Pod Security Standard, and the generated Roles
        - The test run during installation
@@ -79,15 +79,15 @@ The automated tests of the integrations below use simulations, such as a simulat
        - The probes, Events, and a scrape by Prometheus
        - Port-forwarding, and ``kubectl exec``
        - Replacing the pod when a file or secret changes
-     - - The hourly restart of Ansible in the long-running pod
-       - Running for over four minutes with the default probe settings
-       - The kustomization, and references to existing Secrets
+       - The removal of a running member, and a restart of Ansible in the pod
+       - The small image, the kustomization, and references to existing Secrets
        - ``schedule_kubernetes_readiness: loop``
-       - The image built from ``small.Containerfile``
-     - - **The removal of a member on a real kubelet**
-       - A second Kubernetes node, or an image from a registry
+     - - Running for over four minutes with the default probe settings
+       - The hook ``on_event``, and :doc:`tasks in pods <inventory>`
+       - The PodMonitor and the PrometheusRule, against the operator's schemas
+     - - A second Kubernetes node, or an image from a registry
        - Argo CD and Flux
-       - The PodMonitor, the PrometheusRule, and the expressions for kube-state-metrics
+       - The Prometheus Operator, and the expressions for kube-state-metrics
    * - :doc:`A schedule in AWX <awx>` 24.6.1, with stand-ins for the job containers
      - - Creating and removing the schedule and its state
        - Scheduled repairs, and a delayed removal

@@ -13,8 +13,12 @@ import pytest
 
 from tests.harness.ansible.bundle import with_bundle
 from tests.harness.ansible.command import Ansible
+from tests.harness.erlang.beam import beams
+from tests.harness.hooked_project import Project
+from tests.harness.http_service import running
 from tests.harness.kubernetes.double import kube_api
 from tests.harness.kubernetes.pod_exec import serve_exec
+from tests.harness.receiver import Receiver
 
 TOUCH = ("all", "-m", "ansible.builtin.raw", "-a", "touch ran")
 
@@ -51,6 +55,26 @@ def test_pods_with_one_address_and_pods_of_all_namespaces_are_hosts(api, ansible
     assert list(ansible.inventory(service)["_meta"]["hostvars"]) == [f"chat.{api.namespace}.b"]
 
 
+def test_service_name_that_selects_no_pods_is_refused_and_a_manifest_is_not_listed(api, ansible):
+    manifest = {"kubectl.kubernetes.io/last-applied-configuration": "the-cookie"}
+    api.add_pod("a", "10.1.0.1", labels={"app": "chat"}, annotations=manifest)
+    config = {**api.auth, "lookup": "pods", "namespace": api.namespace, "service_name": "chat"}
+    refused = ansible.run("ansible-inventory", "--list", "-i", str(_file(ansible, config)))
+    assert "config.service_name: does not select pods" in refused.text
+    hosts = ansible.inventory(_file(ansible, {**config, "selector": "app=chat"}))["_meta"]["hostvars"]
+    assert (len(hosts), "the-cookie" in str(hosts)) == (1, False)
+
+
+def test_pod_with_the_address_of_a_member_is_not_the_host_of_its_hook(api, ansible):
+    with beams(2) as nodes, running(Receiver()) as receiver:
+        for number, node in enumerate(nodes):
+            api.add_pod(f"exporter-{number}", node.address)
+        project = Project(ansible, receiver)
+        project.define(nodes, "app")
+        project.run("-i", str(_file(ansible, {**api.auth, "lookup": "pods", "namespace": api.namespace}))).ok()
+    assert receiver.posts[0]["host"] in [node.address for node in nodes]
+
+
 def test_port_name_selects_a_port_of_a_listed_pod(api, ansible):
     api.add_pod("a", "10.1.0.1", ports=[{"name": "http", "containerPort": 80}, {"name": "dist", "containerPort": 9100}])
     config = {**api.auth, "lookup": "pods", "namespace": api.namespace, "port_name": "dist"}
@@ -71,6 +95,12 @@ def test_tasks_run_in_the_cluster_that_listed_the_pod_and_not_in_its_sidecar(ans
         )
         cache = {"cache": True, "cache_plugin": "jsonfile", "cache_connection": str(tmp_path / "cache")}
         file = _file(ansible, {"context": "prod", "lookup": "pods", "namespace": "shop"}, **cache)
+        (tmp_path / "moved.conf").write_text((tmp_path / "prod.conf").read_text())
+        ansible.inventory(file, KUBECONFIG="moved.conf")
+        (tmp_path / "moved.conf").unlink()
+        (tmp_path / "group_vars").mkdir()
+        logins = {"ansible_kubectl_kubeconfig": "staging.conf", "ansible_kubectl_config": "staging.conf"}
+        (tmp_path / "group_vars/all.yml").write_text(json.dumps({**logins, "ansible_kubectl_token": "another"}))
         listed = ansible.inventory(file)
         tasks = [{"copy": {"content": "hello", "dest": "$HOME/sent"}}, {"shell": "cp ~/sent ~/copied"}]
         play = {"hosts": "all", "gather_facts": False, "vars": {"ansible_python_interpreter": sys.executable}}
@@ -78,8 +108,9 @@ def test_tasks_run_in_the_cluster_that_listed_the_pod_and_not_in_its_sidecar(ans
         assert _found(tmp_path, "copied") == ["prod/chat-0/chat"]
         assert not (tmp_path / "copied").exists()
         assert "--token" not in run.output
-        (cached,) = (tmp_path / "cache").iterdir()
-        assert prod.token not in f"{listed} {cached.read_text()}"
+        cached = [one.read_text() for one in (tmp_path / "cache").iterdir()]
+        assert len(cached) == 2
+        assert prod.token not in f"{listed} {cached}"
 
         refused = ansible.run("ansible", "-i", str(_file(ansible, {"lookup": "pods", "namespace": "shop"})), *TOUCH)
         assert "config.api_key: (from K8S_AUTH_API_KEY) cannot be combined with pod_hosts" in refused.text

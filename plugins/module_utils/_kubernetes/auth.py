@@ -171,10 +171,10 @@ def api_server_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
     return configuration.host, namespace
 
 
-def find_kubectl_login(config: Mapping[str, Any]) -> tuple[list[str], str]:
-    """Return the kubeconfig files and the context with which kubectl logs in as this source does.
+def find_kubectl_login(config: Mapping[str, Any]) -> tuple[list[str], str, str]:
+    """Return the kubeconfig files, the context and the server with which kubectl logs in as this source does.
 
-    Both are empty for the service account of this pod.
+    All are empty for the service account of this pod.
 
     :raises OptionError: the source logs in another way, or the kubeconfig is wrong.
     """
@@ -184,14 +184,14 @@ def find_kubectl_login(config: Mapping[str, Any]) -> tuple[list[str], str]:
             origin = f"(from {_VARIABLES_BY_OPTION[option][0]}) " if config[option] is None else ""
             raise OptionError(
                 f"config.{option}",
-                f"{origin}cannot be combined with pod_hosts, because kubectl would need the login on its command "
-                "line. Put the server and the login into a kubeconfig, and name that file in config.kubeconfig",
+                f"{origin}cannot be combined with pod_hosts, because kubectl gets its whole login from a file, so "
+                "that no secret is on its command line. Move this setting into the file in config.kubeconfig",
             )
     source = _kubeconfig_source(options)
     if not source:
-        return [], ""
+        return [], "", ""
     chosen = select_context(source, options["context"])
-    return list(map(os.path.abspath, chosen.source.paths)), chosen.context
+    return list(map(os.path.abspath, chosen.source.paths)), chosen.context, str(chosen.cluster.get("server", ""))
 
 
 def connection_option_values(config: Mapping[str, Any]) -> tuple[Any, ...]:

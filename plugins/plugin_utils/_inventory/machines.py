@@ -34,6 +34,8 @@ ADDRESS_VARIABLES = (
 
 Other variables are not searched, because they may name another host, as ``primary_ip`` would.
 """
+DISCOVERED_VARIABLE = "__node_is_discovered"
+"""Marks a discovered host whose name does not show that, such as a pod. It may have the address of a machine."""
 _PORT_VARIABLES = ("port", "redis_port", "valkey_port")
 _FACTS = ("hostname", "fqdn", "nodename", "all_ipv4_addresses", "all_ipv6_addresses")
 
@@ -46,7 +48,7 @@ def describe_machines(hosts: Iterable[str], variables: Mapping[str, Any], templa
     topologies, machines = variables["groups"].get("topologies", ()), {}
     for host in hosts:
         own = variables["hostvars"].raw_get(host)
-        if host in topologies or discovered_node_name(host, own, topologies):
+        if host in topologies or DISCOVERED_VARIABLE in own or discovered_node_name(host, own, topologies):
             continue
         resolver = templar.copy_with_new_env(available_variables={**own, "hostvars": variables["hostvars"]})
         address = next(_texts(own, ("ansible_ssh_host", "ansible_host"), resolver), host)

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+from hashlib import sha256
 from typing import Any
 
 from ansible.template import trust_as_template
@@ -21,8 +22,21 @@ CONTAINER = trust_as_template(
     " ~ node_attributes.containers | join(', ') ~ '. Set ansible_kubectl_container to one of them') }}"
 )
 """This is a variable of the topology's group, so that ``group_vars`` can override it."""
-_OTHER_LOGINS = ("host", "token", "username", "password", "cert_file", "key_file", "ssl_ca_cert", "verify_ssl")
-"""The connection plugin would take these from ``K8S_AUTH_*`` variables that did not apply to the list of pods."""
+_OTHER_LOGINS = ("api_key", "user", "password", "client_cert", "client_key", "ca_cert", "validate_certs", "extra_args")
+"""The connection plugin would take these from variables or from the environment, which did not apply to the list.
+
+If an option of that plugin has two variables, the second wins wherever it is set, so this module sets the second.
+"""
+
+
+def describe_login(source: Source) -> str:
+    """Return a digest of the login that cached pods contain."""
+    from ...module_utils._kubernetes.auth import find_kubectl_login
+
+    login = call_with_masked_errors(
+        source.topology, options_of_source(source), lambda: find_kubectl_login(source.config)
+    )
+    return sha256(repr(login).encode()).hexdigest()[:16]
 
 
 def list_pod_hosts(source: Source, allows_all_namespaces: bool) -> list[dict[str, Any]]:
@@ -36,12 +50,13 @@ def list_pod_hosts(source: Source, allows_all_namespaces: bool) -> list[dict[str
     def list_pods() -> list[dict[str, Any]]:
         if source.extra:
             raise OptionError(EXTRA_SOURCES, "cannot be combined with pod_hosts. Give each source its own topology")
-        files, context = find_kubectl_login(source.config)
+        files, context, server = find_kubectl_login(source.config)
         login: dict[str, Any] = {
             "ansible_connection": "kubernetes.core.kubectl",
             # With an empty kubeconfig, kubectl uses the pod's account. Only the environment can name several files.
-            "ansible_kubectl_kubeconfig": "" if files[1:] else (*files, os.devnull)[0],
+            "ansible_kubectl_config": "" if files[1:] else (*files, os.devnull)[0],
             **({"ansible_kubectl_local_env_vars": {"KUBECONFIG": os.pathsep.join(files)}} if files[1:] else {}),
+            "ansible_kubectl_server": server if files[1:] else "",  # a task may replace that environment
             "ansible_kubectl_context": context,
             **{f"ansible_kubectl_{name}": "" for name in _OTHER_LOGINS},
         }

@@ -102,7 +102,7 @@ def check_inventories(ansible: Ansible, directory: Path, shown: Mapping[str, Map
         topologies = {f"in_{number}_{name}": options for name, options in content["topologies"].items()}
         expected.update(topologies)
         file = directory / f"file_{number}.cluster.yml"
-        file.write_text(yaml.safe_dump({**content, "topologies": topologies}))
+        file.write_text(yaml.safe_dump({**content, "topologies": topologies, "topology_hosts": True}))
         arguments += ["-i", str(file)]
     environment = {"SELFHEAL_CLUSTER_DISCOVER": "false", "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED": "true"}
     listed = ansible.run("ansible-inventory", "--list", "--yaml", *arguments, **environment).ok()

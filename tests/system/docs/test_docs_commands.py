@@ -19,6 +19,7 @@ import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+import ansible
 import pytest
 import yaml
 from ansible.cli import CLI
@@ -105,7 +106,9 @@ def _galaxy(words: list[str], files: PageFiles) -> None:
 def _ad_hoc(words: list[str], files: PageFiles) -> None:
     cli = AdHocCLI(words)
     module = _parsed(cli, words).module_name
-    assert (ROOT / "plugins" / "modules" / f"{module[len(_PREFIX) :]}.py").exists(), module
+    collection, _dot, name = module.rpartition(".")
+    places = {"selfheal.cluster": ROOT / "plugins", "ansible.builtin": Path(ansible.__file__).parent}
+    assert (places[collection] / "modules" / f"{name}.py").exists(), module
 
 
 def _rulebook(words: list[str], files: PageFiles) -> None:

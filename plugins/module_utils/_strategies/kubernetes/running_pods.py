@@ -13,13 +13,15 @@ from typing import Any, Mapping, Optional
 
 from ..._kubernetes.auth import build_api_connection
 from ..._kubernetes.list_requests import ALL_NAMESPACES, list_all_pages
-from ..._model.errors import DiscoveryError
+from ..._model.errors import DiscoveryError, OptionError
 from .api_source import build_list_request, naming_rules, read_namespace, validate_kubernetes_names
 from .merge import PageContent
 from .parse import parse_page
 from .services import ApiReader
 
 DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
+_MANIFEST = "kubectl.kubernetes.io/last-applied-configuration"
+"""This annotation has the pod's environment variables, which may be secrets."""
 _NAME_LABELS = ("app.kubernetes.io/name", "app")
 
 
@@ -30,6 +32,12 @@ def list_running_pods(config: Mapping[str, Any], allows_all_namespaces: bool) ->
     """
     is_wide = allows_all_namespaces and config["namespace"] == ALL_NAMESPACES
     validate_kubernetes_names({**config, "namespace": None} if is_wide else config)
+    if config["lookup"] == "pods" and config["service_name"] and not (config["selector"] or config["field_selector"]):
+        raise OptionError(
+            "config.service_name",
+            "does not select pods with lookup 'pods', so tasks would run in all pods. Remove config.lookup, or set "
+            "config.selector",
+        )
     reader = ApiReader(build_api_connection(config), config)
     found: dict[tuple[str, str], dict[str, Any]] = {}
     for namespace in reader.connection.namespaces(config):
@@ -67,8 +75,10 @@ def _read_pods(reader: ApiReader, namespace: str) -> tuple[list[PageContent], di
 
 
 def _describe(pod: Mapping[str, Any], config: Mapping[str, Any]) -> dict[str, Any]:
+    annotations = pod["metadata"].get("annotations") or {}
     return {
         "labels": pod["metadata"].get("labels") or {},
+        "annotations": {key: one for key, one in annotations.items() if key != _MANIFEST},
         "containers": [one["name"] for one in pod["spec"]["containers"]],
         "container": _choose_container(pod, config),
     }
