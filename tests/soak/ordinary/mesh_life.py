@@ -56,7 +56,7 @@ class MeshLife(Life):
         self._joins.measure_time_out(entry["time"])
         if entry["kind"] == "broadcast":
             return  # these are many, and change no link
-        if entry["kind"] == "event" and entry["event"]["event"] == "note":
+        if entry["kind"] == "event" and entry["event"]["event"] == "note" and " caches " in entry["event"]["reason"]:
             self._notes.append(entry["time"])
         self._leaves.record(entry)
         self._links.record(entry)
