@@ -42,8 +42,8 @@ class Announcer:
         baseline, changes = self._find_changes(record, is_final)
         is_wanted = self._log.has_hook or self._state.store.state.backlog
         events = record.events.build_events() if is_wanted else []
-        conditions = self._find_conditions(record, events) if is_wanted and is_final else None
         steps = list(self._find_new_steps(record, events, is_final))
+        conditions = self._find_conditions(record, events) if is_wanted and is_final else None
         record.stored_events += self._log.record(News(baseline, changes, steps, conditions))
         record.extras.waiting_events = self._log.waiting_count
         if self._state.store.is_unusable:

@@ -63,6 +63,13 @@ def test_hook_runs_during_the_loop_with_its_inventory_variables_and_vault(hooked
     assert "member_joined" not in output
 
 
+def test_loop_whose_duration_is_over_delivers_its_last_events(hooked):
+    with beams(2) as nodes:
+        hooked.define(nodes)
+        hooked.run("-e", "topology_duration=0.1").ok()
+    assert [one["event"] for one in hooked.receiver.posts] == ["member_joined", "joined", "verdict_changed"]
+
+
 @pytest.mark.long
 def test_events_survive_a_failing_receiver_and_a_killed_loop_and_two_loops_deliver_them_once(hooked):
     receiver = hooked.receiver

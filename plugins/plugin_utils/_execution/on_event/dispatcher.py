@@ -58,13 +58,14 @@ class Dispatcher:
         self._observer = LoopObserver()
         self._queue: EventQueue | None = None
         self._woken = threading.Event()
-        self._thread = threading.Thread(target=self._run, daemon=True)
         self._deadline = math.inf
         self._has_work = False
         self._failure = ""
 
     def start(self, observer: LoopObserver | None) -> None:
         self._observer = observer or self._observer
+        # Python 3.11 takes a thread that was created before the runner's fork for one that has ended.
+        self._thread = threading.Thread(target=self._run, daemon=True)
         try:
             self._thread.start()
         except RuntimeError as error:
