@@ -73,10 +73,16 @@ def _read_table(roster: Roster, table: MemberTable, seen: Sighting) -> Roster:
 
 
 def _is_reported_down(entry: MemberEntry, table: MemberTable, observation: Observation) -> bool:
-    """Return True if the other members miss this one. A driver may need more proof before it calls a member dead."""
+    """Return True if the other members miss this one, or its own host reports that the server is not running.
+
+    A driver may need more proof before it calls a member dead. With Khepri, no peer misses a stopped broker whose
+    Erlang node still runs.
+    """
+    why = observation.unreachable.get(entry.name)
+    is_stopped = why is not None and why.code == Code.NOT_RUNNING
     views = [view for name, view in observation.views.items() if name in table.running_member_names]
     is_missed = 2 * len(views) >= len(table.entries) and all(entry.name in view.down for view in views)
-    return entry.state == DEAD or (entry.state != RUNS and is_missed)
+    return entry.state == DEAD or (entry.state != RUNS and (is_missed or is_stopped))
 
 
 def _read_mesh(roster: Roster, seen: Sighting, is_final: bool, may_run: Collection[str]) -> Roster:
@@ -139,7 +145,7 @@ def compare_rosters(before: Roster, after: Roster, seen: Sighting) -> Iterator[R
     for name, one in sorted(after.items()):
         old = before[name] if name in kept else one._replace(has_failed=False)
         if one.has_failed and not old.has_failed:
-            yield RosterChange(FAILED, name, "the other members report this member as down", old, one)
+            yield RosterChange(FAILED, name, "the member is down", old, one)
         elif one != old:
             event = RECOVERED if old.has_failed and not one.has_failed else ""
             yield RosterChange(event, name, "the member is running again", old, one)
