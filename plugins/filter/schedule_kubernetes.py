@@ -17,6 +17,7 @@ from ..plugin_utils._schedule.kubernetes_objects import (
     content_checksum,
     cron_expression,
     default_memory,
+    find_unshared_topologies,
     grace_period,
     parse_topologies,
     required_rbac_rules,
@@ -76,6 +77,7 @@ def schedule_kubernetes(
             "grace": grace_period(topologies),
             "memory": default_memory(topologies, "$(SELFHEAL_CLUSTER_POD_NAMESPACE)"),
             "state_roles": state_rbac_rules(topologies, namespace, not has_volume, wide_roles),
+            "unshared": find_unshared_topologies(topologies),
             "checksum": content_checksum(
                 {**texts, **binary}, {**secrets, **encoded} if creates_secret else {}, f"{namespace}/{name}"
             ),

@@ -49,7 +49,7 @@ _AWX_OPTIONS = (
 _KUBERNETES_OPTIONS = (
     *("ansible_cfg", "api_key", "ca_cert", "context", "failed_jobs", "host", "image", "kubeconfig", "namespace"),
     *("events", "metrics_port", "output", "pod_spec", "resources", "roles", "sources_in_secret", "user"),
-    *("alerts", "kustomize", "monitoring_labels", "pod_monitor", "readiness", "secret_refs", "wide_roles"),
+    *("alerts", "kustomize", "monitoring_labels", "pod_monitor", "readiness", "replicas", "secret_refs", "wide_roles"),
     "validate_certs",
 )
 _SCHEDULE_OPTIONS = (

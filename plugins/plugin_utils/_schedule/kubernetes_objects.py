@@ -130,6 +130,12 @@ def state_rbac_rules(
     }
 
 
+def find_unshared_topologies(files: Mapping[str, dict[str, Any]]) -> list[str]:
+    """Return the topologies whose option ``memory`` keeps their state out of the API."""
+    places = ((name, options.get("memory")) for found in files.values() for name, options in found.items())
+    return [name for name, place in places if not (place is None or _is_template(place) or parse_address(str(place)))]
+
+
 def _uses_service_account(address: KubernetesAddress, options: Mapping[str, Any]) -> bool:
     return address.uses_pod_credentials or not (address.context or address.kubeconfig or _sets_api_server(options))
 

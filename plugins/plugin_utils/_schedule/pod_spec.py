@@ -74,6 +74,8 @@ def _merge_fields(own: Mapping[str, Any], given: Mapping[str, Any], path: str) -
     for key, value in given.items():
         if value is None:
             merged.pop(key, None)
+        elif key == "tolerations" and isinstance(value, list):
+            merged[key] = [*value, *own.get(key, ())]  # the first one that matches a taint applies
         elif key in _MERGE_KEYS and isinstance(own.get(key), list):
             merged[key] = _merge_items(key, own[key], value, f"{path}.{key}")
         elif isinstance(value, Mapping) and isinstance(own.get(key), Mapping):

@@ -29,6 +29,7 @@ schedule_kubernetes_failed_jobs: 3
 schedule_kubernetes_pod_spec: {}
 schedule_kubernetes_events: auto
 schedule_kubernetes_readiness: topologies
+schedule_kubernetes_replicas: 1
 schedule_kubernetes_metrics_port: 0
 schedule_kubernetes_pod_monitor: false
 schedule_kubernetes_alerts: false

@@ -241,6 +241,12 @@ argument_specs:
             V(true) requires Events, and V(false) leaves them out.
         type: str
         default: auto
+      schedule_kubernetes_replicas:
+        description:
+          - With O(schedule_loop), the number of pods. With two, nodes are still joined while one pod is lost.
+          - More than one pod needs the state in ConfigMaps, and adds a PodDisruptionBudget.
+        type: int
+        default: 1
       schedule_kubernetes_readiness:
         description:
           - With O(schedule_loop), when the pod is ready.

@@ -13,8 +13,10 @@ __schedule_kubernetes_labels:
 __schedule_kubernetes_mark: selfheal.cluster/roles-in
 # This one shows that there may be a Role for Events.
 __schedule_kubernetes_events_mark: selfheal.cluster/events
-# This one lists the kinds of the Prometheus Operator, so that other schedules need no permissions on them.
-__schedule_kubernetes_monitoring_mark: selfheal.cluster/monitoring
+# This one lists the kinds that only some schedules have, so that the others need no permissions on them.
+__schedule_kubernetes_optional_mark: selfheal.cluster/monitoring
+__schedule_kubernetes_optional_kinds: >-
+  {{ (['PodDisruptionBudget'] if schedule_kubernetes_replicas | int > 1 else []) + __schedule_kubernetes_monitoring_kinds }}
 __schedule_kubernetes_monitoring_kinds: >-
   {{ (['PodMonitor'] if schedule_kubernetes_pod_monitor | bool else []) + (['PrometheusRule'] if schedule_kubernetes_alerts | bool else []) }}
 __schedule_kubernetes_events: "{{ 'auto' if schedule_kubernetes_events | string | lower == 'auto' else schedule_kubernetes_events | bool | string | lower }}"
@@ -52,6 +54,8 @@ __schedule_kubernetes_computed: >-
        none if not __schedule_kubernetes_kustomizes
        else __schedule_kubernetes_directory | realpath if ansible_connection | default('') is regex('(^|[.])local$') else '') }}
 __schedule_kubernetes_has_secret: "{{ schedule_secrets | length > 0 or __schedule_kubernetes_needs.secret_items | length > 0 }}"
+# Only a state in ConfigMaps has a lock that orders the changes of several pods.
+__schedule_kubernetes_may_overlap: "{{ not schedule_memory_claim and not __schedule_kubernetes_needs.unshared }}"
 __schedule_kubernetes_workload: "{{ 'Deployment' if schedule_loop | bool else 'CronJob' }}"
 __schedule_kubernetes_pod: >-
   {{ lookup('ansible.builtin.template', 'kubernetes/pod.yml.j2') | from_yaml

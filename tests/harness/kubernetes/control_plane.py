@@ -49,6 +49,7 @@ RESOURCES = (
     _Resource("", "serviceaccounts", "ServiceAccount"),
     _Resource("apps", "deployments", "Deployment"),
     _Resource("batch", "cronjobs", "CronJob"),
+    _Resource("policy", "poddisruptionbudgets", "PodDisruptionBudget"),
     _Resource("rbac.authorization.k8s.io", "rolebindings", "RoleBinding"),
     _Resource("rbac.authorization.k8s.io", "roles", "Role"),
 )

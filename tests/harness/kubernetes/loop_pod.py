@@ -14,11 +14,11 @@ from tests.harness.kubernetes.pod import Container, container
 from tests.harness.schedule.kubernetes import NAME
 
 
-def running_loop(api: RealCluster, directory: Path) -> AbstractContextManager[Container]:
-    """Create the Deployment's pod with the name ``loop``, and run it with its service account."""
+def running_loop(api: RealCluster, directory: Path, name: str = "loop") -> AbstractContextManager[Container]:
+    """Create a pod of the Deployment, and run it with its service account."""
     deployment = api.request("GET", f"/apis/apps/v1/namespaces/{api.namespace}/deployments/{NAME}")
     spec = deployment["spec"]["template"]["spec"]
-    pod = api.write("POST", "pods", None, body={"metadata": {"name": "loop"}, "spec": spec})
+    pod = api.write("POST", "pods", None, body={"metadata": {"name": name}, "spec": spec})
     account = api.as_account(api.namespace, NAME)
     access = SimpleNamespace(url=account["host"], token=account["api_key"], ca_cert=Path(account["ca_cert"]))
     mounted = {

@@ -260,6 +260,8 @@ def _volume(
         if "configMap" in source:
             found = objects["ConfigMap", given["name"]]
             texts, encoded = found.get("data", {}), found.get("binaryData", {})
+        elif given.get("optional") and ("Secret", given["name"]) not in objects:
+            continue
         else:
             texts, encoded = {}, objects["Secret", given.get("secretName") or given["name"]]["data"]
         data = {key: text.encode() for key, text in texts.items()}

@@ -45,7 +45,10 @@ if [ -n "$is_stopping" ]; then exit $((duration > 0 ? 0 : 143)); fi
 while :; do
   old_secrets=$(version $secrets) old_project=$(version $project) began=$now why='' kill_at='' is_due='' code=''
   cd "$directory" || exit
-  "$@" &
+  # Each loop is up to a tenth shorter, so that replicas which start together are not renewed together.
+  random=$(od -An -N2 -tu2 /dev/urandom 2>/dev/null)
+  span=$((duration - duration * ${random:-0} / 655360))
+  if [ "$span" -lt "$duration" ]; then "$@" -e "topology_duration=$span" & else "$@" & fi
   run=$!
   while kill -0 $run 2>/dev/null || [ -n "$old" ]; do
     clock
@@ -60,7 +63,7 @@ while :; do
       elif [ $((now - began)) -ge "$limit" ] || { [ -n "$old" ] && [ "$now" -ge "$old_until" ]; }; then why=limit
       elif [ "$duration" -gt 0 ] && [ -z "$old" ]; then
         is_current $secrets "$old_secrets" && is_current $project "$old_project" || why=files
-        if [ -n "$why" ] || [ $((now - began + 2)) -ge "$duration" ]; then announce_renewal; fi
+        if [ -n "$why" ] || [ $((now - began + 2)) -ge "$span" ]; then announce_renewal; fi
       fi
       [ -z "$why" ] || { kill_at=$((now + grace)); kill -TERM $run ${old_to_stop:+"$old_to_stop"} 2>/dev/null; }
       # No kubelet is waiting, so the last step and the hooks get as long as at the end of the duration.
@@ -93,7 +96,7 @@ while :; do
     exit 0
   elif [ "$why" = files ]; then
     echo "The Secret or the ConfigMap has changed, so the loop starts again." >&2
-  elif [ -z "$old" ] && [ $((now - began)) -lt "$duration" ]; then
+  elif [ -z "$old" ] && [ $((now - began)) -lt "$span" ]; then
     exit "$code"
   fi
   if [ -n "$is_due" ]; then

@@ -20,18 +20,18 @@
            '__schedule_with_events': false,
            '__schedule_kinds': ['Secret', 'CronJob', 'Deployment']})
          | from_json }}
-    __schedule_kubernetes_monitoring: >-
+    __schedule_kubernetes_optional: >-
       {{ lookup('ansible.builtin.template', 'kubernetes/identities.json.j2', template_vars={
            '__schedule_role_namespaces': [],
            '__schedule_state_namespaces': [],
            '__schedule_with_events': false,
            '__schedule_kinds': __schedule_kubernetes_objects | map(attribute='kind')
-             + __schedule_kubernetes_marks[__schedule_kubernetes_monitoring_mark] | default('') | split(',')})
-         | from_json | selectattr('apiVersion', 'match', 'monitoring') }}
+             + __schedule_kubernetes_marks[__schedule_kubernetes_optional_mark] | default('') | split(',')})
+         | from_json | selectattr('apiVersion', 'match', 'monitoring|policy') }}
     __schedule_kubernetes_lacking: >-
-      {{ __schedule_kubernetes_found_monitoring.results | default([]) | rejectattr('api_found') | map(attribute='item.kind') }}
+      {{ __schedule_kubernetes_found_optional.results | default([]) | rejectattr('api_found') | map(attribute='item.kind') }}
     __schedule_kubernetes_existing: >-
-      {{ (__schedule_kubernetes_found.results + __schedule_kubernetes_found_monitoring.results | default([])) | map(attribute='resources') | flatten }}
+      {{ (__schedule_kubernetes_found.results + __schedule_kubernetes_found_optional.results | default([])) | map(attribute='resources') | flatten }}
     __schedule_kubernetes_foreign_text: >-
       {%- set part = 'app.kubernetes.io/part-of' -%}
       {%- for object in __schedule_kubernetes_existing
@@ -95,16 +95,16 @@
               {{ __schedule_subject }}: nothing was changed, because the objects in namespace
               {{ schedule_kubernetes_namespace }} cannot be read. See the error above.
 
-    - name: Read the existing objects of the Prometheus Operator
+    - name: Read the existing objects that only some schedules have
       kubernetes.core.k8s_info:
         api_version: "{{ item.apiVersion }}"
         kind: "{{ item.kind }}"
         name: "{{ schedule_name }}"
         namespace: "{{ schedule_kubernetes_namespace }}"
-      loop: "{{ __schedule_kubernetes_monitoring }}"
+      loop: "{{ __schedule_kubernetes_optional }}"
       loop_control:
         label: "{{ item.kind }}"
-      register: __schedule_kubernetes_found_monitoring
+      register: __schedule_kubernetes_found_optional
 
     - name: Check that the Prometheus Operator is installed
       ansible.builtin.assert:
@@ -186,7 +186,7 @@
       vars:
         __schedule_kubernetes_commands:
           CronJob: patch cronjob {{ schedule_name }} -p '{"spec":{"suspend":false}}'
-          Deployment: scale deployment {{ schedule_name }} --replicas=1
+          Deployment: scale deployment {{ schedule_name }} --replicas={{ schedule_kubernetes_replicas | int }}
 
     - name: Try the project
       ansible.builtin.include_tasks: try.yml

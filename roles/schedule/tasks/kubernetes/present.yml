@@ -44,6 +44,10 @@
         then: "schedule_kubernetes_events: applies only to a loop. Set schedule_loop as well."
       - if: "{{ schedule_kubernetes_readiness == 'loop' and not __schedule_loops }}"
         then: "schedule_kubernetes_readiness: applies only to a loop. Set schedule_loop as well."
+      - if: "{{ schedule_kubernetes_replicas | int < 1 }}"
+        then: "schedule_kubernetes_replicas: must be at least 1. To turn a loop off, scale its Deployment to 0."
+      - if: "{{ schedule_kubernetes_replicas | int > 1 and not __schedule_loops }}"
+        then: "schedule_kubernetes_replicas: applies only to a loop. Set schedule_loop as well."
       - if: "{{ schedule_kubernetes_pod_monitor | bool and schedule_kubernetes_metrics_port | int == 0 }}"
         then: "schedule_kubernetes_pod_monitor: needs a loop that serves metrics. Set schedule_kubernetes_metrics_port as well."
       - if: "{{ schedule_kubernetes_alerts | bool and schedule_kubernetes_metrics_port | int == 0 }}"
@@ -62,6 +66,16 @@
     __schedule_kubernetes_needs: "{{ __schedule_kubernetes_computed | dict2items | rejectattr('key', 'eq', 'secret_sources') | items2dict }}"
     __schedule_kubernetes_has_events: "{{ __schedule_kubernetes_wants_events }}"
 
+- name: Check that the replicas share their state
+  ansible.builtin.assert:
+    that: __schedule_kubernetes_may_overlap
+    quiet: true
+    fail_msg: >-
+      {{ __schedule_subject }}: schedule_kubernetes_replicas: several pods need their state in ConfigMaps. Remove
+      {{ 'schedule_memory_claim' if schedule_memory_claim else 'the option memory from ' ~ __schedule_kubernetes_needs.unshared | join(', ') }}.
+      To keep an existing state, first copy it with the playbook selfheal.cluster.copy_state.
+  when: schedule_kubernetes_replicas | int > 1
+
 - name: Check that schedule_kubernetes_pod_spec can be merged
   ansible.builtin.assert:
     that: __schedule_kubernetes_pod.containers | default([]) | length > 0
@@ -77,6 +91,6 @@
            '__schedule_role_namespaces': __schedule_kubernetes_needs.roles | list,
            '__schedule_state_namespaces': __schedule_kubernetes_needs.state_roles | list,
            '__schedule_with_events': __schedule_kubernetes_wants_events,
-           '__schedule_kinds': [__schedule_kubernetes_workload] + __schedule_kubernetes_monitoring_kinds
+           '__schedule_kinds': [__schedule_kubernetes_workload] + __schedule_kubernetes_optional_kinds
              + (['Secret'] if __schedule_kubernetes_has_secret and schedule_kubernetes_output is not defined else [])})
          | from_json }}

@@ -89,6 +89,19 @@ def test_image_that_writes_no_health_files_becomes_ready_and_is_never_killed(tmp
         assert (probe("ready", tmp_path), probe("alive", tmp_path)) == (readiness, None)
 
 
+def test_current_image_is_not_ready_however_long_ansible_takes_to_start(tmp_path):
+    (tmp_path / "started").write_text("-600\n")
+    paths = f"{tmp_path}:{SCRIPTS.parents[3]}/.build/collections"
+    assert probe("ready", tmp_path, ANSIBLE_COLLECTIONS_PATH=paths) == "Ansible is starting"
+
+
+def test_pods_that_start_together_get_different_durations(tmp_path):
+    command = ["sh", SCRIPTS / "run.sh", "3900", "60", "3600", tmp_path, "echo", "-e", "topology_duration=3600"]
+    pods = [subprocess.Popen(command, stdout=subprocess.PIPE, text=True) for _pod in range(8)]
+    durations = {int(one.communicate()[0].rpartition("=")[2]) for one in pods}
+    assert 3240 <= min(durations) < max(durations) <= 3600
+
+
 def test_pod_is_not_ready_before_its_start_script_has_run(tmp_path):
     assert probe("ready", tmp_path / "missing") == "Ansible is starting"
     (tmp_path / "started").touch()
