@@ -114,6 +114,10 @@ class Driver:
         """Whether the driver can disconnect a listed node so that nothing but that node's links is lost."""
         return False
 
+    def only_adds_link(self, connect: Action) -> bool:
+        """Return True if the connect changes nothing but one link, so that two runs may make it at the same time."""
+        return False
+
     def start_run(self) -> None:
         """Discard data left from the previous run. A long-running loop calls this method before each run."""
 

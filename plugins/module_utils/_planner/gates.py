@@ -21,10 +21,15 @@ SUPERSEDED = "another copy of the project has a newer node list, so this copy mu
 
 
 class Superseded(NamedTuple):
-    """A node list that another copy of the project has replaced. ``dropped``: the nodes that the newer list omits."""
+    """A node list that another copy of the project has replaced or disputes.
+
+    ``dropped``: the nodes that the other list omits. ``detail``: the text of the refusals.
+    ``message``: the fault, if there is one even without a refusal.
+    """
 
     dropped: frozenset[str]
     message: str
+    detail: str = SUPERSEDED
 
 
 @dataclass(frozen=True)
@@ -77,8 +82,8 @@ class ChangeBlockers:
         """Return the action unchanged, or a refusal if one of the blocking conditions applies to it."""
         if action.kind not in (CONNECT, PRUNE):
             return action
-        if self.would_add_back(action):
-            return Action(REFUSE, action.node, Reason.SUPERSEDED, refused=CONNECT, detail=SUPERSEDED)
+        if self.superseded and self.would_add_back(action):
+            return Action(REFUSE, action.node, Reason.SUPERSEDED, refused=CONNECT, detail=self.superseded.detail)
         if self.paused:
             return Action(REFUSE, action.node, Reason.PAUSED, refused=action.kind, detail=self.paused)
         if self.out_of_reach and (action.kind == PRUNE or not self.is_mesh):

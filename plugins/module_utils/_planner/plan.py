@@ -14,7 +14,7 @@ from .._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
 from .._model.policy import AbsenceEvidence, Policy
 from .._model.reasons import Reason
 from .._rules.base import Rules, describe_wait_for_silent_members, refuse_connect_for
-from .gates import SUPERSEDED, ChangeBlockers
+from .gates import ChangeBlockers
 from .other_membership import describe_embedded_database_faults, refuse_harmful_connects
 from .prune import mark_if_draining, prune_actions, undesired_members
 from .separation import find_nodes_to_keep_out
@@ -47,7 +47,7 @@ def plan(
     kept = _find_held_actions(held, observation, rules, gates)
     kept.update((name, Refusal(detail, Reason.MAINTENANCE)) for name, detail in gates.maintenance.items())
     if gates.superseded:
-        kept.update(dict.fromkeys(observation.members, Refusal(SUPERSEDED, Reason.SUPERSEDED)))
+        kept.update(dict.fromkeys(observation.members, Refusal(gates.superseded.detail, Reason.SUPERSEDED)))
     prunes = tuple(
         mark_if_draining(action, discovery, observation, policy, rules, absence)
         for action in prune_actions(discovery, observation, policy, rules, earlier, recently_pruned, absence, kept)

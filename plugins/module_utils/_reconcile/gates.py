@@ -25,6 +25,9 @@ def read_gates(
 ) -> ChangeBlockers:
     """Return all conditions that block a change now. A caller that is exempt from one must replace it by name."""
     maintenance = state.maintenance.describe_members(observation.member_table)
+    behind, disputed = state.copies.find_superseded(discovery, observation.members), state.replicas.find_disagreement()
+    if behind and disputed:
+        behind = behind._replace(dropped=behind.dropped | disputed.dropped)
     return ChangeBlockers(
         paused=state.pause.pause_message(),
         pending_change=state.table.pending_change(rules.request_check(observation)),
@@ -36,5 +39,5 @@ def read_gates(
         is_mesh=rules.is_mesh,
         holds=state.holds.statuses(),
         broken_paths=broken_paths,
-        superseded=state.copies.find_superseded(discovery, observation.members),
+        superseded=behind or disputed,
     )

@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from functools import partial
-from typing import Optional, cast
+from typing import Callable, Optional, cast
 
 from .._io.request_guard import request_listener
 from .._io.tasks import run_until_first_error
@@ -21,7 +21,7 @@ from .._results.history import LoopHistory
 from .._state.topology_state import TopologyState
 from .._strategies.registry import watch
 from .cache_note import CacheNote
-from .loop_observer import LoopObserver, current_observer, longest_configured_wait
+from .loop_observer import EventRelay, LoopObserver, current_observer, longest_configured_wait
 from .reconciler import Reconciler
 from .round import WorkLeft
 from .runs import check_max_rounds, run_reconciler
@@ -53,10 +53,11 @@ def run_loop(
     """
     check_max_rounds(max_rounds)
     observer, files = current_observer.get() or LoopObserver(), SecretFiles(topology)
+    relay = EventRelay(observer, state.replicas if state else None)
 
     def emit_and_observe(event: TimedEvent) -> None:
         emit(event)
-        observer.record_event(event)
+        relay.add(event)
 
     history = LoopHistory(topology.name, full, emit_and_observe, state.run_log.verdict if state else None)
 
@@ -67,7 +68,14 @@ def run_loop(
         request_listener.set(observer.record_progress)
         note = CacheNote(partial(history.emit_loop_event, "note")) if topology.driver == "erlang" else None
         await ReconcileLoop(
-            reconciler, history, topology.source, max_rounds, timing, files=files, cache_note=note
+            reconciler,
+            history,
+            topology.source,
+            max_rounds,
+            timing,
+            files=files,
+            cache_note=note,
+            flush_events=relay.flush,
         ).run()
 
     return run_reconciler(
@@ -90,7 +98,9 @@ class ReconcileLoop:
         *,
         files: Optional[SecretFiles] = None,
         cache_note: Optional[CacheNote] = None,
+        flush_events: Callable[[], object] = tuple,
     ) -> None:
+        self._flush_events = flush_events
         self._observer = current_observer.get() or LoopObserver()
         self._files = files
         self._reconciler = reconciler
@@ -124,6 +134,7 @@ class ReconcileLoop:
             if self._observer.hang:
                 why = "failed"
                 raise RoundAborted(self._observer.hang) from None
+            self._reconciler.replicas.leave()
             if self._history.problem or self._harm:
                 raise RoundAborted(f"interrupted after a failure: {self._history.problem or self._harm}") from None
             if not self._has_succeeded:
@@ -226,6 +237,7 @@ class ReconcileLoop:
         finally:
             self._harm = "; ".join(self._reconciler.record.harm) or self._harm
             result = self._history.record_run_end(problem, self._reconciler.state_problems)
+            self._flush_events()
         self._observer.record_round(result, problem)
         self._note_cache(self._history.record.discovery)
 

@@ -5,11 +5,20 @@
 
 from __future__ import annotations
 
+import asyncio
+import hashlib
+import re
 from contextvars import ContextVar
+from itertools import compress
 from typing import Callable, Optional
 
 from .._model.options import Topology
 from .._model.results import MembershipResult, TimedEvent
+from .._results.events import LASTING_EVENTS
+from .._state.replicas import Replicas
+
+_SEEN_BY_EACH_POD = ("joined", "lost", "back", "verdict_changed", "paused", "resumed", *LASTING_EVENTS)
+"""The other events are stored once, or are about the pod itself or its own steps."""
 
 
 class LoopObserver:
@@ -41,6 +50,31 @@ class LoopObserver:
 
 
 current_observer: ContextVar[Optional[LoopObserver]] = ContextVar("loop_observer", default=None)
+
+
+class EventRelay:
+    """Passes a loop's events to its observer, except those that another pod of the schedule has passed to its own."""
+
+    def __init__(self, observer: LoopObserver, replicas: Optional[Replicas]) -> None:
+        self._observer, self._replicas = observer, replicas
+        self._waiting: list[TimedEvent] = []
+
+    def add(self, event: TimedEvent) -> None:
+        if not (self._replicas and self._replicas.has_peers and event["event"] in _SEEN_BY_EACH_POD):
+            self._observer.record_event(event)
+            return
+        self._waiting.append(event)
+        asyncio.get_running_loop().call_soon(self.flush)  # the events of one observation share a write
+
+    def flush(self) -> None:
+        events, self._waiting = self._waiting, []
+        if not (events and self._replicas):
+            return
+        # The details of a cause can differ between pods. A digest keeps secrets out of the state.
+        texts = (f"{one['event']} {one['node']} {re.split('[:(]', one['reason'])[0]}" for one in events)
+        keys = [hashlib.sha256(text.encode(errors="replace")).hexdigest()[:12] for text in texts]
+        for event in compress(events, self._replicas.claim_reports(keys)):
+            self._observer.record_event(event)
 
 
 def longest_configured_wait(topology: Topology, lock_timeout: float) -> float:

@@ -38,7 +38,7 @@ class Reconciler:
     """Makes the runs of one topology, reusing the driver's connections, and writes the outcome to ``record``.
 
     ``state_problems``: the problems with the stored state in the last run.
-    ``schedule``, ``events``: store the outcome of a scheduled run, and the events.
+    ``schedule``, ``events``, ``replicas``: the parts of the state that a loop also uses between its runs.
     ``listed``, ``members``: the nodes in the last discovery and in the last observation, by their names in the source.
 
     :param state: the state shared with the topology's other runs. With None, the state is kept only in memory.
@@ -55,7 +55,7 @@ class Reconciler:
         self.record = record
         self.state_problems: Sequence[str] = ()
         self._state = state = state or TopologyState(topology)
-        self.schedule, self.events = state.schedule, state.events
+        self.schedule, self.events, self.replicas = state.schedule, state.events, state.replicas
         self._announcer = Announcer(state, topology.policy)
         named = NamedMembers(topology.policy.remove or (), state)
         self._context = Context(topology, poll, driver, state, PlanExecutor(driver, state), named, LastSeen())

@@ -23,11 +23,11 @@ from .._planner.obstacles import explain_obstacles, override_to_make_current
 from .._planner.prune import prune_candidates
 from .._results.record import RunRecord
 from .._rules.base import Rules
-from .._state.backend import StateError
 from .confirmation import confirm_discovery
 from .debug_log import log_duration, log_plan
 from .executor import Outcomes, failed_nodes, pending_nodes, pruned_nodes
 from .former_members import FormerMembers, describe_handover, describe_unrelated_list
+from .locking import Access, acquire_lock, keep_plain_connects
 from .paths import find_broken_paths
 from .round_inputs import Context, PlanWithInputs, RoundInputs, has_cluster_settled
 from .stored_facts import with_stored_facts
@@ -101,12 +101,17 @@ class Round:
             # A round with nothing to change waits for no other run.
             has_work = draft.plan.stages or harm or to_undo or self._state.table.has_pending_change
             may_change = self._mode is RunMode.APPLY and bool(has_work)
-            if may_change and not await self._acquire_lock():
-                self._record.record_plan(draft.discovery, draft.observation, draft.plan, self._driver.rules)
-                return WorkLeft(ttl=self._left.ttl)
-            if may_change and self._state.lock.was_contended:
+            access = Access.NONE
+            if may_change:
+                access = await acquire_lock(self._state, self._driver, self._record, self._changed is not None)
+            if access is Access.READ_AGAIN:
                 log.debug("another run may have changed the cluster, so it is read again under the lock")
                 continue
+            if access is Access.PLAIN_CONNECTS and not (harm or to_undo):
+                return await self._connect_without_lock(draft)
+            if may_change and access is not Access.ALL:
+                self._record.record_plan(draft.discovery, draft.observation, draft.plan, self._driver.rules)
+                return WorkLeft(ttl=self._left.ttl)
             if harm:
                 self._executor.harm.conclude(harm, self._record)
                 continue
@@ -144,6 +149,19 @@ class Round:
             # A resolved intent or a released claim can reveal work that the draft did not have.
             return self._describe_work_left(final, _plan_has_work(final.plan) and not had_work, joins_first=False)
 
+        return await self._apply_and_verify(final)
+
+    async def _connect_without_lock(self, draft: PlanWithInputs) -> WorkLeft:
+        """Make the connects that cannot conflict with a step of the lock's stalled holder. The gates still apply."""
+        final = self._make_final_plan(draft.discovery, draft.earlier, draft.observation)
+        plain = keep_plain_connects(final.plan, self._driver)
+        if not plain.actions:
+            return WorkLeft(ttl=self._left.ttl)
+        holder, self._record.lock_holder = self._record.lock_holder, None
+        self._record.report_wait(f"{holder} no longer renews its lock, so nodes are connected without it")
+        return await self._apply_and_verify(final._replace(plan=plain))
+
+    async def _apply_and_verify(self, final: PlanWithInputs) -> WorkLeft:
         outcomes = await self._apply(final)
         remaining = await self._verify_changes(final, outcomes)
         to_undo = self._executor.harm.find_connects_to_undo(remaining.observation)
@@ -216,7 +234,8 @@ class Round:
         if self._mode is not RunMode.APPLY or not self._state.store.state.evictions:
             return
         wanted = discovery.names - self._executor.harm.held_nodes
-        if self._state.copies.find_superseded(discovery):  # an old list does not excuse a node that is back by itself
+        # An old list does not excuse a node that is back by itself.
+        if self._state.copies.find_superseded(discovery) or self._state.replicas.find_disagreement():
             wanted = wanted.difference(*observation.peer_lists.values())
         self._state.evictions.forget(wanted, observation)
 
@@ -310,25 +329,6 @@ class Round:
         broken = await find_broken_paths(self._driver, self._state, draft.plan, draft.observation)
         self._inputs.broken_paths += broken
         return self._inputs.build_plan(draft.discovery, draft.earlier, draft.observation) if broken else draft
-
-    async def _acquire_lock(self) -> bool:
-        """Acquire the cluster lock. Return False if another run holds it for longer than ``lock_timeout``."""
-        holder = None
-        try:
-            with self._record.phases.measure("turn"), log_duration("lock"):
-                holder = await self._state.lock.acquire(self._state.lock_timeout)
-        except StateError as error:
-            if self._state.store.is_remote:
-                self._state.store.stop_using_backend(error)
-            else:
-                consequence = "Without the lock, two runs may change this cluster at the same time"
-                self._state.warn(error.to_finding(consequence))
-        if holder:
-            log.debug("decision: change nothing, the lock is held by %s", holder)
-            self._record.lock_holder = holder
-        elif self._state.store.is_remote:
-            self._state.store.update(lambda _state: None)  # loads what was stored with the lock, such as a pause
-        return not holder
 
     def _find_members_listed_by_other_topologies(self, draft: PlanWithInputs, exact: bool) -> None:
         candidates = prune_candidates(draft.discovery, draft.observation, self._inputs.policy)

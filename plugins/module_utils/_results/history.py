@@ -69,6 +69,7 @@ class LoopHistory:
         self._advised_at: dict[tuple[str, str], float] = {}
         self._pause: Optional[str] = None
         self._counts = {CONNECT: 0, PRUNE: 0}
+        self._last_wait = ""
         self._rounds = 0
         self._has_changed = False
         self._timings: dict[str, float] = {}
@@ -87,7 +88,11 @@ class LoopHistory:
 
         previous = self.record
         self.record = RunRecord(
-            self._topology, self._full, earlier=previous.baseline_for_next_run, on_observation=announce_and_emit
+            self._topology,
+            self._full,
+            earlier=previous.baseline_for_next_run,
+            on_observation=announce_and_emit,
+            report_wait=self._emit_wait,
         )
         self._emitted_in_run = set()
         if self._pruned:  # the loop's result lists the prunes of all runs, so it keeps their warnings too
@@ -168,6 +173,11 @@ class LoopHistory:
     def warnings(self) -> Sequence[str]:
         """The warnings to return with the module's result."""
         return self._last_warnings if self._last else self.record.warnings
+
+    def _emit_wait(self, text: str) -> None:
+        if text != self._last_wait:
+            self._last_wait = text
+            self.emit_loop_event("waiting", text)
 
     def _emit_changes(self) -> None:
         """Emit what has changed in the cluster so far, once in each run."""

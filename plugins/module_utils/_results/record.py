@@ -117,6 +117,7 @@ class RunRecord:
     :param earlier: the baseline for this run's events. The default is the run's own first observation.
     :param emit: receives an event when the run has been waiting for a long time.
     :param on_observation: called whenever the cluster was observed, so that a loop can emit events at once.
+    :param report_wait: receives why a loop does not get the lock.
     """
 
     def __init__(
@@ -127,8 +128,10 @@ class RunRecord:
         earlier: PreviousRunEndState = _NO_EARLIER_RUN,
         emit: Optional[Emit] = None,
         on_observation: Optional[Callable[[], None]] = None,
+        report_wait: Callable[[str], object] = str,
     ) -> None:
         self.rounds = 0
+        self.report_wait = report_wait
         self._on_observation = on_observation
         self.phases = Phases(emit)
         self.changes = Changes()
@@ -374,7 +377,8 @@ class RunRecord:
         """The message that another run held the lock, so this run changed nothing. None for a read-only run."""
         if not (self.rounds and self.lock_holder):
             return None
-        return f"busy: {self.lock_holder} is changing this cluster, so nothing was changed. The next run will try again"
+        outcome = self.abort_message_suffix
+        return f"busy: {self.lock_holder} is changing this cluster, {outcome}. The next run will try again"
 
     @property
     def has_member_table(self) -> bool:

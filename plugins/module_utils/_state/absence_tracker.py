@@ -21,6 +21,7 @@ from .identity import hash_topology_on_any_controller
 from .jobs import RunContext
 from .maintenance import source_names_in_maintenance
 from .project_copies import ProjectCopies
+from .replicas import Replicas
 from .restores import is_unusual_gap
 from .schedule_health import record_scheduled_run
 from .schema import State
@@ -39,9 +40,15 @@ class AbsenceTracker:
     """
 
     def __init__(
-        self, store: StateStore, topology: Topology, context: RunContext, why_temporary: str, copies: ProjectCopies
+        self,
+        store: StateStore,
+        topology: Topology,
+        context: RunContext,
+        why_temporary: str,
+        copies: ProjectCopies,
+        replicas: Replicas,
     ) -> None:
-        self._copies = copies
+        self._copies, self._replicas = copies, replicas
         self._context = context
         self._why_temporary = why_temporary
         self._source = hash_topology_on_any_controller(topology)
@@ -62,8 +69,11 @@ class AbsenceTracker:
         now = self._store.clock()
 
         def store_poll_and_listed_nodes(state: State) -> None:
-            is_current = self._copies.record_list(state, discovery, now.wall)
+            is_undisputed = self._replicas.record_list(state, discovery, now.wall)
+            is_current = is_undisputed and self._copies.record_list(state, discovery, now.wall)
             self._record_start_of_run(state, now.seconds, attempt)
+            if not is_undisputed:
+                state.reset_polls()
             if not is_current:
                 return  # a superseded list neither starts nor ends the absence of a member
             gap = 0.0 if state.polls.last is None else now.seconds - state.polls.last

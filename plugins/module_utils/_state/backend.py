@@ -54,9 +54,11 @@ class Lock:
 
     ``was_contended``: True if another run held the lock after this run read the cluster. The cluster may then have
     changed.
+    ``has_stalled_holder``: True if the last attempt found a holder that has stopped renewing the lock.
     """
 
     was_contended = False
+    has_stalled_holder = False
 
     def note_last_acquired_time(self) -> None:
         """Save which run last acquired the lock, for ``was_contended``. Call this before reading the cluster."""

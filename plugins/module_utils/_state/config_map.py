@@ -169,6 +169,7 @@ def _has_newer_times(stored: State, state: State) -> bool:
     return (
         is_due(stored.ran, state.ran)
         or is_due(stored.scheduled, state.scheduled)
+        or any(is_due(one.until, state.replicas.get(pod, one).until) for pod, one in stored.replicas.items())
         or (state.has_running_timers and has_new_poll)
     )
 
@@ -184,6 +185,7 @@ def _facts(state: State, now: ClockReading) -> tuple[Any, ...]:
             "gaps": [],
             "schedule_gaps": state.schedule_gaps and [],
             "container": {},
+            "replicas": {pod: one._replace(until=0.0) for pod, one in state.replicas.items()},
             "polls": replace(polls, counted=0.0, last=None, answers=(), lists=[], returns=[]),
         }
     )

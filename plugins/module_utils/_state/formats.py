@@ -42,6 +42,8 @@ from .records import (
     MemberProcess,
     Pause,
     PendingChange,
+    Replica,
+    Report,
     ScheduleFailure,
 )
 
@@ -158,6 +160,8 @@ PENDING_CHANGE = record(PendingChange, TEXT, TEXT, TEXT, TIME, TEXT, TEXT)
 PROCESS = record(
     MemberProcess, TEXT, plain(lambda address: str(address) if address else None), plain(_check_port), optional(NUMBER)
 )
+REPLICA = record(Replica, TEXT, TEXT, NODE_LIST, NUMBER)
+REPORT = record(Report, TEXTS, NUMBER)
 SCHEDULE_FAILURE = record(ScheduleFailure, TIME, TEXT)
 VERDICT = record(LastVerdict, TEXT, TIME)
 KNOWN_MEMBER = record(KnownMember, TEXT, TEXT, FLAG)

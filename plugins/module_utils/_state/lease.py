@@ -28,6 +28,8 @@ DURATION = 45.0
 VALID_FOR = 30.0
 """Seconds, on the holder's clocks, for which the holder acts on a lease. The rest is for requests on their way."""
 RENEWAL_INTERVAL = 5.0
+_STALLED_AFTER = 15.0
+"""Seconds without a renewal after which the holder is probably dead or frozen. It may still act until VALID_FOR."""
 _RETRY_INTERVAL = 0.5
 
 
@@ -111,7 +113,9 @@ class Lease(Lock):
 
         self._object.expire_cache()
         self._object.modify(take_free_lease)
-        if self._decode(self._object.read()).run != run:
+        current = self._decode(self._object.read())
+        self.has_stalled_holder = current.until - DURATION + _STALLED_AFTER <= self._object.clock().wall
+        if current.run != run:
             return found.holder or "another run"
         self.was_contended = found.run != self._last_run
         self._run, self._renewed, self._released = run, started, threading.Event()

@@ -49,6 +49,7 @@ ORIGIN_VARIABLE = "SELFHEAL_CLUSTER_INSTALLED_FROM"
 """The role ``schedule`` sets this to a digest of the checkout, so that a colleague's installation is another copy."""
 _HAS_TRIAL_VARIABLE = "SELFHEAL_CLUSTER_HAS_TRIAL"
 """The role ``schedule`` sets this if its installations run a trial."""
+POD_VARIABLE = "SELFHEAL_CLUSTER_POD_NAME"
 _SCHEDULE_LIFETIME = 86400.0
 """Seconds after its last run for which a schedule counts as installed."""
 _INSTALL_AGAIN = (
@@ -63,6 +64,7 @@ class ProjectCopy(NamedTuple):
     ``installation``: for a schedule, the checkout and the cluster file from which it was installed.
     ``checkout``: the cluster file, if git may know its revision. ``revision``: for a schedule, the installed revision.
     ``has_trial``: whether the schedule's installation can make its list current, or ask the user to confirm that.
+    ``pod``: for a schedule's loop in Kubernetes, the name of its pod.
     """
 
     key: str = ""
@@ -73,6 +75,7 @@ class ProjectCopy(NamedTuple):
     checkout: str = ""
     revision: Optional[Revision] = None
     has_trial: bool = False
+    pod: str = ""
 
 
 def identify_copy(cluster_file: Optional[str], is_scheduled: bool, loops: bool = False) -> ProjectCopy:
@@ -86,7 +89,8 @@ def identify_copy(cluster_file: Optional[str], is_scheduled: bool, loops: bool =
         label = f"the schedule {name!r} on {machine}"
         origin, owner = variables.get(ORIGIN_VARIABLE), f"{label} {variables.get('SELFHEAL_CLUSTER_POD_NAMESPACE', '')}"
         copy = ProjectCopy(f"{label} {origin}", label, is_scheduled, owner.strip(), f"{origin} {path}")
-        return copy._replace(revision=find_installed_revision(), has_trial=_HAS_TRIAL_VARIABLE in variables)
+        pod = variables.get(POD_VARIABLE, "") if loops else ""
+        return copy._replace(revision=find_installed_revision(), has_trial=_HAS_TRIAL_VARIABLE in variables, pod=pod)
     # A loop keeps the options with which it started, whatever happens to its checkout.
     label = f"{'the loop of ' if loops else ''}{path} on {machine}"
     return ProjectCopy(label, label, is_scheduled, f"{path} on {machine}", checkout="" if loops else cluster_file or "")
@@ -139,7 +143,7 @@ class ProjectCopies:
             _adopt_list_of_older_release(state, now)
         missed = self._find_missed_changes(state, discovery)
         if self._is_whole_list(discovery) and not self.is_read_only:
-            given = NodeList(self._entries(discovery), self._copy.label, now, (self._id,), self._copy.is_schedule)
+            given = NodeList(self.entries(discovery), self._copy.label, now, (self._id,), self._copy.is_schedule)
             if missed and missed.awaited:
                 state.node_lists = with_awaited_nodes(state.node_lists, given, missed, self._reads_project)
             else:
@@ -149,6 +153,21 @@ class ProjectCopies:
             if not missed and (twins := self._identify_twins(discovery)):
                 state.node_lists = with_list_of_run(state.node_lists, given._replace(copies=(twins,)), True, True)
         return not missed or bool(missed.awaited)
+
+    def identify_revision(self, discovery: Discovery) -> str:
+        """Return a digest of what decides a pod's list, apart from the answers of live sources.
+
+        For a program or an inventory plugin, the pod's ReplicaSet stands in for the files that it reads.
+        """
+        sources = zip(get_capabilities(self._topology.source), discovery.listings or [discovery])
+        written = [
+            self._copy.pod.rpartition("-")[0]
+            if listing.is_generated
+            else sorted(one for one in self.entries(discovery) if name_in_entry(one) in listing.names)
+            for source, listing in sources
+            if source.reads_project
+        ]
+        return _digest(f"{hash_topology_on_any_controller(self._topology)} {self.source_id} {written}")
 
     def end_override(self, discovery: Discovery) -> None:
         """Stop overriding other copies once a list is stored, so that a loop does so only once."""
@@ -190,7 +209,7 @@ class ProjectCopies:
         """Return a warning for a run by hand whose list differs from the one that the schedule last used."""
         state = self._store.state
         used = next((one for one in state.node_lists if one.is_scheduled), None)
-        if not used or used.names == self._entries(discovery) or not are_related(used.names, self._entries(discovery)):
+        if not used or used.names == self.entries(discovery) or not are_related(used.names, self.entries(discovery)):
             return None
         is_own = self._copy.is_schedule or (self._id in used.copies and not self._reads_project)
         is_gone = state.scheduled is None or self._store.clock().seconds - state.scheduled > _SCHEDULE_LIFETIME
@@ -198,9 +217,9 @@ class ProjectCopies:
             return None
         if current_awx_job() and self._id in used.copies:
             return None  # the schedule's next job has the same project
-        difference = _describe_difference(used.names - self._entries(discovery), self._entries(discovery) - used.names)
+        difference = _describe_difference(used.names - self.entries(discovery), self.entries(discovery) - used.names)
         reconnects = (
-            " It reconnects the nodes that only it lists." if is_mesh and used.names - self._entries(discovery) else ""
+            " It reconnects the nodes that only it lists." if is_mesh and used.names - self.entries(discovery) else ""
         )
         return Finding(
             f"the schedule last used another node list than this run: it {difference}",
@@ -231,7 +250,7 @@ class ProjectCopies:
             return None
         is_live = discovery.is_generated or self._has_live_source
         members = {*observed, *state.members, *state.known.values()} if is_live else None
-        lists, entries = state.node_lists, self._entries(discovery)
+        lists, entries = state.node_lists, self.entries(discovery)
         if is_whole and lists and lists[-1].names != entries and (revision := self._find_revision(discovery)):
             return find_changes_missed_by_revision(lists, self._id, entries, revision, self._copy.is_schedule)
         missed = find_missed_changes(lists, self._id, entries, members if is_whole else set())
@@ -253,10 +272,14 @@ class ProjectCopies:
         return find_revision_of_checkout(checkout, self._topology) if checkout else self._copy.revision
 
     def _is_own_edit(self, newest: NodeList) -> bool:
-        """Return True if this checkout gave the newest list, with other options for its live sources."""
+        """Return True if this copy gave the newest list, with other options for its live sources.
+
+        Of the schedules, only a loop's pod can tell, because it knows whether that revision still runs.
+        """
         return (
             bool(self._copy.key)
-            and not (self._reads_project or self._copy.is_schedule)
+            and not self._reads_project
+            and (bool(self._copy.pod) or not self._copy.is_schedule)
             and newest.by == self._copy.label
         )
 
@@ -268,7 +291,7 @@ class ProjectCopies:
         written = [sorted(listing.names) for source, listing in sources if source.reads_project]
         return _digest(f"{hash_topology_on_any_controller(self._topology)} {written}")
 
-    def _entries(self, discovery: Discovery) -> frozenset[str]:
+    def entries(self, discovery: Discovery) -> frozenset[str]:
         if not self._reads_project:
             return discovery.names
         return frozenset(list_entry(node.name, node.address) for node in discovery.nodes)

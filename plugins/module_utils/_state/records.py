@@ -139,3 +139,23 @@ class Backlog(NamedTuple):
     holder: str = ""
     until: float = 0.0
     missed: int = 0
+
+
+class Replica(NamedTuple):
+    """A pod in which a schedule's loop runs, until the Unix time ``until`` unless the pod extends it.
+
+    ``owner``: the schedule's ``ProjectCopy.key``. ``entries``: the pod's last node list.
+    ``revision``: equal for the pods whose lists differ only because they read their sources at different times.
+    """
+
+    owner: str
+    revision: str
+    entries: frozenset[str]
+    until: float
+
+
+class Report(NamedTuple):
+    """The ``pods`` that have seen an event, which the first of them has published. It expires at ``until``."""
+
+    pods: tuple[str, ...]
+    until: float

@@ -33,6 +33,8 @@ from .records import (
     MemberProcess,
     Pause,
     PendingChange,
+    Replica,
+    Report,
     ScheduleFailure,
 )
 
@@ -109,6 +111,10 @@ class State:
     node_lists: list[NodeList] = _stored(list_of(formats.LIST_OF_COPY), list, merge=_prefer_stored)
     """The recent lists of the project's copies, oldest first, with Unix times."""
 
+    replicas: dict[str, Replica] = _stored(map_of(formats.REPLICA), dict)
+    """The pods in which loops run, by name."""
+    reports: dict[str, Report] = _stored(map_of(formats.REPORT), dict)
+    """The recent Kubernetes Events of a schedule with several pods."""
     members: list[str] = _stored(list_of(TEXT), list)
     """The members that the last run observed."""
     roster: Optional[dict[str, KnownMember]] = _optional(map_of(formats.KNOWN_MEMBER))
@@ -214,6 +220,7 @@ def encode_state(state: State, now: ClockReading) -> bytes:
     """Serialise the state for the state file."""
     names = frozenset().union(*(one.names for one in state.polls.lists), *(one.names for one in state.node_lists))
     names = names.union(*(one.entries | one.names for one in state.list_owners.values()))
+    names = names.union(*(one.entries for one in state.replicas.values()))
     document = Document(now.seconds, {name: number for number, name in enumerate(sorted(names))})
     content = {"version": VERSION, "saved": {"boot": now.boot, "monotonic": now.seconds, "time": now.wall}}
     for name, (codec, key, _merge) in _DECLARATIONS.items():

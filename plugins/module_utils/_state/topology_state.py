@@ -32,6 +32,7 @@ from .pause import PauseSwitch
 from .processes import MemberProcesses
 from .project_copies import ProjectCopies, ProjectCopy, identify_copy
 from .prune_budget import PruneBudget
+from .replicas import Replicas
 from .run_log import RunLog
 from .schedule_health import ScheduleHealth
 from .store import StateStore
@@ -72,9 +73,10 @@ class TopologyState:
         self.why_temporary = self._describe_temporary_state(backend, context.job)
         self.lock = backend.create_lock() if backend else Lock()
         self.copies = ProjectCopies(self.store, topology, copy)
+        self.replicas = Replicas(self.store, self.copies)
         self.never_listed = NeverListedMembers(self.store, topology, copy.is_schedule)
         self.schedule = ScheduleHealth(self.store, context.is_scheduled)
-        self.absence = AbsenceTracker(self.store, topology, context, self.why_temporary, self.copies)
+        self.absence = AbsenceTracker(self.store, topology, context, self.why_temporary, self.copies, self.replicas)
         self.claims = OtherTopologyNodeFinder(backend, self.store, self.warn)
         self.pause = PauseSwitch(self.store, topology.paused_until)
         self.holds = Holds(self.store)

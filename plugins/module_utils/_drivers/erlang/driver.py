@@ -15,7 +15,7 @@ from typing import Iterable, Mapping, Sequence
 from ..._model.harm import BrokenPath
 from ..._model.nodes import Node
 from ..._model.options import CALLS, Topology
-from ..._model.plan import PRUNE, Stage
+from ..._model.plan import PRUNE, Action, Stage
 from ..._rules.base import Rules
 from ..._rules.links.exclusive import LeaveAndRejoinMeshRules
 from ..._rules.links.pairwise import ConnectEveryPairRules
@@ -70,6 +70,10 @@ class ErlangDriver(BeamDriver):
     @property
     def undoes_connects(self) -> bool:
         return self._mesh.exclusive and self._by_link == frozenset(CALLS)
+
+    def only_adds_link(self, connect: Action) -> bool:
+        fenced = self._nodes.fencing.fenced if self._nodes.fencing else set()
+        return "connect" in self._by_link and not connect.rejoin and fenced.isdisjoint((connect.node, connect.observer))
 
     def watch(self, changed: asyncio.Event) -> None:
         self._nodes.watch(changed)

@@ -32,6 +32,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.records im
     MemberProcess,
     Pause,
     PendingChange,
+    Replica,
+    Report,
     ScheduleFailure,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import (
@@ -68,6 +70,8 @@ EVERY_FIELD = State(
     topology="chat",
     roster={"app@a": KnownMember("7", "10.0.0.1", True)},
     roster_owner="the schedule",
+    replicas={"loop-a": Replica("the schedule", "1f", frozenset("ax"), 9.0)},
+    reports={"2e": Report(("loop-a",), 9.0)},
     announced={"verdict": "whole"},
     backlog=Backlog("the schedule", ({"id": "1", "time": "2027", "event": "left", "by": None},), 2, "1@ctl", 9.0, 3),
     schedule_gaps=[60.0],

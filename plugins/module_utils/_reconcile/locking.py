@@ -1,0 +1,70 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Waits for a topology's lock, and decides what a loop may do without it while its holder is stalled."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from dataclasses import replace
+from enum import Enum, auto
+from typing import Optional
+
+from .._drivers.base import Driver
+from .._model.plan import CONNECT, Plan
+from .._results.record import RunRecord
+from .._state.backend import StateError
+from .._state.topology_state import TopologyState
+from .debug_log import log_duration
+
+_STEP = 0.25
+"""Seconds after which a waiting loop checks whether the holder has stalled."""
+
+log = logging.getLogger(__name__)
+
+
+class Access(Enum):
+    """What a round may do after it has tried to take the lock."""
+
+    NONE = auto()
+    READ_AGAIN = auto()  # another run may have changed the cluster
+    PLAIN_CONNECTS = auto()
+    ALL = auto()
+
+
+async def acquire_lock(state: TopologyState, driver: Driver, record: RunRecord, is_loop: bool) -> Access:
+    """Wait up to ``lock_timeout`` for the lock. If another run keeps it, ``record.lock_holder`` names that run."""
+    lock, now = state.lock, asyncio.get_running_loop().time
+    may_bypass = is_loop and driver.rules.is_mesh and CONNECT in driver.rules.by_link
+    holder: Optional[str] = None
+    end, has_waited = now() + state.lock_timeout, False
+    try:
+        with record.phases.measure("turn"), log_duration("lock"):
+            holder = await lock.acquire(0 if is_loop else state.lock_timeout)
+            while is_loop and holder and now() < end and not (may_bypass and lock.has_stalled_holder):
+                if not has_waited:
+                    record.report_wait(f"{holder} holds the lock of this topology")
+                holder, has_waited = await lock.acquire(_STEP), True
+    except StateError as error:
+        holder = None
+        if state.store.is_remote:
+            state.store.stop_using_backend(error)
+        else:
+            state.warn(error.to_finding("Without the lock, two runs may change this cluster at the same time"))
+    record.lock_holder = holder
+    if holder and not (may_bypass and lock.has_stalled_holder):
+        log.debug("decision: change nothing, the lock is held by %s", holder)
+        return Access.NONE
+    if state.store.is_remote:
+        state.store.update(lambda _state: None)  # loads what was stored with the lock, such as a pause
+    if has_waited or lock.was_contended:
+        record.lock_holder = None
+        return Access.READ_AGAIN
+    return Access.PLAIN_CONNECTS if holder else Access.ALL
+
+
+def keep_plain_connects(plan: Plan, driver: Driver) -> Plan:
+    """Return the part of the plan that needs no lock. No node joins a mesh whose repair must wait for the lock."""
+    is_broken = any(action.rejoin for action in plan.connects)
+    return replace(plan, actions=() if is_broken else tuple(filter(driver.only_adds_link, plan.connects)))

@@ -1,0 +1,104 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Lets the pods of one schedule know of each other, so that they neither undo nor repeat each other's work."""
+
+from __future__ import annotations
+
+from typing import Optional, Sequence
+
+from .._model.names import abbreviate_names
+from .._model.nodes import FAILED, Discovery
+from .._planner.gates import Superseded
+from .._planner.node_lists import name_in_entry
+from .project_copies import ProjectCopies
+from .records import Replica, Report
+from .schema import State
+from .store import StateStore
+
+_SLOW_ROUND = 60.0
+"""Seconds by which a round or a renewal may delay a pod's next round."""
+_MAX_REPORTS = 500
+
+
+class Replicas:
+    """This pod's entry in the state, and the entries of the schedule's other pods. Other runs have no entry."""
+
+    def __init__(self, store: StateStore, copies: ProjectCopies) -> None:
+        self._store, self._copies = store, copies
+        self._pod, self._owner = copies.copy.pod, copies.copy.key
+
+    @property
+    def has_peers(self) -> bool:
+        return bool(self._find_peers(self._store.state))
+
+    def record_list(self, state: State, discovery: Discovery, now: float) -> bool:
+        """Store this pod's list, and return False if a pod of another revision has another. ``now`` is a Unix time."""
+        own = state.replicas.get(self._pod)
+        state.replicas = {pod: one for pod, one in state.replicas.items() if one.until > now}
+        if self._pod and discovery.status != FAILED:
+            own = Replica(self._owner, self._copies.identify_revision(discovery), self._copies.entries(discovery), now)
+        if own and not self._copies.is_read_only:
+            state.replicas[self._pod] = own._replace(until=now + self._lifetime(state))
+        return not self._find_rivals(state)
+
+    def leave(self) -> None:
+        """Remove the entry of a pod that is stopping, so that the next revision need not wait for it to expire."""
+
+        def remove_entry(state: State) -> None:
+            state.replicas.pop(self._pod, None)
+
+        if self._pod in self._store.state.replicas:
+            self._store.update(remove_entry)
+
+    def find_disagreement(self) -> Optional[Superseded]:
+        """Return what this pod must not do while another revision runs. A node that no earlier list had may join."""
+        state = self._store.state
+        rivals = self._find_rivals(state)
+        if not rivals:
+            return None
+        own = state.replicas[self._pod].entries
+        disputed = own - own.intersection(*(one.entries for one in rivals.values()))
+        earlier = frozenset().union(*(one.names for one in state.node_lists))
+        dropped = frozenset(name_in_entry(one) for one in disputed if one in earlier or one in state.left)
+        detail = (
+            f"another pod of this schedule ({abbreviate_names(rivals)}) has another node list. This clears when all "
+            f"pods have the same files, or within {self._lifetime(state) / 60:.0f} minutes if that pod is lost"
+        )
+        return Superseded(dropped, "", detail)
+
+    def claim_reports(self, keys: Sequence[str]) -> Sequence[bool]:
+        """Return for each event whether this pod is the first to see it. A pod sees each occurrence only once."""
+        now, are_first = self._store.clock().wall, []
+
+        def add_pod(state: State) -> None:
+            are_first.clear()
+            reports = {key: one for key, one in state.reports.items() if one.until > now}
+            for key in keys:
+                report = reports.pop(key, None)
+                if not report or self._pod in report.pods:
+                    report = Report((), now + _longest_gap(state))
+                are_first.append(not report.pods)
+                reports[key] = report._replace(pods=(*report.pods, self._pod))
+            state.reports = dict(list(reports.items())[-_MAX_REPORTS:])
+
+        self._store.update(add_pod)
+        return are_first
+
+    def _find_peers(self, state: State) -> dict[str, Replica]:
+        if self._pod not in state.replicas:
+            return {}
+        return {pod: one for pod, one in state.replicas.items() if pod != self._pod and one.owner == self._owner}
+
+    def _find_rivals(self, state: State) -> dict[str, Replica]:
+        own = state.replicas.get(self._pod)
+        peers = self._find_peers(state).items()
+        return {pod: one for pod, one in peers if own and one.revision != own.revision and one.entries != own.entries}
+
+    def _lifetime(self, state: State) -> float:
+        return self._store.write_delay + _longest_gap(state)
+
+
+def _longest_gap(state: State) -> float:
+    """Return the seconds within which each pod has its next round."""
+    return max(state.schedule_gaps or (), default=_SLOW_ROUND) + _SLOW_ROUND
