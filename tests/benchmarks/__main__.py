@@ -44,7 +44,7 @@ def main() -> int:
     arguments = parser.parse_args()
     if unknown := set(arguments.rows) - set(ROWS):
         parser.error(f"unknown benchmark: {', '.join(sorted(unknown))}; choose from {', '.join(ROWS)}")
-    if arguments.rows in (["pods"], ["pod_loop"], ["state"]) and "TEST_KUBECONFIG" not in os.environ:
+    if arguments.rows in (["pods"], ["pod_loop"], ["replicas"], ["state"]) and "TEST_KUBECONFIG" not in os.environ:
         command = [ROOT / "scripts" / "with-kubernetes", sys.executable, "-m", "tests.benchmarks", *sys.argv[1:]]
         return subprocess.run(command, check=False).returncode
     if arguments.rows == ["external"] and not shutil.which("mongod"):

@@ -34,6 +34,7 @@ ROWS = (
     "fleet_status",
     "fleet_loop",
     "pod_loop",
+    "replicas",
     "dns_loop",
     "hook",
     "state",

@@ -14,7 +14,7 @@ import os
 import time
 import urllib.request
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -42,8 +42,8 @@ _POD, _LOOPS = "all processes of the pod", "the loop process"
 
 
 def findings(quick: bool) -> Iterator[Finding]:
-    yield from _measure(quick, 1)
-    yield next(_measure(quick, 3, ", three sources"))
+    yield from measure_pods(quick, 1)
+    yield next(measure_pods(quick, 3, ", three sources"))
     yield _measure_hooks(3 if quick else 100)
 
 
@@ -57,7 +57,7 @@ def _measure_hooks(count: int) -> Finding:
         clusters = {f"chat-{one}": range(one * _MEMBERS, (one + 1) * _MEMBERS) for one in range(count)}
         schedule.topologies(
             {
-                name: {**_topology(api, name, list(map(address, members[1:])), port), "on_event": "event.yml"}
+                name: {**create_topology(api, name, list(map(address, members[1:])), port), "on_event": "event.yml"}
                 for name, members in clusters.items()
             }
         )
@@ -77,8 +77,8 @@ def _measure_hooks(count: int) -> Finding:
     return Finding("A loop's pod: peak memory with hooks", count, {_POD: [max(samples)]}, unit="MB", at_most=512)
 
 
-def _measure(quick: bool, sources: int, label: str = "") -> Iterator[Finding]:
-    """Run the pod. Each further source of the real cluster lists one of its members."""
+def measure_pods(quick: bool, sources: int, label: str = "", replicas: int = 1) -> Iterator[Finding]:
+    """Run the pods, and measure the first. Each further source of the real cluster lists one of its members."""
     count, tries, scrapes = (3, 1, 1) if quick else (100, 5, 4)
     (host,) = loopback_addresses(1)
     port = free_port(host)
@@ -93,16 +93,22 @@ def _measure(quick: bool, sources: int, label: str = "") -> Iterator[Finding]:
             kubernetes_pod_spec={"containers": [{"name": "converge", "env": [listen]}]},
         )
         members = [one.address for one in nodes[:_MEMBERS]]
-        parts = [_topology(api, f"part-{number}", [members.pop()], nodes[0].port) for number in range(1, sources)]
+        parts = [create_topology(api, f"part-{number}", [members.pop()], nodes[0].port) for number in range(1, sources)]
         extra = [{"strategy": "kubernetes", "config": one["config"]} for one in parts]
-        topologies = {"chat-0": {**_topology(api, "chat-0", members, nodes[0].port), "extra_sources": extra}}
+        topologies = {"chat-0": {**create_topology(api, "chat-0", members, nodes[0].port), "extra_sources": extra}}
         for number in range(1, count):
             addresses = [address(member) for member in range(number * _MEMBERS, (number + 1) * _MEMBERS)]
-            topologies[f"chat-{number}"] = _topology(api, f"chat-{number}", addresses, others)
+            topologies[f"chat-{number}"] = create_topology(api, f"chat-{number}", addresses, others)
         schedule.topologies(topologies)
         schedule.run(**connection(api)).ok()
-        with running_loop(api, Path(home, "pod")) as loop:
-            loop.until(lambda: is_whole(nodes[:_MEMBERS]) and loop.probe("readiness") is None, 300, "a ready pod")
+        with ExitStack() as stack:
+            pods = [stack.enter_context(running_loop(api, Path(home, one), f"loop-{one}")) for one in "ab"[:replicas]]
+            loop = pods[0]
+            loop.until(
+                lambda: is_whole(nodes[:_MEMBERS]) and not any(one.probe("readiness") for one in pods),
+                300,
+                "ready pods",
+            )
             links = [_seconds_to_first_link(api, nodes[: size + 1]) for size in range(_MEMBERS, len(nodes))]
             processes = [loop.process.pid, *descendants_of(loop.process.pid)]
             runner = processes[-1]  # the innermost process
@@ -117,13 +123,13 @@ def _measure(quick: bool, sources: int, label: str = "") -> Iterator[Finding]:
             cpu = {name: [(_cpu_seconds(pids) - before[name]) / seconds * 1000] for name, pids in groups.items()}
             own, total = memory_of(runner) / 1024, sum(map(_proportional_memory, lasting)) / 1024
     yield Finding(f"A loop's pod: first link of a new pod{label}", count, {_LOOPS: links}, at_most=0.19)
-    yield Finding("A loop's pod: memory of the loop process", count, {_LOOPS: [own]}, unit="MB", at_most=110)
-    yield Finding("A loop's pod: memory of all processes", count, {_POD: [total]}, unit="MB")
-    yield Finding("A loop's pod: CPU", count, {_POD: cpu[_POD]}, unit="‰", at_most=66)
-    yield Finding("A loop's pod: CPU of the loop process", count, {_LOOPS: cpu[_LOOPS]}, unit="‰")
+    yield Finding(f"A loop's pod: memory of the loop process{label}", count, {_LOOPS: [own]}, unit="MB", at_most=110)
+    yield Finding(f"A loop's pod: memory of all processes{label}", count, {_POD: [total]}, unit="MB")
+    yield Finding(f"A loop's pod: CPU{label}", count, {_POD: cpu[_POD]}, unit="‰", at_most=66)
+    yield Finding(f"A loop's pod: CPU of the loop process{label}", count, {_LOOPS: cpu[_LOOPS]}, unit="‰")
 
 
-def _topology(api: RealCluster, name: str, addresses: Sequence[str], port: int) -> dict[str, Any]:
+def create_topology(api: RealCluster, name: str, addresses: Sequence[str], port: int) -> dict[str, Any]:
     """Create the pods of a cluster, and return its topology. A real EndpointSlice rejects loopback addresses."""
     for number, one in enumerate(addresses):
         api.add_pod(f"{name}-{number}", one, labels={"app": name})

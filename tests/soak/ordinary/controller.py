@@ -13,8 +13,9 @@ import signal
 import subprocess
 import time
 import traceback
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
+from functools import partial
 from multiprocessing import forkserver
 from multiprocessing.process import BaseProcess
 from pathlib import Path
@@ -36,6 +37,7 @@ from tests.harness.ansible.background import descendants_of
 from tests.soak.network import CONTROLLER, enter
 from tests.soak.ordinary.journal import Journal
 from tests.soak.ordinary.recorder import Recorder
+from tests.soak.ordinary.replicas import Replicas
 from tests.soak.ordinary.settings import Settings
 from tests.soak.ordinary.webhook import prepare_playbook
 
@@ -119,9 +121,18 @@ def _run(options: Mapping[str, Any], settings: Settings, journal: Journal, memor
     if settings.controller == "scheduled":
         _run_on_schedule(topology, memory, recorder)
         return
+    if settings.loops == 1:
+        _run_loop(topology, settings, memory, recorder, id)
+        return
+    signal.signal(signal.SIGCONT, lambda *_signal: recorder.excuse_round())
+    Replicas(partial(_run_loop, topology, settings, "kubernetes://default", recorder), journal).run()
+
+
+def _run_loop(topology: Topology, settings: Settings, memory: str, recorder: Recorder, watch_lock: Callable) -> None:
     timing = parse_loop_timing(topology.source, {"duration": "1d", "interval": str(settings.interval), "watch": "auto"})
     current_observer.set(recorder)
     state = open_state(topology, memory, _LOCK_TIMEOUT, converges=True, loops=True)
+    watch_lock(state.lock)
     try:
         run_loop(topology, _MAX_ROUNDS, False, timing, lambda _event: None, state)
     except RoundError:

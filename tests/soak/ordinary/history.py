@@ -49,9 +49,10 @@ class History:
     """``healthy``: when each node was listed as ready, and up. ``running``: when the controller ran.
     ``blips``: when a running host was cut off. ``rounds``: all rounds but those that a restart interrupted.
     ``up``: when each node was up, listed or not. ``cached``: when a cache hid the source from the controller.
-    ``steps``: the names of the steps so far."""
+    ``steps``: the names of the steps so far. ``replica_failed``: when one of two loops was last killed or frozen."""
 
     def __init__(self) -> None:
+        self.replica_failed = -math.inf
         self.states: dict[str, str] = {}
         self.healthy: defaultdict[str, Periods] = defaultdict(Periods)
         self.running = Periods()
@@ -79,6 +80,8 @@ class History:
             self.blips.set(CUT in self.states.values(), time)
         elif kind == "controller":
             self.running.set(entry["running"], time)
+        elif kind == "replica":
+            self.replica_failed = time
         elif kind == "cache":
             self.cached.set(entry["running"], time)
         elif kind == "step":

@@ -23,6 +23,8 @@ LONGEST_OUT = 10 + 5 * BUSY
 """Seconds for which a loop may leave a healthy node out: 15 on an idle machine (``TEST_BUSY_FACTOR=1``)."""
 _WAIT_FOR_GLOBAL = 30.0
 """Seconds for which the collection lets ``global`` synchronise before it makes a node with all its links rejoin."""
+_STALLED_AFTER = 15.0
+"""Seconds for which a loop waits for the lock of a loop that has failed."""
 _LATEST_EVENT = 12.0
 """Seconds from a complete join to the event ``joined``. It allows for a busy machine."""
 _RECORDED_WITHIN = 2.0
@@ -123,6 +125,7 @@ class JoinChecks:
         since += _WAIT_FOR_GLOBAL if self._is_loop else 0
         since = min(since, self._mesh.unlinked.get(pair, now))
         since += TTL if self._history.cached.touches(since, now) else 0
+        since += _STALLED_AFTER if self._history.replica_failed > since - _STALLED_AFTER else 0
         if self._is_loop:
             return now > max(since, self._history.running.since) + LONGEST_OUT
         ends = [one["time"] for one in self._history.rounds if one["began"] > since]
@@ -145,5 +148,6 @@ class JoinChecks:
         is_undisturbed = self._history.running.covers(started - _LATEST_EVENT / 2, due) and (
             self._history.healthy[node].covers(join.meshed_at, due) and not self._mesh.silence.touches(started, due)
         )
+        is_undisturbed &= self._history.replica_failed < started  # the other loop may be waiting for the lock
         if join.is_new and len(members) > 2 and is_undisturbed and not self._history.cached.touches(started, due):
             yield "late joined", f"{node} was fully meshed, and {_LATEST_EVENT:g} s later there was no event joined"

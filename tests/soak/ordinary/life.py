@@ -312,6 +312,9 @@ class Life(ABC):
             self.record(entry)
             if entry["kind"] == "round":
                 self._log_round(entry)
+            if entry["kind"] == "replica":
+                self.counts[entry["what"]] += 1
+                self.log(f"  {entry['what']}: {self.counts[entry['what']]}")
             if entry["kind"] == "hand":
                 self._warned_by_hand |= any(one["code"] == "schedule_behind" for one in entry["result"]["findings"])
             if entry["kind"] in ("round", "event"):

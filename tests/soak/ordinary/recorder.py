@@ -26,6 +26,11 @@ class Recorder(LoopObserver):
     def __init__(self, journal: Journal) -> None:
         self._journal = journal
         self._began: float | None = None
+        self._is_excused = False
+
+    def excuse_round(self) -> None:
+        """Leave out the current round, whose timeouts have expired while its process was frozen."""
+        self._is_excused = self._began is not None
 
     def record_progress(self) -> None:
         self._began = self._began or time.time()
@@ -36,7 +41,10 @@ class Recorder(LoopObserver):
     def record_round(self, result: Mapping[str, Any], problem: str | None) -> None:
         metrics = format_metrics([parse_result(TOPOLOGY, {**result, "failed": bool(problem), "msg": problem or ""})])
         began, self._began = self._began or time.time(), None
-        self._journal.write("round", began=began, result=result, problem=problem, metrics=metrics)
+        is_excused, self._is_excused = self._is_excused, False
+        self._journal.write(
+            "frozen round" if is_excused else "round", began=began, result=result, problem=problem, metrics=metrics
+        )
 
     def record_run(self, run: Callable[[], ModuleResult]) -> ModuleResult:
         self.record_progress()

@@ -13,7 +13,7 @@ CONTROLLERS = ("loop", "scheduled")
 SOURCES = ("dns", "kubernetes", "project")
 SETUPS = ("us", "poller", "both")
 """What connects the Erlang nodes: the controller, a poller on each node that acts like dns_cluster, or both."""
-NUMBERS = ("interval", "ticktime", "handover", "allow_empty", "resend_for", "hook")
+NUMBERS = ("interval", "ticktime", "handover", "allow_empty", "resend_for", "hook", "loops")
 """The settings of the option ``--set``."""
 
 
@@ -21,7 +21,8 @@ class Settings(NamedTuple):
     """``interval``: the loop's option, in seconds. ``ticktime``: the ``net_ticktime`` of the Erlang nodes.
     ``handover``: 1 sets ``policy.handover_for``. ``allow_empty``: 1 sets ``policy.allow_empty`` at the start.
     ``resend_for``: the seconds for which the application keeps sending to a peer that it has lost.
-    ``hook``: 1 runs the real playbook, with the hook ``on_event``."""
+    ``hook``: 1 runs the real playbook, with the hook ``on_event``.
+    ``loops``: 2 runs two loops with their source and state in Kubernetes, and kills and freezes them."""
 
     controller: str
     source: str
@@ -32,6 +33,7 @@ class Settings(NamedTuple):
     resend_for: int = 20
     setup: str = "us"
     hook: int = 0
+    loops: int = 1
 
     @property
     def has_controller(self) -> bool:
@@ -61,6 +63,8 @@ def choose_settings(system: str, seed: int, given: Mapping[str, str | int | None
         allow_empty=int(rng.random() < 0.5 and is_mesh),
     )
     chosen = chosen._replace(**{name: value for name, value in given.items() if value is not None})
+    if chosen.loops > 1:
+        return chosen._replace(controller="loop", source="kubernetes")
     if not chosen.has_controller:
         return chosen._replace(controller="loop", source="dns")  # the pollers get as much time as a loop
     # A loop cannot watch a file, so its joins would wait for the interval.
