@@ -33,6 +33,7 @@ sections:
     toctree:
       - erlang
       - elixir
+      - kubernetes_rollouts
       - rabbitmq
       - redis_cluster
       - mongodb
