@@ -8,6 +8,7 @@ minor_changes:
     renewed it for 15 seconds, the loop connects Erlang nodes without it.
 bugfixes:
   - schedule role - a loop with its state in ConfigMaps leaves a lost node after 15 seconds instead of five minutes, and
-    its rollout no longer waits for the pod of that node.
+    its rollout no longer waits for the pod of that node. The Deployment's condition ``Available`` is now always true, so
+    wait with ``kubectl rollout status``, and alert on the number of available replicas.
   - schedule role - a loop's pod is not ready before its loop runs, even if Ansible needs over a minute to start.
   - schedule role - with ``schedule_kubernetes_wide_roles``, the pod always mounts the Secret named after the schedule.

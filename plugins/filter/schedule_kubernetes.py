@@ -17,6 +17,7 @@ from ..plugin_utils._schedule.kubernetes_objects import (
     content_checksum,
     cron_expression,
     default_memory,
+    find_hooks_of_each_pod,
     find_unshared_topologies,
     grace_period,
     parse_topologies,
@@ -78,6 +79,7 @@ def schedule_kubernetes(
             "memory": default_memory(topologies, "$(SELFHEAL_CLUSTER_POD_NAMESPACE)"),
             "state_roles": state_rbac_rules(topologies, namespace, not has_volume, wide_roles),
             "unshared": find_unshared_topologies(topologies),
+            "hooks_of_each_pod": find_hooks_of_each_pod(topologies),
             "checksum": content_checksum(
                 {**texts, **binary}, {**secrets, **encoded} if creates_secret else {}, f"{namespace}/{name}"
             ),

@@ -100,6 +100,7 @@ RETURN:
         C(binary_files) instead, as Base64.
       - C(secret_sources) contains each file in the Secret as Base64.
       - C(public_items) and C(secret_items) map the keys to paths in the pod's volume.
+      - C(hooks_of_each_pod) lists the hooks that each of several pods would run.
       - C(unshared) lists the topologies whose option C(memory) keeps their state out of the API.
       - C(secret_references) contains the volume sources for O(secret_refs).
       - C(kustomize_files) lists the ConfigMap's files for O(kustomize_in), each with its C(key) and C(path). A file

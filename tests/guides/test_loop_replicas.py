@@ -51,7 +51,7 @@ def test_rollout_waits_for_neither_a_lost_pod_nor_an_unready_one(tmp_path, optio
     schedule.topologies({"chat": CHAT})
     with with_earlier_schedule(schedule, *options) as cluster:
         (lost,) = await_pods(cluster, 1)
-        report(cluster, lost, True)
+        report(cluster, lost, False)
         schedule.run(kubernetes_replicas=2).ok()
         cluster.kubectl("apply", *options, "-f", schedule.directory)
         first, second = pods = await_pods(cluster, 2, [lost])
@@ -95,6 +95,9 @@ def test_role_adds_a_replica_that_repeats_no_event_and_heals_alone(tmp_path_fact
         chat = {**CHAT, "driver_config": {**CHAT["driver_config"], "port": nodes[0].port}}
         schedule.topologies({"chat": {**chat, "memory": False}})
         assert "Remove the option memory from chat" in schedule.run().text
+        schedule.inventory.with_name("join.yml").write_text("- ansible.builtin.debug:")
+        schedule.topologies({"chat": {**chat, "on_join": "join.yml"}})
+        assert "each pod would run on_join for" in schedule.run().text
         schedule.topologies({"chat": chat})
         schedule.run(kubernetes_pod_spec={"tolerations": [{"key": "dedicated", "operator": "Exists"}]}).ok()
         pod = api.write("GET", "pods", None, await_pods(cluster, 2)[0])

@@ -4,6 +4,7 @@
 """Several pods of one schedule, on real Erlang and etcd clusters."""
 
 import asyncio
+import json
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
@@ -18,7 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_s
 from tests.harness.erlang.beam import BASENAME, COOKIE, beams, is_whole, join, wait_whole
 from tests.harness.etcd import etcds, hex_ids
 
-AT_ONCE = {"absent_for": 0, "confirmation_interval": 0.1, "prune_live": True, "max_prune": "100%"}
+AT_ONCE = {"absent_for": 0, "confirmation_interval": 0.1, "prune_live": True, "max_prune": "100%", "scope": ["*"]}
 
 
 class Pods:
@@ -27,6 +28,7 @@ class Pods:
     def __init__(self, memory, monkeypatch):
         self.memory, self._monkeypatch, self.waits = memory, monkeypatch, []
         monkeypatch.setenv("SELFHEAL_CLUSTER_SCHEDULE", "selfheal")
+        monkeypatch.setenv("SELFHEAL_CLUSTER_INTERVAL", "60")
 
     def open(self, pod, topology, lock_timeout=0):
         self._monkeypatch.setenv("SELFHEAL_CLUSTER_POD_NAME", pod)
@@ -78,7 +80,7 @@ def refusals(result):
 def test_loop_only_connects_while_the_holder_of_the_lock_is_stalled(pods, relay, dead_holder):
     with beams(5) as (first, second, fenced, unlisted, new):
         pods.run("a", mesh([first, second, fenced, unlisted], fence=True))
-        pods.run("a", mesh([first, second, unlisted], fence=True))
+        assert refusals(pods.run("a", mesh([first, second, unlisted], fence=True))) == []
         assert not fenced.peers()
         topology = mesh([first, second, fenced, new], fence=True)
         holder = dead_holder(topology)
@@ -114,13 +116,13 @@ def test_two_revisions_neither_remove_a_member_nor_add_one_back(pods, relay, dea
         old, new = table(members), table(members[:2])
         pods.run("old-a", old)
         for _round in range(2):  # a stalled rollout
-            (refusal,) = pods.run("new-a", new)["refused"]
-            assert (refusal["reason"], "(old-a)" in refusal["detail"]) == ("superseded", True)
+            (refusal,) = (one for one in pods.run("new-a", new)["findings"] if one["code"] == "superseded")
+            assert "old-a" in refusal["message"]
             relay.ahead += 310
             assert pods.run("old-a", old)["verdict"] == "whole"
         assert len(hex_ids(members[0])) == 3
 
-        assert "within 7 minutes if that pod is lost" in refusal["detail"]
+        assert "within 7 minutes if one of them is lost" in refusal["message"]
         relay.ahead += 7 * 60 + 2
         pods.run("new-a", new)
         assert len(hex_ids(members[0])) == 2
@@ -146,7 +148,42 @@ def test_new_member_joins_a_table_while_the_old_revision_runs(pods):
         assert len(hex_ids(members[0])) == 2
 
 
-def test_pods_disagree_about_a_live_source_only_if_their_queries_differ(pods, api):
+def test_no_other_run_removes_a_node_that_only_the_new_revision_lists(pods, monkeypatch):
+    with beams(3) as nodes:
+        old = mesh(nodes[:2])
+        other = mesh(nodes, {"topology": "other", "strategy": "static", "config": {"nodes": [nodes[0].name]}})
+        pods.run("old-a", old)
+        pods.run("new-a", mesh(nodes))
+        monkeypatch.delenv("SELFHEAL_CLUSTER_SCHEDULE")
+        for topology in (old, other):
+            assert not converge(topology, False, 5, state=open_state(topology, pods.memory)).values["pruned"]
+        assert is_whole(nodes)
+
+
+def test_pods_of_one_replica_set_disagree_about_the_list_of_an_edited_program(pods, monkeypatch, tmp_path):
+    def run(pod, files, listed):
+        monkeypatch.setenv("SELFHEAL_CLUSTER_FILES", files)
+        (tmp_path / "list").write_text(json.dumps([one.name for one in listed]))
+        source = {"strategy": "command", "config": {"argv": ["cat", str(tmp_path / "list")]}}
+        return pods.run(pod, mesh(nodes, source, prune_unauthoritative=True))
+
+    with beams(3) as nodes:
+        run("loop-a", "1", nodes)
+        assert refusals(run("loop-b", "2", nodes[:2])) == ["superseded"]
+        assert run("loop-b", "1", nodes[:2])["pruned"]
+
+
+def test_connect_without_the_lock_brings_in_no_unlisted_peer(pods, relay, dead_holder):
+    with beams(5) as nodes:
+        pods.run("a", mesh(nodes[:3]))
+        join(nodes[3:])
+        topology = mesh(nodes[:4], confirmations=1, prune_unauthoritative=True)
+        dead_holder(topology)
+        relay.ahead = 16
+        assert not pods.run("a", topology, 60)["changed"]
+
+
+def test_pods_disagree_about_a_live_source_only_if_their_queries_differ(pods, api, monkeypatch):
     def select(selector):
         config = {"lookup": "pods", "selector": selector, "node_basename": BASENAME, "namespace": api.namespace}
         return mesh(nodes, {"strategy": "kubernetes", "config": {**config, **api.auth}})
@@ -166,6 +203,9 @@ def test_pods_disagree_about_a_live_source_only_if_their_queries_differ(pods, ap
         assert pods.run("new-a", fewer)["pruned"]
 
         pods.open("new-a", fewer).replicas.leave()
+        with monkeypatch.context() as installed:
+            installed.setenv("SELFHEAL_CLUSTER_HAS_TRIAL", "true")
+            assert pods.run("old-b", every)["memory"]["superseded"], "only the trial can make an old list current"
         assert pods.run("old-b", every)["verdict"] == "whole", "the return to the old selector is deliberate"
 
 

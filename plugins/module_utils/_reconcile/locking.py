@@ -12,6 +12,7 @@ from enum import Enum, auto
 from typing import Optional
 
 from .._drivers.base import Driver
+from .._model.observation import Observation
 from .._model.plan import CONNECT, Plan
 from .._results.record import RunRecord
 from .._state.backend import StateError
@@ -64,7 +65,13 @@ async def acquire_lock(state: TopologyState, driver: Driver, record: RunRecord, 
     return Access.PLAIN_CONNECTS if holder else Access.ALL
 
 
-def keep_plain_connects(plan: Plan, driver: Driver) -> Plan:
-    """Return the part of the plan that needs no lock. No node joins a mesh whose repair must wait for the lock."""
-    is_broken = any(action.rejoin for action in plan.connects)
-    return replace(plan, actions=() if is_broken else tuple(filter(driver.only_adds_link, plan.connects)))
+def keep_plain_connects(plan: Plan, observation: Observation, driver: Driver) -> Plan:
+    """Return the part of the plan that needs no lock.
+
+    No node joins a mesh that is waiting for a rejoin, or brings in a peer that should be pruned first.
+    """
+    if any(action.rejoin for action in plan.connects):
+        return replace(plan, actions=())
+    leaving = {action.node for action in plan.prunes}
+    free = (one for one in plan.connects if leaving.isdisjoint(observation.peer_lists.get(one.node, ())))
+    return replace(plan, actions=tuple(filter(driver.only_adds_link, free)))

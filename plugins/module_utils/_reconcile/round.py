@@ -154,16 +154,17 @@ class Round:
     async def _connect_without_lock(self, draft: PlanWithInputs) -> WorkLeft:
         """Make the connects that cannot conflict with a step of the lock's stalled holder. The gates still apply."""
         final = self._make_final_plan(draft.discovery, draft.earlier, draft.observation)
-        plain = keep_plain_connects(final.plan, self._driver)
+        plain = keep_plain_connects(final.plan, final.observation, self._driver)
         if not plain.actions:
             return WorkLeft(ttl=self._left.ttl)
         holder, self._record.lock_holder = self._record.lock_holder, None
         self._record.report_wait(f"{holder} no longer renews its lock, so nodes are connected without it")
-        return await self._apply_and_verify(final._replace(plan=plain))
+        left_out = frozenset(one.node for one in set(final.plan.connects).difference(plain.actions))
+        return await self._apply_and_verify(final._replace(plan=plain), left_out)
 
-    async def _apply_and_verify(self, final: PlanWithInputs) -> WorkLeft:
+    async def _apply_and_verify(self, final: PlanWithInputs, left_out: frozenset[str] = frozenset()) -> WorkLeft:
         outcomes = await self._apply(final)
-        remaining = await self._verify_changes(final, outcomes)
+        remaining = await self._verify_changes(final, outcomes, left_out)
         to_undo = self._executor.harm.find_connects_to_undo(remaining.observation)
         has_steps = _may_another_round_make_progress(remaining.plan, outcomes) or bool(to_undo)
         return self._describe_work_left(remaining, has_steps, self._joins_first and not failed_nodes(outcomes))
@@ -366,12 +367,14 @@ class Round:
 
         return await self._executor.apply_plan(final.plan, final.discovery.nodes, self._record, observe)
 
-    async def _verify_changes(self, applied: PlanWithInputs, outcomes: Outcomes) -> PlanWithInputs:
+    async def _verify_changes(
+        self, applied: PlanWithInputs, outcomes: Outcomes, left_out: frozenset[str]
+    ) -> PlanWithInputs:
         """Wait until the members report the completed changes, and return a plan of the remaining work."""
         discovery, earlier = applied.discovery, applied.earlier
         self._state.cluster.record_removal(pruned_nodes(outcomes))
         pending = pending_nodes(outcomes)
-        not_awaited = failed_nodes(outcomes) | pending
+        not_awaited = failed_nodes(outcomes) | pending | left_out
         staying = {one for one in applied.observation.processes if one[0] not in pruned_nodes(outcomes)}
 
         def is_over(draft: PlanWithInputs) -> bool:

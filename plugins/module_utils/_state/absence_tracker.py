@@ -74,6 +74,7 @@ class AbsenceTracker:
             self._record_start_of_run(state, now.seconds, attempt)
             if not is_undisputed:
                 state.reset_polls()
+                record_listed_nodes(state, discovery, self._policy, None, False)  # other topologies keep a new node
             if not is_current:
                 return  # a superseded list neither starts nor ends the absence of a member
             gap = 0.0 if state.polls.last is None else now.seconds - state.polls.last

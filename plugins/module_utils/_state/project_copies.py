@@ -50,6 +50,8 @@ ORIGIN_VARIABLE = "SELFHEAL_CLUSTER_INSTALLED_FROM"
 _HAS_TRIAL_VARIABLE = "SELFHEAL_CLUSTER_HAS_TRIAL"
 """The role ``schedule`` sets this if its installations run a trial."""
 POD_VARIABLE = "SELFHEAL_CLUSTER_POD_NAME"
+_FILES_VARIABLE = "SELFHEAL_CLUSTER_FILES"
+"""A pod's script sets this to a checksum of the mounted project."""
 _SCHEDULE_LIFETIME = 86400.0
 """Seconds after its last run for which a schedule counts as installed."""
 _INSTALL_AGAIN = (
@@ -157,11 +159,11 @@ class ProjectCopies:
     def identify_revision(self, discovery: Discovery) -> str:
         """Return a digest of what decides a pod's list, apart from the answers of live sources.
 
-        For a program or an inventory plugin, the pod's ReplicaSet stands in for the files that it reads.
+        For a program or an inventory plugin, that is the pod's ReplicaSet and its mounted files.
         """
         sources = zip(get_capabilities(self._topology.source), discovery.listings or [discovery])
         written = [
-            self._copy.pod.rpartition("-")[0]
+            [self._copy.pod.rpartition("-")[0], os.environ.get(_FILES_VARIABLE, "")]
             if listing.is_generated
             else sorted(one for one in self.entries(discovery) if name_in_entry(one) in listing.names)
             for source, listing in sources
@@ -274,12 +276,13 @@ class ProjectCopies:
     def _is_own_edit(self, newest: NodeList) -> bool:
         """Return True if this copy gave the newest list, with other options for its live sources.
 
-        Of the schedules, only a loop's pod can tell, because it knows whether that revision still runs.
+        Of the schedules, only a loop's pod knows whether that revision still runs. Where the installation has a trial,
+        the trial decides instead.
         """
         return (
             bool(self._copy.key)
             and not self._reads_project
-            and (bool(self._copy.pod) or not self._copy.is_schedule)
+            and (bool(self._copy.pod and not self._copy.has_trial) or not self._copy.is_schedule)
             and newest.by == self._copy.label
         )
 

@@ -30,7 +30,8 @@ class Replicas:
 
     @property
     def has_peers(self) -> bool:
-        return bool(self._find_peers(self._store.state))
+        pods = [pod for pod, one in self._store.state.replicas.items() if one.owner == self._owner]
+        return self._pod in pods and len(pods) > 1
 
     def record_list(self, state: State, discovery: Discovery, now: float) -> bool:
         """Store this pod's list, and return False if a pod of another revision has another. ``now`` is a Unix time."""
@@ -40,7 +41,7 @@ class Replicas:
             own = Replica(self._owner, self._copies.identify_revision(discovery), self._copies.entries(discovery), now)
         if own and not self._copies.is_read_only:
             state.replicas[self._pod] = own._replace(until=now + self._lifetime(state))
-        return not self._find_rivals(state)
+        return self._pod not in _find_rivals(state)
 
     def leave(self) -> None:
         """Remove the entry of a pod that is stopping, so that the next revision need not wait for it to expire."""
@@ -52,18 +53,18 @@ class Replicas:
             self._store.update(remove_entry)
 
     def find_disagreement(self) -> Optional[Superseded]:
-        """Return what this pod must not do while another revision runs. A node that no earlier list had may join."""
+        """Return what no run may do while two revisions run. A node that no earlier list had may join."""
         state = self._store.state
-        rivals = self._find_rivals(state)
+        rivals = _find_rivals(state)
         if not rivals:
             return None
-        own = state.replicas[self._pod].entries
-        disputed = own - own.intersection(*(one.entries for one in rivals.values()))
+        lists = [one.entries for one in rivals.values()]
+        disputed = frozenset.union(*lists) - frozenset.intersection(*lists)
         earlier = frozenset().union(*(one.names for one in state.node_lists))
         dropped = frozenset(name_in_entry(one) for one in disputed if one in earlier or one in state.left)
         detail = (
-            f"another pod of this schedule ({abbreviate_names(rivals)}) has another node list. This clears when all "
-            f"pods have the same files, or within {self._lifetime(state) / 60:.0f} minutes if that pod is lost"
+            f"the schedule's pods {abbreviate_names(rivals)} have different node lists. This clears when they have "
+            f"the same files, or within {self._lifetime(state) / 60:.0f} minutes if one of them is lost"
         )
         return Superseded(dropped, "", detail)
 
@@ -85,18 +86,18 @@ class Replicas:
         self._store.update(add_pod)
         return are_first
 
-    def _find_peers(self, state: State) -> dict[str, Replica]:
-        if self._pod not in state.replicas:
-            return {}
-        return {pod: one for pod, one in state.replicas.items() if pod != self._pod and one.owner == self._owner}
-
-    def _find_rivals(self, state: State) -> dict[str, Replica]:
-        own = state.replicas.get(self._pod)
-        peers = self._find_peers(state).items()
-        return {pod: one for pod, one in peers if own and one.revision != own.revision and one.entries != own.entries}
-
     def _lifetime(self, state: State) -> float:
         return self._store.write_delay + _longest_gap(state)
+
+
+def _find_rivals(state: State) -> dict[str, Replica]:
+    """Return the pods whose list differs from the list of another revision of their schedule."""
+    return {
+        pod: one
+        for pod, one in state.replicas.items()
+        for other in state.replicas.values()
+        if one.owner == other.owner and one.revision != other.revision and one.entries != other.entries
+    }
 
 
 def _longest_gap(state: State) -> float:

@@ -136,6 +136,12 @@ def find_unshared_topologies(files: Mapping[str, dict[str, Any]]) -> list[str]:
     return [name for name, place in places if not (place is None or _is_template(place) or parse_address(str(place)))]
 
 
+def find_hooks_of_each_pod(files: Mapping[str, dict[str, Any]]) -> list[str]:
+    """Return the hooks in use that a loop also runs for the changes of another loop."""
+    topologies = [options for found in files.values() for options in found.values()]
+    return [hook for hook in ("on_join", "on_verdict") if any(options.get(hook) for options in topologies)]
+
+
 def _uses_service_account(address: KubernetesAddress, options: Mapping[str, Any]) -> bool:
     return address.uses_pod_credentials or not (address.context or address.kubeconfig or _sets_api_server(options))
 

@@ -45,6 +45,9 @@ if [ -n "$is_stopping" ]; then exit $((duration > 0 ? 0 : 143)); fi
 while :; do
   old_secrets=$(version $secrets) old_project=$(version $project) began=$now why='' kill_at='' is_due='' code=''
   cd "$directory" || exit
+  # This tells pods with different files apart. It is too short to confirm a guess of a secret in them.
+  sum=$(grep -ar '' "$project/" 2>/dev/null | LC_ALL=C sort | cksum)
+  export SELFHEAL_CLUSTER_FILES=$((${sum%% *} % 65536))
   # Each loop is up to a tenth shorter, so that replicas which start together are not renewed together.
   random=$(od -An -N2 -tu2 /dev/urandom 2>/dev/null)
   span=$((duration - duration * ${random:-0} / 655360))

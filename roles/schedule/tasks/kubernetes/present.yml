@@ -76,6 +76,15 @@
       To keep an existing state, first copy it with the playbook selfheal.cluster.copy_state.
   when: schedule_kubernetes_replicas | int > 1
 
+- name: Check that no hook would run in each replica
+  ansible.builtin.assert:
+    that: __schedule_kubernetes_needs.hooks_of_each_pod | length == 0
+    quiet: true
+    fail_msg: >-
+      {{ __schedule_subject }}: schedule_kubernetes_replicas: each pod would run {{ __schedule_kubernetes_needs.hooks_of_each_pod | join(' and ') }}
+      for the same change. Move those tasks to the hook on_event, or use one replica.
+  when: schedule_kubernetes_replicas | int > 1
+
 - name: Check that schedule_kubernetes_pod_spec can be merged
   ansible.builtin.assert:
     that: __schedule_kubernetes_pod.containers | default([]) | length > 0
