@@ -16,6 +16,7 @@ import hmac
 import os
 import struct
 import sys
+from time import monotonic
 from typing import Any, Optional
 
 from .._model.errors import UnreachableError
@@ -43,6 +44,8 @@ class _Capability(enum.IntEnum):
 
 _FLAGS = sum(_Capability)
 _NAME_ME = 1 << 33
+_SETUP_TIME = 6.5
+"""Seconds after which a node may have given up the handshake. The default net_setuptime is 7."""
 # A late reply makes the peer connect back to our host name. An IP address spares it a DNS lookup.
 _OWN_HOST = "127.0.0.1"
 
@@ -73,6 +76,7 @@ class Handshake:
         self.length_bytes = length_bytes
         self._challenge = int.from_bytes(os.urandom(4), "big")
         self._step = self._on_status
+        self._began = monotonic()
         self.own_name = own_name or ""
         self.creation = 0 if own_name is None else int.from_bytes(os.urandom(4), "big") | 4
         self.peer_creation = 0
@@ -97,7 +101,7 @@ class Handshake:
 
     def error_for_early_close(self) -> UnreachableError:
         """Return the error to report if the peer closes the connection at the current step."""
-        if self._step == self._on_acknowledgement:
+        if self._step == self._on_acknowledgement and monotonic() - self._began < _SETUP_TIME:
             return self._cookie_rejected_error()
         return ConnectionLost(evidence=f"{self._where} closed the connection during the handshake")
 

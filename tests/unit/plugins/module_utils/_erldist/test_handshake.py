@@ -6,6 +6,7 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import struct
+import time
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import (
@@ -124,13 +125,15 @@ def test_failed_handshake_raises_the_matching_error_without_the_cookie(
     assert COOKIE not in caught.value.reason
 
 
-def test_close_after_the_challenge_reply_means_the_cookie_was_rejected() -> None:
+def test_close_after_the_challenge_reply_means_the_cookie_was_rejected_unless_the_reply_was_late(monkeypatch):
     handshake = new_handshake()
     assert handshake.error_for_early_close().__class__ is ConnectionLost
     handshake.handle_frame(NAMED)
     assert handshake.error_for_early_close().__class__ is ConnectionLost
     handshake.handle_frame(challenge_from(PEER))
     assert handshake.error_for_early_close().__class__ is CookieRejected
+    monkeypatch.setattr(f"{Handshake.__module__}.monotonic", lambda: time.monotonic() + 7)
+    assert handshake.error_for_early_close().__class__ is ConnectionLost
 
 
 def test_cookie_outside_latin_1_is_rejected_without_being_shown() -> None:
