@@ -23,7 +23,7 @@ _NOT_RUN = ("pip", "ansible-galaxy", "podman", "kind")
 
 
 @pytest.mark.isolated
-@pytest.mark.timeout(900)
+@pytest.mark.timeout(1200)
 def test_tutorial_prints_the_documented_output(tmp_path_factory):
     blocks, script = guide("kubernetes_tutorial"), ["set -e", *(f"{program}() {{ :; }}" for program in _NOT_RUN)]
     for block in blocks:
@@ -34,7 +34,7 @@ def test_tutorial_prints_the_documented_output(tmp_path_factory):
     home = tmp_path_factory.mktemp("home")
     with own_cluster() as kubeconfig, node(RealCluster(str(kubeconfig)), tmp_path_factory.mktemp("node")):
         done = subprocess.run(
-            ["timeout", "600", "bash", "-c", "\n".join(script)],
+            ["timeout", "900", "bash", "-c", "\n".join(script)],
             cwd=home,
             env=Ansible(home, KUBECONFIG=str(kubeconfig), RESULTS_FILE=os.devnull, **with_bundle()).environment,
             stdin=subprocess.DEVNULL,

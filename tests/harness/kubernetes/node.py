@@ -3,8 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Stands in for the scheduler and the kubelet of a real control plane. It needs root, and a network namespace.
 
-No image is pulled. A Job's pod runs as in ``pod.py``. Any other pod runs its command with this machine's programs, in
-network and PID namespaces of its own. The node serves port-forwards and logs to the API server.
+No image is pulled. A schedule's pod runs as in ``pod.py``. Any other pod runs its command with this machine's programs,
+in network and PID namespaces of its own. The node serves port-forwards and logs to the API server. A ready pod is not
+probed again, and a failed startup probe fails the test.
 """
 
 from __future__ import annotations
@@ -31,9 +32,14 @@ from tests.harness.erlang.hosts import Host, Namespace
 from tests.harness.isolation import assert_isolated
 from tests.harness.kubernetes.double import RealCluster
 from tests.harness.kubernetes.kubelet import Connect, pod_network, port_forward
-from tests.harness.kubernetes.pod import container
+from tests.harness.kubernetes.pod import Container, container, expand
 
 _NAME, _ADDRESS, _PORT = "node", "10.64.255.1", 10250
+CONTAINED = (
+    *("unshare", "--pid", "--mount", "--fork", "--kill-child"),
+    *("sh", "-ec", 'mount -t tmpfs shm /dev/shm; exec "$@"', "sh"),
+)
+"""The prefix that gives a command its own /dev/shm, and ends its descendants with it."""
 
 
 class _OwnNamespace(Namespace):
@@ -49,7 +55,34 @@ class _Pod:
     host: Host | None = None
     connect: Connect | None = None
     environment: dict[str, str] = field(default_factory=dict)
+    schedule: Container | None = None
+    startup_probe: subprocess.Popen[bytes] | None = None
+    ready_since: str | None = None
     has_ended: bool = False
+
+    def start(self, command: list[str]) -> subprocess.Popen[bytes]:
+        """Start a command in the pod's network. It ends with the pod."""
+        process = subprocess.Popen(
+            [*self.host.prefix, *CONTAINED, *command], env=self.environment, stdin=subprocess.DEVNULL
+        )
+        self.stack.callback(process.wait)
+        self.stack.callback(process.kill)
+        return process
+
+    def passes_probes(self, main: dict[str, Any]) -> bool:
+        if self.schedule:
+            return "readinessProbe" not in main or self.schedule.probe("readiness") is None
+        if self.startup_probe:
+            if self.startup_probe.poll() is None:
+                return False
+            assert self.startup_probe.returncode == 0, "the startup probe failed"
+        return "readinessProbe" not in main or self.start(probe_command(main, "readiness")).wait() == 0
+
+
+def probe_command(main: dict[str, Any], kind: str) -> list[str]:
+    """Expand a probe's command as a kubelet does, for which a variable with ``valueFrom`` is empty."""
+    values = {variable["name"]: variable.get("value", "") for variable in main["env"]}
+    return [expand(word, values) for word in main[f"{kind}Probe"]["exec"]["command"]]
 
 
 class _Node:
@@ -104,7 +137,8 @@ class _Node:
                 self._api.request("POST", f"{path}/binding", {"metadata": {"name": name}, "target": {"name": _NAME}})
                 pod = self._pods[name] = _Pod(self._directory / f"pod{next(self._numbers)}")
                 pod.directory.mkdir()
-                (self._start_job if manifest["spec"]["restartPolicy"] == "Never" else self._start_server)(pod, manifest)
+                is_schedule = any(one["name"] == "converge" for one in manifest["spec"]["containers"])
+                (self._start_schedule if is_schedule else self._start_server)(pod, manifest)
             elif not self._pods[name].has_ended:
                 self._api.request("PATCH", f"{path}/status", {"status": self._status(self._pods[name], manifest)})
 
@@ -115,19 +149,19 @@ class _Node:
         (main,) = manifest["spec"]["containers"]
         pod.environment = {"PATH": os.environ["PATH"], "HOME": str(pod.directory)}
         for variable in main["env"]:
-            secret = variable["valueFrom"].get("secretKeyRef")
-            if secret:
+            if "value" in variable:
+                pod.environment[variable["name"]] = variable["value"]
+            elif secret := variable["valueFrom"].get("secretKeyRef"):
                 data = self._api.write("GET", "secrets", manifest["metadata"]["namespace"], secret["name"])["data"]
                 pod.environment[variable["name"]] = base64.b64decode(data[secret["key"]]).decode()
             else:
                 assert variable["valueFrom"]["fieldRef"]["fieldPath"] == "status.podIP"
                 pod.environment[variable["name"]] = pod.host.address
-        command = [*pod.host.prefix, "unshare", "--pid", "--fork", "--kill-child", *main["command"]]
-        pod.process = subprocess.Popen(command, env=pod.environment, stdin=subprocess.DEVNULL)
-        pod.stack.callback(pod.process.wait)
-        pod.stack.callback(pod.process.kill)
+        pod.process = pod.start(main["command"])
+        if "startupProbe" in main:
+            pod.startup_probe = pod.start(probe_command(main, "startup"))
 
-    def _start_job(self, pod: _Pod, manifest: dict[str, Any]) -> None:
+    def _start_schedule(self, pod: _Pod, manifest: dict[str, Any]) -> None:
         namespace, spec = manifest["metadata"]["namespace"], manifest["spec"]
         account = self._api.as_account(namespace, spec["serviceAccountName"])
         access = SimpleNamespace(url=account["host"], token=account["api_key"], ca_cert=Path(account["ca_cert"]))
@@ -138,21 +172,23 @@ class _Node:
         }
         # container() mounts the service account itself.
         spec["volumes"] = [volume for volume in spec["volumes"] if not volume["name"].startswith("kube-api-access")]
-        pod.process = pod.stack.enter_context(container(spec, objects, access, namespace, pod.directory)).process
+        running = container(spec, objects, access, namespace, pod.directory, manifest["metadata"])
+        pod.schedule = pod.stack.enter_context(running)
+        pod.process = pod.schedule.process
 
     def _status(self, pod: _Pod, manifest: dict[str, Any]) -> dict[str, Any]:
         code = pod.process.poll()
-        pod.has_ended, is_ready = code is not None, code is None
+        pod.has_ended = code is not None
         (main,) = manifest["spec"]["containers"]
         status = {"phase": "Running" if code is None else "Failed" if code else "Succeeded"}
         if pod.host:
-            probe = [*pod.host.prefix, *main["readinessProbe"]["exec"]["command"]]
-            was_ready = {"type": "Ready", "status": "True"}.items() <= manifest["status"]["conditions"][0].items()
-            is_ready = is_ready and (
-                was_ready or not subprocess.run(probe, env=pod.environment, check=False).returncode
-            )
             status |= {"podIP": pod.host.address, "podIPs": [{"ip": pod.host.address}]}
-        return {**status, "conditions": [{"type": "Ready", "status": str(is_ready)}]}
+        if pod.has_ended:
+            pod.ready_since = None
+        elif not pod.ready_since and pod.passes_probes(main):
+            pod.ready_since = _now()
+        ready = {"type": "Ready", "status": str(bool(pod.ready_since)), "lastTransitionTime": pod.ready_since}
+        return {**status, "conditions": [ready]}
 
 
 def _now() -> str:

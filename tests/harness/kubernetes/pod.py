@@ -92,7 +92,7 @@ class Container:
         """Run the manifest's ``readiness`` or ``liveness`` probe. Return its output if it fails, or else None."""
         started = Path(f"/proc/{self.process.pid}/root/tmp/selfheal-health/started")
         self.until(started.exists, 60, "the container to start")  # instead of the probe's initial delay
-        done = self.execute(*(_expand(word, {}) for word in self._main[f"{kind}Probe"]["exec"]["command"]))
+        done = self.execute(*(expand(word, {}) for word in self._main[f"{kind}Probe"]["exec"]["command"]))
         return done.stdout if done.returncode else None
 
     def update_volume(self, volume: str, name: str, content: str) -> None:
@@ -187,9 +187,9 @@ def container(
             field = variable["valueFrom"]["fieldRef"]["fieldPath"].removeprefix("metadata.")
             environment[variable["name"]] = {"namespace": namespace, **(metadata or {})}.get(field, field)
         else:
-            environment[variable["name"]] = _expand(variable["value"], environment)
+            environment[variable["name"]] = expand(variable["value"], environment)
     wrap = partial(_container_command, pod, main, environment)
-    command = wrap([_expand(word, environment) for word in main["command"]])
+    command = wrap([expand(word, environment) for word in main["command"]])
     with output.open("w") as file:
         process = subprocess.Popen(
             ["unshare", "--mount", "sh", "-ec", "\n".join(script), "sh", *command],
@@ -291,7 +291,7 @@ def _files(path: str, files: Mapping[str, tuple[bytes, int]], group: int, direct
     return f'mkdir -p "$root{path}"; mount --bind {shlex.quote(str(directory))} "$root{path}"'
 
 
-def _expand(text: str, variables: Mapping[str, str]) -> str:
+def expand(text: str, variables: Mapping[str, str]) -> str:
     """Replace ``$(NAME)`` by the variable's value and ``$$`` by ``$``, as a kubelet does."""
     return re.sub(r"\$(?:\$|\(([^)]*)\))", lambda found: variables.get(found[1], found[0]) if found[1] else "$", text)
 

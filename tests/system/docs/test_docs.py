@@ -87,6 +87,7 @@ RUN_BY_PAGE = {
         (("start_rabbitmq.rst", language) for language in ("ini", "text")),
         "test_docs_first_pages.py::test_rabbitmq_page_leads_to_a_schedule_and_a_replaced_broker",
     ),
+    ("kubernetes_rollouts.rst", "yaml"): "test_kubernetes_rollouts.py::test_new_pods_wait_for_their_join",
     ("install.rst", "yaml"): "test_install.py::test_collection_is_installed_from_git",
 }
 _TASKS = "test_role_tasks.py::test_documented_task_files_heal_the_cluster_and_a_second_run_changes_nothing"
