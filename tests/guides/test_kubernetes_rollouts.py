@@ -219,9 +219,9 @@ def test_probe_succeeds_after_its_time_whatever_the_node_does(language, tmp_path
         assert_waits_and_succeeds(HOME=str(other), RELEASE_COOKIE="wrong")
 
 
-def test_new_nodes_that_cannot_reach_the_old_ones_join_each_other():
-    with network(2, 2) as net, hosts(net) as nodes:
-        net.converge(nodes[:2])
+@pytest.mark.parametrize(("old", "join_each_other"), [(2, False), (1, True)])
+def test_two_new_nodes_that_cannot_reach_the_old_ones(old, join_each_other):
+    with network(2, old) as net, hosts(net) as nodes:
+        net.converge(nodes[2:])
         net.cut()
-        result = net.converge(nodes)
-        print(result["refused"], result["islands"], net.converge(nodes)["islands"])
+        assert ([one.name for one in nodes[:2]] in net.converge(nodes)["islands"]) is join_each_other
