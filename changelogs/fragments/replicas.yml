@@ -12,3 +12,5 @@ bugfixes:
     wait with ``kubectl rollout status``, and alert on the number of available replicas.
   - schedule role - a loop's pod is not ready before its loop runs, even if Ansible needs over a minute to start.
   - schedule role - with ``schedule_kubernetes_wide_roles``, the pod always mounts the Secret named after the schedule.
+  - membership module - with ``include_not_ready``, a loop gives an unready Erlang node a minute to boot before it reports
+    ``connect_failed`` and ``verdict_changed``. The verdict and the metrics are unchanged.

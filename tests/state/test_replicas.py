@@ -12,6 +12,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.harm impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import run_loop
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import LoopTiming
+from ansible_collections.selfheal.cluster.plugins.module_utils._results import history
 from ansible_collections.selfheal.cluster.plugins.module_utils._state import lease
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.records import Pause
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
@@ -225,3 +226,19 @@ def test_each_occurrence_of_an_event_is_reported_by_one_pod_and_idle_pods_write_
     assert (claim("b", "lost"), claim("a", "lost")) == ([True], [False])
     relay.ahead += 200
     assert claim("a", "back") == [True]
+
+
+@pytest.mark.parametrize("boot_seconds", [600, 0])
+def test_unready_pod_that_is_down_has_events_only_after_its_time_to_boot(pods, api, monkeypatch, boot_seconds):
+    monkeypatch.setattr(history, "_BOOT_SECONDS", boot_seconds)
+    config = {"lookup": "pods", "selector": "app=chat", "node_basename": BASENAME, "include_not_ready": True}
+    with beams(2) as (running, booting):
+        booting.kill()
+        source = {"strategy": "kubernetes", "config": {**config, "namespace": api.namespace, **api.auth}}
+        for node in (running, booting):
+            api.add_pod(f"chat-{node.address}", node.address, labels={"app": "chat"}, ready=node is running)
+            result = pods.run("a", mesh([running], source))
+    assert result["verdict"] == "not_whole"
+    assert {one["event"] for one in result["events"]} == (
+        set() if boot_seconds else {"connect_failed", "verdict_changed"}
+    )

@@ -51,6 +51,7 @@ class EventCollector:
     ``returned``: a message for each undesired node that left earlier and came back. Pruning such a node gives the event
     ``came_back`` instead of a second ``left``.
     ``holds``: the holds that the run has set.
+    ``booting``: the nodes whose failed or refused connect has no event yet.
 
     :param before: the groups of connected nodes at the end of an earlier run, so that nodes which connected between the
         runs are also reported as joined.
@@ -74,6 +75,7 @@ class EventCollector:
         self._left: frozenset[str] = frozenset()
         self.returned: Mapping[str, str] = {}
         self.holds: list[Hold] = []
+        self.booting: frozenset[str] = frozenset()
 
     def record_observation(
         self, desired: frozenset[str], observation: Observation, plan: Plan, islands: Islands
@@ -185,7 +187,7 @@ class EventCollector:
 
     def _failure_events(self) -> Iterator[RunEvent]:
         for node, (action, problem) in sorted(self._failed.items()):
-            if any(_repeats_failed_connect(action, other) for other in self._plan.actions):
+            if node not in self.booting and any(_repeats_failed_connect(action, other) for other in self._plan.actions):
                 yield build_event("connect_failed", node, problem, action)
         for action in self._plan.refusals:
             if action.reason == Reason.NO_PATH:  # the test that precedes a connect has failed
@@ -198,7 +200,7 @@ class EventCollector:
 
     def _refusal_events(self) -> Iterator[RunEvent]:
         """Yield an event for each refusal, unless ``connect_failed`` or ``added`` reports it, or it is premature."""
-        omitted = self._yet_to_respond.union(self._added)
+        omitted = self._yet_to_respond.union(self._added, self.booting)
         for action in sorted(self._plan.refusals, key=lambda action: action.node):
             step = action._replace(observer=None)
             if action.refused == PRUNE:

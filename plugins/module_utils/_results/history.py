@@ -11,7 +11,7 @@ from collections import deque
 from typing import Callable, Iterator, Optional, Sequence, Tuple
 
 from .._model.findings import NO_ANSWER_CODES, Code
-from .._model.nodes import COMPLETE, FAILED, TERMINATING, Discovery
+from .._model.nodes import COMPLETE, FAILED, NOT_READY, TERMINATING, Discovery
 from .._model.observation import Observation
 from .._model.plan import CONNECT, PRUNE
 from .._model.reasons import Reason, Verdict
@@ -25,6 +25,8 @@ from .record import FLAPPING_REASONS, MAX_ENTRIES, PreviousRunEndState, RunRecor
 _REPEAT_INTERVAL = 3600.0
 """Seconds after which a flapping refusal is emitted again."""
 
+_BOOT_SECONDS = 60.0
+"""Seconds for which an unready node of a mesh may be down before that is an event."""
 _CHANGES = ("joined", "left", "came_back", "held")
 """The events that are emitted during a run. The others describe how the run has ended."""
 
@@ -93,6 +95,7 @@ class LoopHistory:
             earlier=previous.baseline_for_next_run,
             on_observation=announce_and_emit,
             report_wait=self._emit_wait,
+            find_booting=self._presence.find_booting,
         )
         self._emitted_in_run = set()
         if self._pruned:  # the loop's result lists the prunes of all runs, so it keeps their warnings too
@@ -274,6 +277,15 @@ class NodeReachabilityTracker:
     def __init__(self) -> None:
         self._answered: frozenset[str] = frozenset()
         self._lost: frozenset[str] = frozenset()
+        self._unready_since: dict[str, float] = {}
+
+    def find_booting(self, discovery: Discovery, observation: Observation) -> frozenset[str]:
+        """Return the nodes that are down and have only just been listed as unready, as each new pod is."""
+        now, down = time.monotonic(), observation.unreachable
+        unready = () if observation.member_table else (one.name for one in discovery.nodes if one.state == NOT_READY)
+        self._unready_since = {name: self._unready_since.get(name, now) for name in unready}
+        recent = (name for name, since in self._unready_since.items() if now - since < _BOOT_SECONDS)
+        return frozenset(name for name in recent if name in down and down[name].is_down)
 
     def build_reachability_events(self, discovery: Optional[Discovery], observation: Observation) -> Iterator[RunEvent]:
         """Yield ``lost`` for each node that stopped responding, and ``back`` for each lost node that responds again."""

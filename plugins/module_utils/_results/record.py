@@ -118,6 +118,7 @@ class RunRecord:
     :param emit: receives an event when the run has been waiting for a long time.
     :param on_observation: called whenever the cluster was observed, so that a loop can emit events at once.
     :param report_wait: receives why a loop does not get the lock.
+    :param find_booting: returns the nodes of which a loop does not yet report that they are down.
     """
 
     def __init__(
@@ -129,9 +130,10 @@ class RunRecord:
         emit: Optional[Emit] = None,
         on_observation: Optional[Callable[[], None]] = None,
         report_wait: Callable[[str], object] = str,
+        find_booting: Callable[[Discovery, Observation], frozenset[str]] = lambda *_seen: frozenset(),
     ) -> None:
         self.rounds = 0
-        self.report_wait = report_wait
+        self.report_wait, self._find_booting = report_wait, find_booting
         self._on_observation = on_observation
         self.phases = Phases(emit)
         self.changes = Changes()
@@ -159,6 +161,7 @@ class RunRecord:
     def record_plan(self, discovery: Discovery, observation: Observation, plan: Plan, rules: Rules) -> None:
         self.discovery, self.observation, self.plan, self.rules = discovery, observation, plan, rules
         self.islands = find_islands(observation, plan)
+        self.events.booting = self._find_booting(discovery, observation)
         self.events.record_observation(discovery.names, observation, plan, self.islands)
         self.sightings[1:] = [Sighting(discovery, observation, plan)]
         if self.before is None:
@@ -369,7 +372,9 @@ class RunRecord:
         if self.observation.yet_to_respond:
             return None
         outstanding = [action for action in self.plan.actions if action.kind != KEEP] if self.plan else []
-        flaps = outstanding and all(action.reason in FLAPPING_REASONS for action in outstanding)
+        flaps = outstanding and all(
+            one.reason in FLAPPING_REASONS or one.node in self.events.booting for one in outstanding
+        )
         return None if flaps and self.verdict in (Verdict.NOT_WHOLE, Verdict.CHANGING) else self.verdict
 
     @property

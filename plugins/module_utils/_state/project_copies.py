@@ -161,12 +161,13 @@ class ProjectCopies:
 
         For a program or an inventory plugin, that is the pod's ReplicaSet and its mounted files.
         """
-        sources = zip(get_capabilities(self._topology.source), discovery.listings or [discovery])
+        listings = [(one.names, one.is_generated) for one in discovery.listings]
+        sources = zip(get_capabilities(self._topology.source), listings or [(discovery.names, discovery.is_generated)])
         written = [
             [self._copy.pod.rpartition("-")[0], os.environ.get(_FILES_VARIABLE, "")]
-            if listing.is_generated
-            else sorted(one for one in self.entries(discovery) if name_in_entry(one) in listing.names)
-            for source, listing in sources
+            if is_generated
+            else sorted(one for one in self.entries(discovery) if name_in_entry(one) in names)
+            for source, (names, is_generated) in sources
             if source.reads_project
         ]
         return _digest(f"{hash_topology_on_any_controller(self._topology)} {self.source_id} {written}")

@@ -70,7 +70,8 @@ class Replicas:
 
     def claim_reports(self, keys: Sequence[str]) -> Sequence[bool]:
         """Return for each event whether this pod is the first to see it. A pod sees each occurrence only once."""
-        now, are_first = self._store.clock().wall, []
+        now = self._store.clock().wall
+        are_first: list[bool] = []
 
         def add_pod(state: State) -> None:
             are_first.clear()

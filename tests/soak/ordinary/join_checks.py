@@ -37,10 +37,12 @@ class _Join:
 
     ``members``: the nodes that were fully meshed when it started. ``linked``: when it was first linked to each peer.
     ``is_new``: False if the name was in use recently, so that the controller may see no change.
+    ``follows_unreported``: whether the node's previous process was linked, and its event may still come.
     """
 
     members: list[str]
     is_new: bool
+    follows_unreported: bool
     linked: dict[str, float] = field(default_factory=dict)
     meshed_at: float = math.inf
     reported_at: float = math.inf
@@ -65,7 +67,8 @@ class JoinChecks:
         if entry.get("state") == STARTING:
             members = [one for one in self._history.healthy_nodes if self._joins[one].meshed_at < time]
             is_new = not self._history.healthy[node].touches(time - 120, time)
-            self._joins[node] = _Join(members, is_new)
+            last = self._joins.get(node)
+            self._joins[node] = _Join(members, is_new, bool(last and last.linked and last.reported_at > time))
         elif entry["kind"] == "up":
             self._joins[node].linked.setdefault(entry["peer"], time)
             if entry["peer"] in self._joins:  # a node can be linked before its own recorder has started
@@ -78,7 +81,9 @@ class JoinChecks:
             name = entry["event"]["node"]
             join = self._joins[name]
             # A round may have observed the previous process just before it was killed.
-            if join.is_new or join.linked or time > self._mesh.started[name] + _RECORDED_WITHIN / 2:
+            if join.follows_unreported and not join.linked:
+                join.follows_unreported = False
+            elif join.is_new or join.linked or time > self._mesh.started[name] + _RECORDED_WITHIN / 2:
                 join.reported_at = min(join.reported_at, time)
         healthy = self._history.healthy_nodes
         for name in healthy if len(healthy) > 1 else ():
