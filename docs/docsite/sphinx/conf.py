@@ -9,6 +9,7 @@ import re
 from typing import Any
 
 from docutils import nodes
+from sphinx import addnodes
 
 project = "selfheal.cluster"
 copyright = "the selfheal.cluster maintainers"
@@ -54,5 +55,15 @@ def _elsewhere(app: Any, env: Any, node: Any, content: Any) -> Any:
     return nodes.reference("", "", content, refuri=f"{_ANSIBLE}/{page}", internal=False)
 
 
+def _group_sidebar(app: Any, doctree: Any) -> None:
+    """Give each list of pages in the index its section's title as a caption, which the sidebar shows."""
+    if app.env.docname != app.config.root_doc:
+        return
+    for section in doctree.findall(nodes.section):
+        for toctree in section.findall(addnodes.toctree):  # an inner section comes later, so its title wins
+            toctree["caption"] = toctree["rawcaption"] = section[0].astext()
+
+
 def setup(app: Any) -> None:
+    app.connect("doctree-read", _group_sidebar, priority=400)  # before Sphinx copies the lists for the sidebar
     app.connect("missing-reference", _elsewhere)
