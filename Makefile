@@ -47,7 +47,7 @@ test-all: ## Run what .ci/run omits (as root): the oldest ansible-core, other se
 	run $(MAKE) databases; \
 	run MARKS= $(MAKE) kubernetes; \
 	run $(MAKE) integration; \
-	run $(MAKE) gates; \
+	run FULL_SANITY=1 $(MAKE) gates; \
 	run $(MAKE) releases; \
 	run $(MAKE) systemd; \
 	run $(MAKE) guides; \

@@ -128,7 +128,8 @@ def add_ansible_test_sessions(core: str) -> None:
         """Run all ansible-test sanity tests, with no ignore list. tests/ is not shipped, so only lint checks it."""
         session.install(ansible_core(core))
         selections: list[list[str]] = [[]]
-        if os.environ.get("CI") == "true":  # pylint takes minutes, and so does the test "import" for each Python
+        # pylint takes minutes, and so does the test "import" for each Python.
+        if os.environ.get("CI") == "true" and not os.environ.get("FULL_SANITY"):
             pythons = [min(interpreters(), key=lambda one: int(one.partition(".")[2])), python_version(session)]
             selections = [["--skip-test", "import", "--skip-test", "pylint"]]
             selections += (["--test", "import", "--python", one] for one in pythons)

@@ -21,15 +21,9 @@ concurrency:
 
 jobs:
   test:
-    name: ${{ matrix.command }}
+    name: .ci/run
     runs-on: ubuntu-24.04
-    timeout-minutes: 300
-    strategy:
-      fail-fast: false
-      matrix:
-        command: [.ci/run, make test-all]
-    env:
-      COMMAND: ${{ matrix.command }}
+    timeout-minutes: 120
     steps:
       - name: Check out
         uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd  # v6.0.2
@@ -46,7 +40,7 @@ jobs:
         run: make constraints
       # The tests need root for mount and network namespaces. The runner's conda installs the conda-forge packages.
       - name: Run the tests
-        run: sudo env "PATH=$PATH:$CONDA/condabin" CI=true sh -c "$COMMAND"
+        run: sudo env "PATH=$PATH:$CONDA/condabin" CI=true .ci/run
 
   kubernetes:
     name: A real Kubernetes API

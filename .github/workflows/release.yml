@@ -22,9 +22,15 @@ jobs:
       contents: read
     uses: $/.github/workflows/ci.yml
 
+  nightly:
+    name: The long tests
+    permissions:
+      contents: read
+    uses: $/.github/workflows/nightly.yml
+
   build:
     name: Build
-    needs: ci
+    needs: [ci, nightly]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:

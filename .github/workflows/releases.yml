@@ -24,7 +24,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [trixie, forky]
+        suite: [trixie, forky, rabbitmq-3.12, rabbitmq-3.13, rabbitmq-4.1, rabbitmq-4.2, redis-8, valkey-9]
     env:
       SUITES: ${{ matrix.suite }}
     steps:
@@ -39,9 +39,9 @@ jobs:
             3.11
             3.13
             3.14
-      # Creating a Debian chroot needs root.
+      # Creating a Debian chroot needs root. The runner's conda installs the conda-forge packages.
       - name: Test the server versions
-        run: sudo env "PATH=$PATH" CI=true "SUITES=$SUITES" make releases
+        run: sudo env "PATH=$PATH:$CONDA/condabin" CI=true "SUITES=$SUITES" make releases
       - name: Upload the results
         if: always()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a  # v7.0.1

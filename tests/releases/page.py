@@ -45,7 +45,8 @@ Servers
 -------
 
 The versions in this table are supported, and tested on real servers. CI tests the versions in the second column after
-every change. The versions in the third column are tested only occasionally, by ``make releases``.
+every change. The versions in the third column passed the last recorded run of ``make releases``, which repeats each
+server's main tests. On GitHub, a workflow runs that command every night.
 
 .. list-table::
    :header-rows: 1
@@ -121,21 +122,6 @@ for RabbitMQ, because the collection calls RabbitMQ's internal functions.
 
 etcd 3.6 and 3.7 have not been tested, but the source code of 3.6.14 and 3.7.1 agrees with what the collection assumes.
 For an etcd version outside 3.4 to 3.7, runs print the warning ``untested_version``.
-
-Testing other versions
-----------------------
-
-Run this in a checkout, as root:
-
-.. code-block:: shell
-
-   make releases
-
-It installs each version from Debian or conda-forge, runs the tests of that server, and rewrites this page. Tests of
-features that a version lacks are skipped. ``tests/releases/tried.json`` records the exact version, date and commit of
-each result, and ``tests/README.md`` describes the options. The tests cover:
-
-{coverage}
 """
 
 
@@ -196,7 +182,6 @@ def page(reports: dict[str, Report]) -> str:
     return _TEMPLATE.format(
         rows="\n".join("   * - " + "\n     - ".join(cells) for cells in table),
         problems=f"\nThese versions did not pass the last time:\n\n{''.join(problems)}" if problems else "",
-        coverage="\n".join(f"- **{software.name}**: {software.coverage}." for software in SOFTWARE.values()),
     )
 
 

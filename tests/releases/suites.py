@@ -28,7 +28,6 @@ class Software:
 
     :param packages: the Debian packages. The first determines the version.
     :param programs: the programs that the tests start. Each must come from the version under test.
-    :param coverage: what the tests cover, for the docs.
     :param tests: pytest node IDs or files.
     :param environment: extra environment variables for the tests.
     :param in_ci: the release series that ``.ci/run`` tests, for the docs.
@@ -37,7 +36,6 @@ class Software:
     name: str
     packages: tuple[str, ...]
     programs: tuple[str, ...]
-    coverage: str
     tests: tuple[str, ...]
     environment: dict[str, str] = field(default_factory=dict)
     in_ci: tuple[str, ...] = ()
@@ -51,7 +49,6 @@ SOFTWARE = {
             "Erlang/OTP",
             ("erlang-base", "erlang-ssl"),
             ("erl", "epmd"),
-            "healing a split, adding and removing nodes, unresponsive nodes, TLS, and keeping a removed node out",
             (f"{_SMOKE}otp_version_matches_its_package_and_nodes_connect", *_MESH_TESTS),
             in_ci=("25",),
         ),
@@ -59,7 +56,6 @@ SOFTWARE = {
             "RabbitMQ",
             ("rabbitmq-server",),
             ("erl", "rabbitmqctl"),
-            "adding and replacing nodes without data loss, partitions, and refusing the driver ``erlang``",
             (
                 "tests/system/rabbitmq/test_rabbitmq.py",
                 "tests/system/rabbitmq/test_rabbitmq_doubt.py",
@@ -73,7 +69,6 @@ SOFTWARE = {
             "ejabberd",
             ("ejabberd",),
             ("erl", "ejabberdctl"),
-            "adding and removing nodes, a dead member, a lost database, partitions and separate clusters",
             ("tests/system/erlang/test_ejabberd.py",),
             in_ci=("23.01",),
         ),
@@ -81,19 +76,15 @@ SOFTWARE = {
             "Serf",
             ("serf",),
             ("serf",),
-            "adding agents, healing a split, removing a failed agent, and frozen agents (driver ``exec``)",
             ("tests/system/exec/test_exec_serf.py",),
             in_ci=("0.9",),
         ),
-        Software("Knot", ("knot",), ("knotd",), "reading node lists from DNS", _DNS_TESTS, in_ci=("3.2",)),
-        Software(
-            "BIND", ("bind9",), ("named",), "reading node lists from DNS", _DNS_TESTS, {"TEST_NAMESERVER": "named"}
-        ),
+        Software("Knot", ("knot",), ("knotd",), _DNS_TESTS, in_ci=("3.2",)),
+        Software("BIND", ("bind9",), ("named",), _DNS_TESTS, {"TEST_NAMESERVER": "named"}),
         Software(
             "etcd",
             ("etcd-server",),
             ("etcd",),
-            "replacing dead and live members, quorum, authentication and TLS",
             (
                 f"{_SMOKE}etcd_version_matches_its_package",
                 *(
@@ -108,7 +99,6 @@ SOFTWARE = {
                 name,
                 (program,),
                 (program,),
-                "creating, growing and draining a cluster, lost disks, new addresses, TLS and interrupted migrations",
                 (
                     *(
                         f"tests/system/redis_cluster/test_redis_cluster{suffix}.py"
@@ -124,7 +114,6 @@ SOFTWARE = {
             "Elixir",
             ("elixir",),
             ("elixir",),
-            "connecting nodes that run Elixir",
             (f"{_SMOKE}elixir_version_matches_its_package_and_nodes_connect",),
             in_ci=("1.14",),
         ),
