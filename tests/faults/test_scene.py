@@ -35,4 +35,5 @@ def test_fault_table_in_the_guide_matches_the_expected_results() -> None:
     expected = (ROOT / "tests" / "faults" / "expected.csv").read_text().splitlines()
     without_last_column = re.findall(r"^   ((?:DNS|Kubernetes), .*), .*$", guide, re.MULTILINE)
     assert without_last_column
-    assert set(without_last_column) <= set(expected)
+    rows = (line.rsplit(", ", 4) for line in expected)
+    assert set(without_last_column) <= {f"{row[0]}, {row[2]}" for row in rows if row[1:2] == ["20"]}

@@ -6,7 +6,7 @@
 A table follows a line that starts with "Options of ``NAME``". Names and defaults come from the options that the code
 declares, and each description is the first sentence of the option's documentation. option_tables.yml has the cells that
 cannot be derived in this way. A strategy or driver in _SIMILAR lists only its differences from another one.
-A strategy in _NAMES_ONLY gets a list of its options' names instead of a table.
+A strategy or driver in _NAMES_ONLY gets a list of its options' names instead of a table.
 """
 
 from __future__ import annotations
@@ -31,8 +31,8 @@ _SIMILAR = {
     **dict.fromkeys(("dns_srv", "kubernetes_dns", "kubernetes_dns_srv"), "dns"),
     **dict.fromkeys(("ejabberd", "rabbitmq"), "erlang"),
 }
-_NAMES_ONLY = {"static", "command", "local_epmd", "erlang_hosts", "gossip", "rancher"}
-"""The strategies whose important options the manual's text explains. The plugin reference has the other options."""
+_NAMES_ONLY = {"static", "inventory", "command", "local_epmd", "erlang_hosts", "gossip", "rancher", "exec"}
+"""The strategies and drivers whose important options the manual's text explains. The plugin reference has the rest."""
 
 
 def declared_options(name: str) -> dict[str, Any]:

@@ -6,12 +6,8 @@
 # and a description whose first sentence does not fit. A key is OPTION, or NAME.OPTION for one strategy or driver.
 
 # Strategies
-address_variable: {default: "``ansible_host``"}
-ansible_directory: {default: where Ansible was started}
 context: {default: the current context}
 directory: {default: the cluster file's directory}
-inventory.directory:
-  text: The base for relative paths, and the working directory of the program that lists the nodes.
 kubernetes.host: {default: from the credentials, text: The URL of the API server.}
 kubernetes.include_not_ready: {default: "``true`` only with ``lookup: pods``"}
 kubernetes.namespace: {default: from the credentials}
@@ -19,18 +15,12 @@ kubernetes.node_host: {default: none, text: "A template for the host part of nod
 kubernetes_dns_srv.node_host: {default: the SRV target, text: A template for the host part of node names.}
 kubeconfig: {default: "``$KUBECONFIG``, the pod's service account, or ``~/.kube/config``"}
 mode: {default: "``ip``"}
-name_variable: {default: nodes are named after their addresses}
 nameservers: {default: the system's nameservers}
 node_basename_label:
   text: The Kubernetes label that supplies the part of each node's name before the ``@``, in place of ``node_basename``.
 port: {text: The DNS port for nameservers that are listed without a port.}
 service_name: {default: every matching Service}
-state_variable: {default: all nodes are ready}
 validate_certs: {default: "from the kubeconfig, or ``true``"}
-vault_ids: {default: the run's Vault IDs}
-verbatim:
-  default: "``true`` if the driver is ``exec`` or your own task files, otherwise ``false``"
-  text: Whether to keep each node's name and address exactly as written, instead of splitting off a port.
 
 # Drivers
 accept_eviction:
@@ -50,8 +40,6 @@ etcd.lost:
 external.lost: {text: "The IDs of members that have lost their data. ``status`` shows the IDs."}
 external.secrets: {text: "A dictionary of secret strings, which the program gets on standard input with each request."}
 etcd.timeout: *connection_timeout
-exec.path: {text: "A JMESPath expression that selects the member names. Required with ``format: json``."}
-exec.timeout: {text: The timeout for each command.}
 external.port: {default: none, text: The port that the program gets for a node that has no port of its own.}
 external.timeout: {text: The timeout for each ``read``.}
 mesh_only:
