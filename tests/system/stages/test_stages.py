@@ -89,7 +89,7 @@ class Subject:
             time.sleep(0.3)
         assert found == {code}, str(result["findings"])
         assert sum(text in one for one in result["warnings"]) == 1, result["warnings"]
-        assert "cookies differ" not in str(result["warnings"])
+        assert ("cookie" in str(result["warnings"])) == (code == "login_failed"), result["warnings"]
 
     def check_network_from_controller(self) -> None:
         *others, last = self.nodes
