@@ -74,8 +74,9 @@ options:
   remove:
     description:
       - Removes these members, given by name or ID, and no others. An empty list removes no member.
-      - For these members, O(policy.absent_for), O(policy.max_prune), O(policy.prune=false) and the refusal
-        C(too_few_desired) do not apply. All other checks do, so a complete discovery must omit each member.
+      - For these members, the delays, O(policy.max_prune), O(policy.prune=false) and several other checks do not apply.
+        R(The policy guide,ansible_collections.selfheal.cluster.docsite.policy) lists them. A complete discovery must
+        still omit each member.
       - The task fails if a named member stays, or if a name is neither a member nor in the history of removals.
       - Cannot be combined with O(duration).
     type: list

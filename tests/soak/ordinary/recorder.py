@@ -29,7 +29,7 @@ class Recorder(LoopObserver):
         self._is_excused = False
 
     def excuse_round(self) -> None:
-        """Leave out the current round, whose timeouts have expired while its process was frozen."""
+        """Let the current round fail, because its timeouts may have expired while its process was frozen."""
         self._is_excused = self._began is not None
 
     def record_progress(self) -> None:
@@ -43,7 +43,11 @@ class Recorder(LoopObserver):
         began, self._began = self._began or time.time(), None
         is_excused, self._is_excused = self._is_excused, False
         self._journal.write(
-            "frozen round" if is_excused else "round", began=began, result=result, problem=problem, metrics=metrics
+            "frozen round" if is_excused and problem else "round",
+            began=began,
+            result=result,
+            problem=problem,
+            metrics=metrics,
         )
 
     def record_run(self, run: Callable[[], ModuleResult]) -> ModuleResult:
