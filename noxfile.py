@@ -38,6 +38,8 @@ if os.environ.get("CI") == "true":
 # Pins everything that sessions install. `make constraints` updates the file.
 os.environ["UV_CONSTRAINT"] = str(ROOT / "tests" / "constraints" / "common.txt")
 os.environ["UV_CACHE_DIR"] = str(ROOT / ".build" / "uv")
+os.environ.setdefault("UV_SYSTEM_CERTS", "true")  # as in scripts/environment
+HOME.mkdir(parents=True, exist_ok=True)
 
 
 def python_for(core: str) -> str:
