@@ -375,6 +375,7 @@ options:
             discovery fails.
           - The timeout applies to each page with V(kubernetes), to each host with V(erlang_hosts), and otherwise to the
             whole discovery. It is divided equally among several nameservers.
+          - With V(kubernetes), a list also fails if it still has pages left after six times the timeout.
           - The default is V(60) seconds with V(inventory), V(30) with V(command), V(10) with V(kubernetes), and
             otherwise V(5).
         type: str

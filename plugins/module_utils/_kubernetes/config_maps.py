@@ -17,11 +17,11 @@ from typing import Any, Callable, Dict, Mapping, Optional
 from urllib.parse import urlencode
 
 from .._io.http import HttpChannel
-from .api_timeout import api_timeout
+from .api_timeout import TIMEOUT_VARIABLE, api_timeout
 from .auth import ApiConnection
 from .credential_plugin import evict_tokens
 from .diagnostics import http_error_advice, status_message
-from .list_requests import ApiError, ApiResponse, retry_delay, translate_request_errors
+from .list_requests import ApiError, ApiResponse, check_list_deadline, retry_delay, translate_request_errors
 from .names import FIELD_MANAGER
 
 ConfigMap = Dict[str, Any]
@@ -67,12 +67,14 @@ class ConfigMapClient:
     def list(self, label_selector: str) -> Dict[str, ConfigMap]:
         """Return the matching objects by name."""
         found, query = {}, {"labelSelector": label_selector, "limit": str(_PAGE_SIZE)}
+        what, started = f"list configmaps in namespace {self.namespace!r}", time.monotonic()
         while True:
             page = self._request("list", "GET", f"?{urlencode(query)}") or {}
             found.update({item["metadata"]["name"]: item for item in page.get("items") or ()})
             query["continue"] = page["metadata"].get("continue")
             if not query["continue"]:
                 return found
+            check_list_deadline(what, started, api_timeout(), TIMEOUT_VARIABLE)
 
     def write(self, content: ConfigMap) -> ConfigMap:
         """Replace the object if it has a ``resourceVersion``, and else create it. Return the stored object.

@@ -34,6 +34,8 @@ ALL_NAMESPACES = "*"
 MAX_BYTES = 256 * 1024 * 1024
 MAX_PAGES = 10_000
 MAX_RESTARTS = 3
+TIMEOUTS_PER_LIST = 6
+"""A list fails if it still has pages left after this many times the timeout of one page."""
 MAX_RETRIES = 10
 MAX_RETRY_AFTER = 300.0
 _RETRY_AFTER_SECONDS = re.compile(r"[0-9]{1,9}")
@@ -137,7 +139,7 @@ def list_all_pages(
     :param config: the strategy's options, used only in the error message for an invalid selector.
     :param take: reduces the items of one page to the data to keep, so that only one decoded page is in memory.
     :param pages: the maximum number of pages to read, if part of the list is enough.
-    :raises ApiError: any page failed.
+    :raises ApiError: any page failed, or the list took too long.
     :raises OptionError: the API server refuses a selector.
     """
     with translate_request_errors(connection, listing.describe(), listing.timeout), borrow_list_connection(
@@ -156,7 +158,7 @@ def _read_pages(
     get: Callable[[str, int], ApiResponse],
     pages: Optional[int],
 ) -> list[T]:
-    budget = MAX_BYTES
+    budget, started = MAX_BYTES, time.monotonic()
     for _restart in range(MAX_RESTARTS + 1):
         results: list[T] = []
         token = ""
@@ -184,6 +186,7 @@ def _read_pages(
             del answer, items  # free them before the next page is read
             if not token or page == pages:
                 return results
+            check_list_deadline(listing.describe(), started, listing.timeout, "config.timeout")
         else:
             raise ApiError(f"{listing.describe()}: more than {MAX_PAGES} pages; increase config.page_size", 200)
     raise ApiError(
@@ -191,6 +194,16 @@ def _read_pages(
         "read (410 Gone); increase config.page_size",
         _HTTP_GONE,
     )
+
+
+def check_list_deadline(what: str, started: float, timeout: float, option: str) -> None:
+    """Raise ``ApiError`` if a list that began at the monotonic time ``started`` has no time left for another page."""
+    limit = TIMEOUTS_PER_LIST * timeout
+    if time.monotonic() - started >= limit:
+        raise ApiError(
+            f"{what}: the list still had more pages after {limit:g} seconds, which is {TIMEOUTS_PER_LIST} times the "
+            f"timeout; if the list is that long, increase {option}"
+        )
 
 
 def _get_page(

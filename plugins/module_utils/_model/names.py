@@ -28,7 +28,9 @@ def check_node_name(option: str, name: Any) -> str:
 
     :raises OptionError: the name is invalid.
     """
-    if not isinstance(name, str) or len(name) > 255 or not _NODE_NAME.fullmatch(name):
+    if isinstance(name, str) and len(name) > 255:
+        raise OptionError(option, f"{name!r} is not a node name: it has {len(name)} characters, and the limit is 255")
+    if not isinstance(name, str) or not _NODE_NAME.fullmatch(name):
         raise OptionError(option, f"{name!r} is not a node name such as 'app@10.0.0.1'")
     return name
 

@@ -77,9 +77,11 @@ class StateFiles(StateBackend):
         try:
             return decode_state(content, now) if content else None
         except DamagedStateError:
+            is_cut = len(content) >= _MAX_STATE_BYTES
+            problem = f"exceeds the limit of {_MAX_STATE_BYTES >> 20} MiB" if is_cut else "is damaged"
             self.warn(
                 Finding(
-                    f"state file {self._path} (option memory) is damaged. Its content is discarded, and the absence "
+                    f"state file {self._path} (option memory) {problem}. Its content is discarded, and the absence "
                     "timers of missing members restart from zero",
                     Code.STATE_RESET,
                 )

@@ -13,11 +13,14 @@ import re
 import socket
 import time
 from collections.abc import Iterator
+from contextlib import closing
 from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import list_requests as listing
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import build_api_connection
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.config_maps import ConfigMapClient
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
@@ -203,6 +206,23 @@ def test_endless_pagination_fails_the_discovery(api: KubeDouble, monkeypatch: py
     monkeypatch.setattr(listing, "MAX_PAGES", 10)
     api.answer(json.dumps({"kind": "PodList", "metadata": {"continue": "more"}, "items": []}).encode())
     assert "more than 10 pages" in failure(api)
+
+
+def test_endless_pagination_ends_at_the_deadline_of_the_list(api, monkeypatch):
+    monkeypatch.setattr(listing, "TIMEOUTS_PER_LIST", 0.02)
+    api.answer(json.dumps({"kind": "PodList", "metadata": {"continue": "more"}, "items": []}).encode())
+    reason = failure(api, namespaces=["a", "b"])
+    assert "more pages after 0.2 seconds" in reason
+    assert "namespace 'b': skipped" in reason
+
+
+def test_endless_list_of_states_ends_at_its_deadline(api, monkeypatch):
+    monkeypatch.setattr(listing, "TIMEOUTS_PER_LIST", 0.02)
+    api.answer(json.dumps({"kind": "ConfigMapList", "metadata": {"continue": "more"}, "items": []}).encode())
+    source = parse_source({"topology": "t", "strategy": "kubernetes", "config": {"lookup": "pods", **api.auth}})
+    client = ConfigMapClient(lambda: build_api_connection(source.config), api.namespace)
+    with closing(client), pytest.raises(listing.ApiError, match="more pages after .* SELFHEAL_CLUSTER_API_TIMEOUT"):
+        client.list("a=b")
 
 
 def test_one_failed_namespace_makes_the_discovery_partial(api: KubeDouble) -> None:

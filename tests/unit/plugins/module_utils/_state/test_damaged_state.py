@@ -69,6 +69,12 @@ def test_corrupt_state_file_is_reported_and_resets_the_absence_timers(runs: Runs
     assert "is damaged" not in " ".join(runs.warnings)
 
 
+def test_state_file_that_is_too_large_is_reported_with_the_limit(runs):
+    os.truncate(runs.folder / "state.json", 65 << 20)
+    assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}
+    assert "exceeds the limit of 64 MiB" in " ".join(runs.warnings)
+
+
 def test_truncated_state_file_never_causes_a_prune(runs: Runs) -> None:
     file = runs.folder / "state.json"
     whole = file.read_bytes()

@@ -62,6 +62,7 @@ def test_empty_static_list_gives_a_complete_discovery() -> None:
         (["-rf"], "config.nodes[0]", "'-rf' is not a valid name"),
         (["app@a", 7], "config.nodes[1]", "7 is not a node name"),
         ([["app@a"]], "config.nodes[0]", "['app@a'] is not a node name"),
+        (["app@" + "a" * 252], "config.nodes[0]", "it has 256 characters, and the limit is 255"),
         (["app@a b"], "config.nodes[0]", "'app@a b' is not a node name"),
         ([""], "config.nodes[0]", "is empty"),
         ([{}], "config.nodes[0].name", "is required"),
