@@ -4,7 +4,7 @@
 
 .DEFAULT_GOAL := help
 .PHONY: help demo test test-all long khepri redis mongodb patroni galera databases ansible kubernetes extended faults soak ordinary systemd guides releases bench fuzz mutants molecule integration gates \
-	build docs tables lint unit system setup constraints clean
+	version build docs tables lint unit system setup constraints clean
 
 # Container images often set this. Every process would then compile its imports again, which distorts the benchmarks.
 unexport PYTHONDONTWRITEBYTECODE
@@ -166,6 +166,10 @@ tables: ## Update the manual's tables of strategy and driver options, and the li
 gates: ## Run the standard collection checks: ansible-test, ansible-lint, galaxy-importer, licences and more
 	@scripts/setup test
 	@scripts/gates
+
+version: ## Copy the version in galaxy.yml to the examples, and move the changelog fragments into that release
+	@scripts/setup docs
+	@.venv/nox/bin/nox -s version
 
 build: ## Build the release tarball in .build/release
 	@scripts/setup test

@@ -238,7 +238,26 @@ def glob(pattern: str) -> list[str]:
 def write_changelog(session: nox.Session, copy: Path) -> None:
     """Generate the changelog from the fragments, as a release would."""
     if any((copy / "changelogs" / "fragments").glob("*.yml")):
-        session.run("antsibull-changelog", "release", env={"HOME": str(HOME)})
+        session.run("antsibull-changelog", "release", "--update-existing", env={"HOME": str(HOME)})
+
+
+@nox.session(name="version", default=False)
+def apply_version(session: nox.Session) -> None:
+    """Copy the version in galaxy.yml to the examples, and move the changelog fragments into that release."""
+    session.install(ansible_core(), "antsibull-changelog")
+    (version,) = re.findall(r"(?m)^version: (\S+)", (ROOT / "galaxy.yml").read_text())
+    for file in (ROOT / name for name in tracked() if name.startswith(("docs/", "README.md"))):
+        before = file.read_bytes()
+        after = re.sub(rb"(selfheal:|selfheal-cluster-)\d+\.\d+\.\d+", rf"\g<1>{version}".encode(), before)
+        if after != before:
+            file.write_bytes(after)
+    with collection(session) as copy:
+        write_changelog(session, copy)
+        for name in ("CHANGELOG.md", "changelogs/changelog.yaml"):
+            shutil.copy(copy / name, ROOT / name)
+        for name in glob("changelogs/fragments/*"):
+            if not (copy / name).exists():
+                (ROOT / name).unlink()
 
 
 def build_tarball(session: nox.Session, directory: Path) -> Path:

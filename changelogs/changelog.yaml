@@ -12,11 +12,8 @@ releases:
         - A schedule that was installed again fails if its state is unusable, as after
           a token has expired. To keep such runs green, set ``schedule_fail_on_state``
           to false.
-        - First update the collection in the jobs' image or AWX project, because an
-          untagged commit may not find the state where the role now puts it. Then
-          run the role ``schedule`` again. In Kubernetes, the state is then kept in
-          ConfigMaps unless ``schedule_memory_claim`` is set, so the account that
-          installs it needs permission to update them.
+        - Kubernetes - the role ``schedule`` keeps the state in ConfigMaps unless ``schedule_memory_claim``
+          is set, so the account that installs it needs permission to update them.
         - Galera - TLS needs PyMySQL 1.2 or later.
         - If the driver ``erlang`` fenced a RabbitMQ or Mnesia member, restart that
           member to restore its cookie.
@@ -70,7 +67,8 @@ releases:
         nodes belong in a cluster, adds the missing ones and removes the dead ones.
         A failed or doubtful discovery never removes a member, and no step is taken
         that the cluster cannot recover from. The porting guide below is only for
-        those who ran an untagged commit.
+        those who ran an untagged commit. For the order of the steps, see "Upgrading"
+        on the manual's page "Installing".
       security_fixes:
         - Untagged commits could show a Vault value that a message quoted, such as
           an argument that a ``command`` source repeats on standard error, in the
@@ -83,9 +81,6 @@ releases:
     fragments:
       - 1.0.0.yml
     modules:
-      - description: Internal \- a query of the role schedule to AWX
-        name: awx_step
-        namespace: ''
       - description: Check the program of the driver external against a running cluster
         name: external_check
         namespace: ''
@@ -106,21 +101,9 @@ releases:
       - description: Discover the nodes that should be in a cluster
         name: nodes_info
         namespace: ''
-      - description: Internal \- a step of the collection's playbooks and roles
-        name: playbook_step
-        namespace: ''
       - description: Write the state of clusters as an HTML page and as Prometheus
           metrics
         name: report_files
-        namespace: ''
-      - description: Internal \- a step of the playbook rolling
-        name: rolling_step
-        namespace: ''
-      - description: Internal \- install the files of a schedule
-        name: schedule_files
-        namespace: ''
-      - description: Internal \- a step of the role schedule on the controller
-        name: schedule_step
         namespace: ''
       - description: Copy a topology's state from a directory into the Kubernetes
           API
@@ -144,40 +127,14 @@ releases:
           name: summary
           namespace: null
       filter:
-        - description: Internal \- say why a task failed
-          name: failure_text
-          namespace: null
         - description: Make Ctrl\-C stop the active runs and let the play finish
           name: interruptible
           namespace: null
         - description: Plan the connects and prunes that would reconcile a cluster
           name: membership_plan
           namespace: null
-        - description: Internal \- select the hosts of a play of the collection's
-            playbooks
-          name: play_hosts
-          namespace: null
-        - description: Internal \- describe a result in words
-          name: result_text
-          namespace: null
-        - description: Internal \- compute what a schedule needs in Kubernetes
-          name: schedule_kubernetes
-          namespace: null
-        - description: Internal \- format a manifest of a schedule
-          name: schedule_manifest
-          namespace: null
-        - description: Internal \- merge fields into a schedule's pod spec
-          name: schedule_pod_spec
-          namespace: null
-        - description: Internal \- read the files of a schedule
-          name: schedule_sources
-          namespace: null
         - description: Convert a duration to seconds
           name: seconds
-          namespace: null
-        - description: Internal \- read a topology's secret from the text of its inventory
-            file
-          name: value_in_text
           namespace: null
       inventory:
         - description: Topologies and their discovered nodes
@@ -186,8 +143,5 @@ releases:
       lookup:
         - description: Discover the nodes that should be in a cluster
           name: nodes
-          namespace: null
-        - description: Internal \- evaluate an option of a topology that has :literal:`vars\_from`
-          name: topology_value
           namespace: null
     release_date: '2026-12-30'

@@ -5,7 +5,6 @@
 DOCUMENTATION:
   name: failure_text
   short_description: Internal - say why a task failed
-  version_added: 1.0.0
   author:
     - The selfheal.cluster maintainers (@selfheal)
   description:

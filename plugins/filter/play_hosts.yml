@@ -5,7 +5,6 @@
 DOCUMENTATION:
   name: play_hosts
   short_description: Internal - select the hosts of a play of the collection's playbooks
-  version_added: 1.0.0
   author:
     - The selfheal.cluster maintainers (@selfheal)
   description:

@@ -5,7 +5,6 @@
 DOCUMENTATION:
   name: result_text
   short_description: Internal - describe a result in words
-  version_added: 1.0.0
   author:
     - The selfheal.cluster maintainers (@selfheal)
   description:

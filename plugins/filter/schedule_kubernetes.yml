@@ -5,7 +5,6 @@
 DOCUMENTATION:
   name: schedule_kubernetes
   short_description: Internal - compute what a schedule needs in Kubernetes
-  version_added: 1.0.0
   author:
     - The selfheal.cluster maintainers (@selfheal)
   description:

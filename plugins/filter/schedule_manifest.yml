@@ -5,7 +5,6 @@
 DOCUMENTATION:
   name: schedule_manifest
   short_description: Internal - format a manifest of a schedule
-  version_added: 1.0.0
   author:
     - The selfheal.cluster maintainers (@selfheal)
   description:

@@ -5,7 +5,6 @@
 DOCUMENTATION:
   name: schedule_pod_spec
   short_description: Internal - merge fields into a schedule's pod spec
-  version_added: 1.0.0
   author:
     - The selfheal.cluster maintainers (@selfheal)
   description:

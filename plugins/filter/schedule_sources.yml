@@ -5,7 +5,6 @@
 DOCUMENTATION:
   name: schedule_sources
   short_description: Internal - read the files of a schedule
-  version_added: 1.0.0
   author:
     - The selfheal.cluster maintainers (@selfheal)
   description:

@@ -5,7 +5,6 @@
 DOCUMENTATION:
   name: value_in_text
   short_description: Internal - read a topology's secret from the text of its inventory file
-  version_added: 1.0.0
   author:
     - The selfheal.cluster maintainers (@selfheal)
   description:

@@ -8,7 +8,6 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: topology_value
 short_description: Internal - evaluate an option of a topology that has C(vars_from)
-version_added: 1.0.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:

@@ -8,7 +8,6 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: awx_step
 short_description: Internal - a query of the role schedule to AWX
-version_added: 1.0.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:

@@ -9,7 +9,6 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: event_queue
 short_description: Internal - take the next event for the hook on_event
-version_added: 1.0.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:

@@ -418,6 +418,12 @@ memory:
     scheduled:
       description: When a scheduled run last used the state, in UTC, or V(none). In Kubernetes it may lag by 5 minutes.
       type: str
+    schedule_version:
+      description:
+        - The collection's version in the last scheduled run, or an empty string if that run could not read it.
+        - It is V(none) if there was no such run, or if version 1.0.0 last wrote the state.
+      type: str
+      version_added: 1.1.0
     missing:
       description: The time since which each member has been missing from the source, keyed by member name.
       type: dict
@@ -445,6 +451,7 @@ memory:
     folder: /home/ann/.ansible/selfheal.cluster/chat-0f343b0931126a20
     lasts: true
     scheduled:
+    schedule_version:
     missing:
       chat@10.0.0.4: "2026-11-22T14:03:07Z"
     paused:

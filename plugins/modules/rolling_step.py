@@ -9,7 +9,6 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: rolling_step
 short_description: Internal - a step of the playbook rolling
-version_added: 1.0.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:

@@ -8,7 +8,6 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: schedule_files
 short_description: Internal - install the files of a schedule
-version_added: 1.0.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:

@@ -8,7 +8,6 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: schedule_step
 short_description: Internal - a step of the role schedule on the controller
-version_added: 1.0.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:

@@ -166,6 +166,7 @@ class StateSummary(TypedDict):
     location: Optional[str]
     lasts: bool
     scheduled: Optional[str]
+    schedule_version: Optional[str]
     missing: Dict[str, str]
     paused: Optional[str]
     holds: List[HoldResult]

@@ -46,6 +46,7 @@ _NO_STATE: StateSummary = {
     "location": None,
     "lasts": False,
     "scheduled": None,
+    "schedule_version": None,
     "missing": {},
     "paused": None,
     "holds": [],

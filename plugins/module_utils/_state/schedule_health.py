@@ -9,6 +9,7 @@ import os
 from contextlib import contextmanager
 from typing import Callable, Iterator
 
+from .._io.version import COLLECTION_VERSION
 from .._model.errors import ClusterError
 from .._model.findings import Code, Finding
 from .clock import format_utc
@@ -32,7 +33,7 @@ def record_scheduled_run(state: State, now: float, is_first_round: bool = False)
         gaps = [float(interval)]
     elif state.scheduled is not None and (is_first_round or (gaps and now - state.scheduled > max(gaps))):
         gaps = [*gaps, max(0.0, now - state.scheduled)][-_KEPT_GAPS:]
-    state.scheduled, state.schedule_gaps = now, gaps
+    state.scheduled, state.schedule_gaps, state.schedule_version = now, gaps, COLLECTION_VERSION
 
 
 class ScheduleHealth:

@@ -176,6 +176,8 @@ class State:
     """The time of the last scheduled run."""
     schedule_gaps: Optional[list[float]] = _optional(list_of(formats.GAP))
     """The installed interval, or the seconds between the last scheduled runs. None if they run an older release."""
+    schedule_version: Optional[str] = _optional(TEXT)
+    """The collection's version in the last scheduled run. Any run of 1.0.0 deletes this key."""
     schedule_failure: Optional[ScheduleFailure] = _optional(formats.SCHEDULE_FAILURE)
     gaps: list[float] = _stored(list_of(formats.GAP), list)
     """The seconds between the last few runs."""

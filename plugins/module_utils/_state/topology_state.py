@@ -109,6 +109,7 @@ class TopologyState:
             "location": self.location,
             "lasts": self.lasts,
             "scheduled": None if scheduled is None else iso_time(self.store.clock().to_unix_time(scheduled)),
+            "schedule_version": self.store.state.schedule_version,
             "missing": self.absence.missing_since(observation),
             "paused": self.pause.pause_message(),
             "holds": self.holds.summarize(),

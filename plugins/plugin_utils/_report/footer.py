@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lines below the table: the commands that override refusals, where the state is, and the recent history."""
+"""The lines below the table: the commands that override refusals, the state, the version and the recent history."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from typing import Any
 
 from ...module_utils._io.awx_job import current_awx_job
 from ...module_utils._io.text import make_printable
+from ...module_utils._io.version import COLLECTION_VERSION
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._model.plan import PRUNE
 from ...module_utils._model.reasons import Reason, Verdict
@@ -60,7 +61,19 @@ def state_lines(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
         use = f"last used by a scheduled run at {format_time(max(times))}" if times else "no scheduled run has used it"
         if times and never:
             use += f", but never for {abbreviate_names(never)}"
-        yield TableLine(make_printable(f"{subject}: {f'{place} ({use})' if place else 'not stored for later runs'}"))
+        where = f"{place} ({use})" if place else "not stored for later runs"
+        yield TableLine(make_printable(f"{subject}: {where}. {_describe_versions(users)}"))
+
+
+def _describe_versions(results: Sequence[TopologyResult]) -> str:
+    """Return the collection's version, followed by the schedules' versions that differ."""
+    others: dict[str, list[str]] = {}
+    for result in results:
+        version = result.memory["schedule_version"]
+        if result.memory["scheduled"] and version not in ("", COLLECTION_VERSION):
+            others.setdefault(version or "probably 1.0.0", []).append(result.topology)
+    parts = (f"; schedule of {abbreviate_names(names)}: {version}" for version, names in others.items())
+    return f"Version: {COLLECTION_VERSION or 'unknown'}{''.join(parts)}"
 
 
 def removal_lines(results: Sequence[TopologyResult], variables: Mapping[str, Any]) -> Iterator[TableLine]:

@@ -60,6 +60,7 @@ def test_output_is_at_most_20_lines_for_one_topology_plus_3_per_extra_topology(
     table = lines.index(HEADINGS)
     assert lines[table + 1].split() == ["chat", "whole", "2/2", "1", "0", "0", "-"]
     assert lines[table + 2].startswith("State: ") == (playbook == STATUS)
+    assert ("Version: 1." in lines[table + 2]) == (playbook == STATUS)
     assert lines[table + 4 + (playbook == STATUS)].startswith("PLAY RECAP"), "the table is right before the recap"
 
 

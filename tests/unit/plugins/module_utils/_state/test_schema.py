@@ -75,6 +75,7 @@ EVERY_FIELD = State(
     announced={"verdict": "whole"},
     backlog=Backlog("the schedule", ({"id": "1", "time": "2027", "event": "left", "by": None},), 2, "1@ctl", 9.0, 3),
     schedule_gaps=[60.0],
+    schedule_version="1.2.3",
     schedule_failure=ScheduleFailure(40.0, "the cookie is wrong"),
     polls=PollHistory(
         12.5,

@@ -1,0 +1,117 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Follows "Upgrading" from version 1.0.0, while the schedule's runs follow one another. It needs git's history."""
+
+from __future__ import annotations
+
+import json
+import re
+import shlex
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from pathlib import Path
+from threading import Event
+
+import pytest
+import yaml
+
+from tests.harness.ansible.command import copy_checkout
+from tests.harness.docs.code_blocks import guide
+from tests.harness.erlang.beam import COOKIE, beams, is_whole
+from tests.harness.paths import ROOT
+from tests.harness.schedule.machine import ANSIBLE_PLAYBOOK
+from tests.harness.schedule.role import scheduler, topology_of_nodes
+from tests.harness.waiting import wait_until
+
+FIRST_RELEASE = "19c1871fab9aa6ad634b2607b73262db82e871cc"
+VERSION = yaml.safe_load((ROOT / "galaxy.yml").read_text())["version"]
+SHARED = "/var/lib/collections"  # the test's machine discards changes in /var, but not in /usr
+ENVIRONMENT = {"PATH": f"{Path(sys.executable).parent}:/usr/bin:/usr/sbin", "LC_ALL": "C.UTF-8"}
+
+
+def publish(form, directory):
+    """Return the argument with which ansible-galaxy installs this checkout."""
+    copy_checkout(directory)
+    if form == "tarball":
+        subprocess.run(["ansible-galaxy", "collection", "build"], cwd=directory, check=True)
+        return f"{directory}/selfheal-cluster-{VERSION}.tar.gz"
+    commit = "git init -qb main && git add -A && git -c user.name=test -c user.email=test@example.net commit -qm All"
+    subprocess.run(commit, shell=True, cwd=directory, check=True)
+    return f"git+file://{directory}"
+
+
+@contextmanager
+def running_schedule(host):
+    """Start the cron job again whenever it has ended. Yield a function that waits for a new run, which must succeed."""
+    runs, is_over = [], Event()
+
+    def repeat():
+        while not is_over.wait(1):
+            run = host.start("/etc/selfheal/selfheal/run", environment=ENVIRONMENT)
+            runs.append((run.communicate()[0], run.returncode))
+
+    def wait_for_run():
+        wanted = len(runs) + 2  # the first may have begun earlier
+        wait_until(lambda: len(runs) >= wanted, 200, "a scheduled run")
+        assert runs[-1][1] == 0, runs[-1][0]
+
+    with ThreadPoolExecutor() as pool:
+        repeating = pool.submit(repeat)
+        try:
+            yield wait_for_run
+        finally:
+            is_over.set()
+            repeating.result()
+
+
+@pytest.mark.timeout(1200)
+@pytest.mark.parametrize("form", ["tarball", "git"])
+def test_upgrade_keeps_the_schedule_and_its_state(form, tmp_path):
+    old, own, source = tmp_path / "old", tmp_path / "own", publish(form, tmp_path / "new")
+    subprocess.run(f"mkdir {old} && git archive {FIRST_RELEASE} | tar -xC {old}", shell=True, cwd=ROOT, check=True)
+    on_controller, on_host = (
+        block.text.strip().removeprefix("sudo /opt/ansible/bin/").removesuffix(".") + source
+        for block in guide("install")
+        if "install --force" in block.text
+    )
+    with scheduler(tmp_path) as schedule, beams(2) as nodes:
+
+        def run(command, collections=own):
+            environment = {**ENVIRONMENT, "HOME": str(tmp_path), "ANSIBLE_COLLECTIONS_PATH": str(collections)}
+            process = schedule.host.start("env", "-C", str(tmp_path), *shlex.split(command), environment=environment)
+            output = process.communicate()[0]
+            assert process.returncode == 0, output
+            return output
+
+        schedule.inventory(chat=topology_of_nodes(nodes, cookie_file=None, cookie=COOKIE))
+        options = {
+            "schedule_backend": "cron",
+            "schedule_cron_user": "nobody",
+            "schedule_inventories": [str(schedule.file)],
+            "schedule_ansible_playbook": ANSIBLE_PLAYBOOK,
+            "schedule_collections_path": SHARED,
+        }
+        role = f"ansible-playbook selfheal.cluster.schedule -e '{json.dumps(options)}'"
+        playbook = f"ansible-playbook -i {schedule.file} selfheal.cluster"
+        for collections in (own, SHARED):
+            run(f"ansible-galaxy collection install --force {old}", collections)
+        run(role)
+        with running_schedule(schedule.host) as wait_for_run:
+            wait_for_run()
+            assert is_whole(nodes)
+            run(f"{playbook}.pause -e for=1h")
+            nodes[0].eval(f"erlang:disconnect_node('{nodes[1].name}')")
+            run(on_controller)
+            assert f"Version: {VERSION}; schedule of chat: probably 1.0.0\n" in run(f"{playbook}.status")
+            run(re.sub(r"-p \S+", f"-p {SHARED}", on_host), SHARED)
+            wait_for_run()
+            run(role)
+            wait_for_run()
+            assert f"Version: {VERSION}\n" in run(f"{playbook}.status")
+            assert not is_whole(nodes), "the pause of the old release still holds"
+            run(f"{playbook}.pause -e for=0")
+            wait_for_run()
+        assert is_whole(nodes)
