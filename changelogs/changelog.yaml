@@ -12,8 +12,6 @@ releases:
         - A schedule that was installed again fails if its state is unusable, as after
           a token has expired. To keep such runs green, set ``schedule_fail_on_state``
           to false.
-        - Kubernetes - the role ``schedule`` keeps the state in ConfigMaps unless ``schedule_memory_claim``
-          is set, so the account that installs it needs permission to update them.
         - Galera - TLS needs PyMySQL 1.2 or later.
         - If the driver ``erlang`` fenced a RabbitMQ or Mnesia member, restart that
           member to restore its cookie.
@@ -27,11 +25,14 @@ releases:
           check whether the pod's volume lists new keys.
         - Install the example alert rules again, so that long deploys and scaling
           to zero fire no alert.
-        - Kubernetes - a pod now keeps its default state in its own namespace. If an
-          overlay moves the pod, and you gave it access to the old namespace, set ``memory``
-          in each topology to keep that state.
+        - Kubernetes - a pod now keeps its default state in its own namespace. If
+          an overlay moves the pod, and you gave it access to the old namespace, set
+          ``memory`` in each topology to keep that state.
         - Kubernetes - before you turn on ``schedule_kubernetes_pod_monitor``, delete
           a PodMonitor with the schedule's name that you created by hand.
+        - Kubernetes - the role ``schedule`` keeps the state in ConfigMaps unless
+          ``schedule_memory_claim`` is set, so the account that installs it needs
+          permission to update them.
         - RabbitMQ - a stop that would delete transient messages needs ``transient:*``
           in ``policy.accept_loss``. Removing a dead member that has retained MQTT
           messages needs ``plugin:mqtt/retained`` there.
@@ -75,9 +76,9 @@ releases:
           live log, a pod's probes and its Events. With ansible-core 2.22, it is now
           masked. If that could have happened to you, change the secret.
         - With AWX and an untagged commit, deleting the state's Secret and running
-          the role ``schedule`` made the old token valid again. If you replaced a leaked
-          token that way, replace it again. The role now also replaces the service
-          account.
+          the role ``schedule`` made the old token valid again. If you replaced a
+          leaked token that way, replace it again. The role now also replaces the
+          service account.
     fragments:
       - 1.0.0.yml
     modules:
@@ -145,3 +146,184 @@ releases:
           name: nodes
           namespace: null
     release_date: '2026-12-30'
+  1.1.0:
+    changes:
+      bugfixes:
+        - converge and schedule - an older commit, as in a retried CI job, no longer
+          removes the members that later commits added. To go back on purpose, add
+          ``converge_make_current=true`` or ``schedule_make_current=true``.
+        - etcd and external drivers - advice that can discard data says what is lost,
+          and asks for a backup first.
+        - etcd and external drivers - report different servers with one member ID
+          as ``partitioned``, and not as one server that is listed twice. Debian's
+          etcd package causes this, because it starts etcd before it is configured.
+        - etcd driver - add no member on another host while a member's peer URL is
+          on ``localhost``, and print the command that corrects the URL.
+        - external driver - report a Galera node that was bootstrapped again after
+          a crash as ``partitioned``, and a Patroni standby cluster that is listed
+          with its source as a separate cluster.
+        - external driver - the number of tolerated failures was too high for Patroni
+          in quorum mode, and for MongoDB with members of priority 0 or a default
+          write concern above the majority.
+        - kubernetes strategy - ``port_name`` works with ``lookup=pods``. It made
+          every such discovery partial.
+        - kubernetes strategy - a list fails if it still has pages left after six
+          times ``config.timeout``.
+        - membership - ``policy.handover_for`` no longer links two clusters that share
+          a state, such as staging and production, and runs no longer report the other
+          cluster's nodes as former members.
+        - membership - a failed link between Erlang nodes is traced to a TLS certificate
+          that does not name its node's host.
+        - membership - a list of names in ``config.query`` or ``config.service`` is
+          now an error, instead of one DNS query.
+        - membership - a partial discovery that lists a member restarts the delay
+          before that member's removal.
+        - membership - a run no longer fails if a late source lists only stopped members
+          of an Erlang cluster that still runs.
+        - membership - a running RabbitMQ member that the source has dropped is queried
+          at its last address if its name does not resolve.
+        - membership - a schedule whose node list is written in its copy of the project
+          no longer removes a member that it has seen running and that no list has
+          had, such as a node that your own role has joined. Such members now stay,
+          with the reason ``never_listed``. Set ``policy.prune_unauthoritative`` to
+          ``true`` to remove them as before.
+        - membership - advice that discards data of RabbitMQ, ejabberd or Mnesia says
+          what is lost, and to make a copy first.
+        - membership - an Erlang node is refused (``no_path``) if it cannot reach
+          a member that only the other members reach.
+        - membership - an Erlang node with all its links gets 30 seconds to synchronise
+          before it has to rejoin.
+        - membership - an unlisted node that runs Horde now stays, with the reason
+          ``reconnects``, because a forced leave can cost the state of processes on
+          all members. Set ``policy.prune_live`` to ``true`` to disconnect it anyway.
+        - membership - git decides which committed node list is newer. A fresh CI
+          checkout, or a colleague who has pulled, is no longer reported as behind
+          after a return to an earlier list.
+        - membership - if a Redis replica and its primary differ after a restart at
+          new addresses, the message counts the keys of both sides, advises a copy
+          first, and gives a command for each choice. It no longer leads with a takeover.
+        - membership - the failures that a RabbitMQ cluster tolerates (``table.tolerance``)
+          now depend on the replicas of its quorum queues, streams and mirrored queues,
+          and on ``pause_if_all_down``. The number can be lower than before.
+        - membership - the messages for a node name or a state file that is too large
+          name the limit.
+        - membership - the refusal to remove a listed member names the way to drain
+          a pod before a scale-down.
+        - membership - the warning ``schedule_behind`` names the nodes that the outdated
+          schedule may remove.
+        - membership - with the strategy ``dns``, a ClusterIP Service that does not
+          answer is no longer blamed on a firewall.
+        - membership module - with ``include_not_ready``, a loop gives an unready
+          Erlang node a minute to boot before it reports ``connect_failed`` and ``verdict_changed``.
+          The verdict and the metrics are unchanged.
+        - nodes inventory plugin - a template in a source that used a variable of
+          ``vars_from`` no longer breaks ``ansible_version``, which made the playbooks
+          fail unless ``discover`` was false.
+        - playbooks, roles and plugins - with an ansible-core before 2.19, stop with
+          a message that says how to get a newer one.
+        - redis_cluster - after a restart of all nodes from append-only files at new
+          addresses, a primary is no longer trusted because it has more keys than
+          its replica. It may have lost deletions, so the run prints both choices.
+        - redis_cluster - each printed command that discards a node's keys comes with
+          the advice to copy them first.
+        - schedule role - a loop with its state in ConfigMaps leaves a lost node after
+          15 seconds instead of five minutes, and its rollout no longer waits for
+          the pod of that node. The Deployment's condition ``Available`` is now always
+          true, so wait with ``kubectl rollout status``, and alert on the number of
+          available replicas.
+        - schedule role - a loop's pod is not ready before its loop runs, even if
+          Ansible needs over a minute to start.
+        - schedule role - in AWX, a project with ``vault_password_file`` in its ``ansible.cfg``
+          no longer gets another inventory source with each run of the role. The next
+          run removes the duplicates.
+        - schedule role - in AWX, alert jobs no longer get the machine, network and
+          Kubernetes credentials of ``schedule_awx_credentials``. The next run of
+          the role detaches them.
+        - schedule role - in AWX, the role checks the user's rights, and the listed
+          credentials and notification templates, before it changes anything. It tells
+          an organization admin how to install the schedule, and no longer blames
+          the Galaxy credential for other errors.
+        - schedule role - with ``schedule_kubernetes_wide_roles``, the pod always
+          mounts the Secret named after the schedule.
+        - status page - the figure "may stop" counts only members.
+      minor_changes:
+        - check, status and the status page - report scheduled runs that fail or are
+          blocked (``schedule_failing``), and a schedule that has stopped (``schedule_overdue``).
+          The exit code of ``check`` changes only with ``check_schedule=true``.
+        - converge - the new hook ``on_event`` gets every join, departure and failure,
+          in order and at least once. A loop runs it at once. The playbook ``test_event``
+          and the variable ``schedule_test_event`` send a test event through it.
+        - converge - warn if a topology that is in no cluster file has the nodes of
+          a paused topology (``paused_elsewhere``).
+        - docs - a new page gives a startup probe, for Erlang nodes and Elixir releases,
+          that keeps a new pod unready until it has joined. The Kubernetes tutorial
+          now uses this probe, the small image and a loop with two replicas.
+        - external driver - a program's reply may have the optional fields ``cluster_name``
+          and ``max_failures``.
+        - membership - ``events`` also has the changes that no run has made, and the
+          start and end of a failure, as ``member_joined``, ``member_left``, ``member_failed``,
+          ``member_recovered``, ``run_failed`` and ``run_recovered``.
+        - membership - a loop prints each finding when it appears, and warns of the
+          hooks that run only at its end.
+        - membership - a run names the nodes that it links for ``policy.handover_for``,
+          in the finding ``old_side_linked``.
+        - membership - a running node that reconnects to a mesh after its removal
+          now stays, with the reason ``reconnects``. Runs disconnect it again only
+          if it restarts, if ``remove`` names it, or if you turn on ``policy.fence``.
+          Upgrade all controllers that share a state, because an older release deletes
+          the record of such nodes.
+        - membership - add the option ``extra_sources``, with which several sources
+          of any strategies form one mesh. A source with ``config.allow_empty`` may
+          list no nodes. The cluster file, the role, the lookup and the event source
+          take both.
+        - membership - after a dead RabbitMQ member is removed, other members get
+          the replicas of quorum queues and streams that it held, also without ``driver_config.grow``.
+          The printed command no longer turns ``grow`` on, which added replicas to
+          queues that had few on purpose.
+        - membership - an Erlang loop prints the event ``note`` if a DNS cache hides
+          new nodes for more than 5 seconds.
+        - membership - if two Erlang members lack a link, the younger one now leaves
+          and rejoins.
+        - membership - new Erlang nodes join while a linked member is silent, instead
+          of waiting for ``net_ticktime``.
+        - membership module - a loop reports at once that it waits for the lock. If
+          the holder of a lock in Kubernetes has not renewed it for 15 seconds, the
+          loop connects Erlang nodes without it.
+        - nodes inventory - with ``pod_hosts``, tasks run inside the listed pods,
+          in the cluster that listed them. With ``topology_hosts=false``, a file has
+          no hosts on the controller, and can list the pods of all namespaces.
+        - schedule - an installation makes its node list current if the list omits
+          no running member. Otherwise it names those members, and ``schedule_make_current=true``
+          confirms their removal. That is also needed if a new checkout without a
+          commit omits a running member.
+        - schedule role - ``schedule_kubernetes_replicas`` runs a loop in several
+          pods, with a PodDisruptionBudget.
+        - schedule role - add ``schedule_awx_instance_group``, which selects where
+          AWX runs the jobs.
+        - schedule role - in AWX, the alert job notifies once if no scheduled job
+          has run for four intervals and at least 15 minutes, even if the schedule
+          was turned off, and once when jobs run again. This needs only the new image.
+        - status - show the collection's version, and the schedule's if that differs
+          (``memory.schedule_version``).
+        - status - the output ends with the last changes and failures, and says whether
+          a schedule or a person caused them. ``membership_info`` returns them as
+          ``history``.
+      release_summary: A hook for every event, several sources for one mesh, and schedules
+        that report their own failures. To upgrade, follow "Upgrading" on the manual's
+        page "Installing".
+    fragments:
+      - applications.yml
+      - awx-shared.yml
+      - awx-sources.yml
+      - broker-advice.yml
+      - events.yml
+      - extra-sources.yml
+      - pod-hosts.yml
+      - redis-restarts.yml
+      - release.yml
+      - replicas.yml
+      - safe-advice.yml
+      - schedule-copies.yml
+      - separate-clusters.yml
+      - wait-for-join.yml
+    release_date: '2027-01-01'
