@@ -24,6 +24,8 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any, NoReturn
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.lease import DURATION
+
 from tests.harness.http_service import status
 from tests.soak.ordinary.alerts import find_firing_alerts
 from tests.soak.ordinary.controller import RUN_GAP, Controller, converge_by_hand
@@ -211,6 +213,8 @@ class Life(ABC):
         if not self.settings.has_controller:
             return
         names = set(listed)
+        # One of two loops may see the other's unfinished work, or wait for its lock.
+        settled = since + (_SETTLES_WITHIN if self.settings.loops == 1 or must_alert else DURATION)
 
         def is_seen() -> bool:
             last = self.history.rounds[-1]
@@ -220,7 +224,7 @@ class Life(ABC):
                 is_final = is_current and result["verdict"] in ("whole", "changing")
             else:
                 is_final = result["verdict"] == "empty" and (must_alert or not result["members"])
-            return (is_final and not last["problem"]) or last["began"] > since + _SETTLES_WITHIN
+            return (is_final and not last["problem"]) or last["began"] > settled
 
         await self.require(is_seen, "a round")
         self.log(f"  the verdict {self.history.rounds[-1]['result']['verdict']} counts for {seconds:.0f} s")
