@@ -242,3 +242,13 @@ def test_unready_pod_that_is_down_has_events_only_after_its_time_to_boot(pods, a
     assert {one["event"] for one in result["events"]} == (
         set() if boot_seconds else {"connect_failed", "verdict_changed"}
     )
+
+
+def test_history_shows_a_removal_once_although_the_other_pod_saw_it_first(pods, relay):
+    topology = parse_topology({"topology": "kv", "strategy": "static", "config": {"nodes": []}, "driver": "etcd"})
+    other = pods.open("b", topology)
+    other.run_log.append_events(other.events.build_event("member_left", node, "", False) for node in "xy")
+    relay.ahead = 5
+    log = pods.open("a", topology).run_log
+    log.record_run(None, [], [{"event": "left", "node": "x", "reason": ""}], {})
+    assert {(one["event"], one["node"]) for one in log.read_recent_events()} == {("member_left", "y"), ("left", "x")}

@@ -61,7 +61,7 @@ class RunLog:
     def read_recent_events(self) -> list[PastEvent]:
         """Return the newest changes, whoever made them, and the newest failures."""
         events = [{"time": one.get("at"), **one} for one in self._read_changes() if not one.get("repeat")]
-        newest = sorted(events, key=lambda one: str(one["time"]))[-_MAX_SHOWN:]
+        newest = _without_early_sightings(sorted(events, key=lambda one: str(one["time"])))[-_MAX_SHOWN:]
         return cast("list[PastEvent]", [{key: one.get(key) for key in PastEvent.__annotations__} for one in newest])
 
     @property
@@ -137,3 +137,15 @@ class RunLog:
         lines = "".join(json.dumps({**one, "run": run}, separators=(",", ":")) + "\n" for one in entries)
         if self._store.backend and lines:
             self._store.backend.append_history(lines.encode())
+
+
+def _without_early_sightings(events: Sequence[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
+    """Drop the changes that one run saw before the run that had made them stored them as its own."""
+    following: dict[str, object] = {}
+    kept = []
+    for one in reversed(events):
+        node = str(one.get("node"))
+        if one.get("event") != f"member_{following.get(node)}":
+            kept.append(one)
+        following[node] = one.get("event")
+    return kept[::-1]
