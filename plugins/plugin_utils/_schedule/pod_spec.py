@@ -74,10 +74,12 @@ def _merge_fields(own: Mapping[str, Any], given: Mapping[str, Any], path: str) -
     for key, value in given.items():
         if value is None:
             merged.pop(key, None)
-        elif key == "tolerations" and isinstance(value, list):
-            merged[key] = [*value, *own.get(key, ())]  # the first one that matches a taint applies
         elif key in _MERGE_KEYS and isinstance(own.get(key), list):
             merged[key] = _merge_items(key, own[key], value, f"{path}.{key}")
+        elif isinstance(own.get(key), (list, Mapping)) and not isinstance(value, (list, Mapping)):
+            raise PluginError(f"{path}.{key}: must be a {'list' if isinstance(own[key], list) else 'dictionary'}")
+        elif key == "tolerations" and isinstance(value, list):
+            merged[key] = [*value, *own.get(key, ())]  # the first one that matches a taint applies
         elif isinstance(value, Mapping) and isinstance(own.get(key), Mapping):
             merged[key] = _merge_fields(own[key], value, f"{path}.{key}")
         else:

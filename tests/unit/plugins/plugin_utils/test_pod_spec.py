@@ -105,3 +105,9 @@ def test_trial_gets_none_of_the_probes_that_are_meant_for_the_loop() -> None:
 )
 def test_grace_period_covers_the_longest_step(options, seconds) -> None:
     assert grace_period({"app.cluster.yml": {"quick": {}, "other": options}}) == seconds
+
+
+@pytest.mark.parametrize(("field", "kind"), [("tolerations", "list"), ("affinity", "dictionary")])
+def test_text_in_place_of_a_structure_is_refused(field, kind):
+    with pytest.raises(PluginError, match=f"{field}: must be a {kind}"):
+        merge_pod_spec({"tolerations": [], "affinity": {}}, {field: "- key: dedicated\n"})
