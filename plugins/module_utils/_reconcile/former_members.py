@@ -29,12 +29,23 @@ _NO_HANDOVER = "They are not linked, because policy.handover_for is over, or the
 
 
 class FormerMembers:
-    """The running former members. ``nodes``: those that neither another topology nor another copy lists."""
+    """The running former members. ``nodes``: those that neither another topology nor another copy lists.
 
-    def __init__(self, running: Sequence[Node], discovery: Discovery, state: TopologyState, policy: Policy) -> None:
-        state.claims.check_other_topologies({node.name for node in running}, None, exact=True)
+    :param answering: the former members' names under which a node runs. It may have restarted since the last run.
+    """
+
+    def __init__(
+        self,
+        running: Sequence[Node],
+        answering: AbstractSet[str],
+        discovery: Discovery,
+        state: TopologyState,
+        policy: Policy,
+    ) -> None:
+        state.claims.check_other_topologies(answering if running else frozenset(), None, exact=True)
         owners = state.processes.find_foreign_nodes(discovery).owners
         self._claims = {**{name: f"{owner} {_OTHER_COPY}" for name, owner in owners.items()}, **state.claims.found}
+        self._own_names = answering - self._claims.keys()
         self._policy = policy
         self._knows_claims = not state.store.is_out_of_reach
         self._in_time = {
@@ -49,7 +60,9 @@ class FormerMembers:
     def have_foreign_peers(self, observation: Observation, members: AbstractSet[str]) -> bool:
         """Return True if linking the former members would also bring in nodes that were never members."""
         names = {node.name for node in self.nodes}
-        return any(observation.views[name].peers - names - members for name in names & observation.views.keys())
+        return any(
+            observation.views[name].peers - self._own_names - members for name in names & observation.views.keys()
+        )
 
     def describe(self, are_linked: bool, is_source_empty: bool) -> Iterator[Finding]:
         """Yield why former members stay apart. Another topology's nodes matter only if a handover is expected."""

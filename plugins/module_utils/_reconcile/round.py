@@ -260,9 +260,8 @@ class Round:
             incarnations = await self._unless_changed(self._driver.read_incarnations(vanished))
         if incarnations is None:
             return draft
-        former = FormerMembers(
-            processes.forget_stopped(vanished, incarnations, may_write), discovery, self._state, self._inputs.policy
-        )
+        running = processes.forget_stopped(vanished, incarnations, may_write)
+        former = FormerMembers(running, frozenset(incarnations), discovery, self._state, self._inputs.policy)
         if former.may_hand_over and discovery.nodes:
             self._inputs.old_side = former.nodes
             observation = await self._inputs.observe(discovery)

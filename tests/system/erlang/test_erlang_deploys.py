@@ -219,6 +219,16 @@ def test_removed_or_restarted_node_is_not_a_former_member(nodes: list[Beam], tmp
     assert removed.peers() == restarted.peers() == set()
 
 
+def test_old_side_is_linked_although_a_member_has_restarted_since_the_last_run(nodes, tmp_path):
+    blue, green = nodes[:2], nodes[2:]
+    run(blue, tmp_path)
+    blue[1].restart()
+    blue[1].wait_ready()
+    join(blue)
+    assert run(green, tmp_path, policy=HANDOVER)["verdict"] == "whole"
+    wait_whole(nodes)
+
+
 def test_old_side_that_another_topology_lists_is_not_linked(nodes: list[Beam], tmp_path: Path) -> None:
     blue, green = nodes[:2], nodes[2:]
     run(blue, tmp_path)
