@@ -152,6 +152,10 @@ releases:
         - converge and schedule - an older commit, as in a retried CI job, no longer
           removes the members that later commits added. To go back on purpose, add
           ``converge_make_current=true`` or ``schedule_make_current=true``.
+        - erlang driver - a handover links an old side in which a member has restarted
+          and reconnected since the last run.
+        - erlang driver - a handshake that a node gave up after 7 seconds is no longer
+          reported as a rejected cookie.
         - etcd and external drivers - advice that can discard data says what is lost,
           and asks for a backup first.
         - etcd and external drivers - report different servers with one member ID
@@ -318,6 +322,7 @@ releases:
       - broker-advice.yml
       - events.yml
       - extra-sources.yml
+      - handover.yml
       - pod-hosts.yml
       - redis-restarts.yml
       - release.yml
