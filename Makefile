@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-all long khepri redis mongodb patroni galera databases ansible kubernetes extended faults soak ordinary systemd guides releases bench fuzz mutants molecule integration gates \
+.PHONY: help demo test test-all long khepri redis mongodb patroni galera databases ansible kubernetes extended faults soak ordinary systemd guides kubelet releases bench fuzz mutants molecule integration gates \
 	version build docs tables lint unit system setup constraints clean
 
 # Container images often set this. Every process would then compile its imports again, which distorts the benchmarks.
@@ -51,6 +51,7 @@ test-all: ## Run what .ci/run omits (as root): the oldest ansible-core, other se
 	run $(MAKE) releases; \
 	run $(MAKE) systemd; \
 	run $(MAKE) guides; \
+	run $(MAKE) kubelet; \
 	run CORES=$(NEWEST) $(MAKE) fuzz; \
 	[ -z "$$failed" ] || { echo "Failed targets: $${failed#; }" >&2; exit 1; }
 
@@ -126,6 +127,10 @@ guides: ## Follow the install page and the Kubernetes tutorial, and build and ru
 	@scripts/setup test
 	@command -v debootstrap >/dev/null && command -v buildah >/dev/null || scripts/install-packages debootstrap buildah
 	@CORES=$${CORES:-newest} scripts/with-conda kubernetes-client=1.34 scripts/with-conda kubernetes-server=1.34 scripts/test tests/guides
+
+kubelet: ## Follow the Kubernetes tutorial on a real kubelet in an emulated machine (as root)
+	@scripts/setup test
+	@scripts/test-kubelet
 
 releases: ## Test other server versions from conda-forge and (as root) Debian 13; SUITES selects suites
 	@scripts/setup test

@@ -26,7 +26,6 @@ from tests.harness.kubernetes.kubeconfig import write_kubeconfig
 from tests.harness.loopback import loopback_addresses
 from tests.harness.waiting import wait_until
 
-_PORT = 6443
 _CONTROLLERS = "*,-pod-garbage-collector-controller,-endpoints-controller"
 """All controllers except the two that would change the tests' objects.
 
@@ -36,9 +35,10 @@ starts, it deletes all Endpoints that have no Service.
 
 
 @contextmanager
-def own_cluster() -> Iterator[Path]:
+def own_cluster(address: str = "", port: int = 6443, controller_options: Sequence[str] = ()) -> Iterator[Path]:
     """Start the control plane, and yield the path of its administrator's kubeconfig."""
-    (address,) = loopback_addresses(1)
+    if not address:
+        (address,) = loopback_addresses(1)
     with ExitStack() as stack:
         (store,) = stack.enter_context(etcds(1))
         home = Path(stack.enter_context(TemporaryDirectory(prefix="kubernetes-")))
@@ -47,20 +47,18 @@ def own_cluster() -> Iterator[Path]:
         tokens, kubeconfig = home / "tokens.csv", home / "kubeconfig"
         tokens.touch(mode=0o600)
         tokens.write_text(f"{token},tests,tests,system:masters\n")
-        write_kubeconfig(kubeconfig, f"https://{address}:{_PORT}", authority.certificate, {"token": token})
+        write_kubeconfig(kubeconfig, f"https://{address}:{port}", authority.certificate, {"token": token})
         # fmt: off
-        api_server = stack.enter_context(_running(home, [
+        api_server = stack.enter_context(running(home, [
             "kube-apiserver", f"--etcd-servers=http://{store.address}:{CLIENT_PORT}",
-            f"--bind-address={address}", f"--advertise-address={address}", f"--secure-port={_PORT}",
+            f"--bind-address={address}", f"--advertise-address={address}", f"--secure-port={port}",
             f"--tls-cert-file={own}", f"--tls-private-key-file={own}", f"--token-auth-file={tokens}",
             "--authorization-mode=RBAC", "--service-cluster-ip-range=10.96.0.0/16",
             "--service-account-issuer=https://kubernetes.default.svc",
             f"--service-account-key-file={accounts}", f"--service-account-signing-key-file={accounts}",
         ]))
         # fmt: on
-        ready = urllib.request.Request(
-            f"https://{address}:{_PORT}/readyz", headers={"Authorization": f"Bearer {token}"}
-        )
+        ready = urllib.request.Request(f"https://{address}:{port}/readyz", headers={"Authorization": f"Bearer {token}"})
 
         def is_ready() -> bool:
             if api_server.poll() is not None:
@@ -71,19 +69,19 @@ def own_cluster() -> Iterator[Path]:
             except OSError:
                 return False
 
-        wait_until(is_ready, 120, "Kubernetes' API server")
+        wait_until(is_ready, 300, "Kubernetes' API server")
         # fmt: off
-        stack.enter_context(_running(home, [
+        stack.enter_context(running(home, [
             "kube-controller-manager", f"--kubeconfig={kubeconfig}", "--leader-elect=false", "--secure-port=0",
             f"--service-account-private-key-file={accounts}", f"--root-ca-file={authority.certificate}",
-            f"--controllers={_CONTROLLERS}",
+            f"--controllers={_CONTROLLERS}", *controller_options,
         ]))
         # fmt: on
         yield kubeconfig
 
 
 @contextmanager
-def _running(home: Path, command: Sequence[str]) -> Iterator[subprocess.Popen[bytes]]:
+def running(home: Path, command: Sequence[str]) -> Iterator[subprocess.Popen[bytes]]:
     """Run a program for the duration of the context, with its output in a log file in ``home``."""
     with (home / f"{command[0]}.log").open("wb") as log:
         process = subprocess.Popen(
