@@ -61,8 +61,8 @@ two, CI uses recorded replies. ``make test-all`` uses real servers.
 What has run for real
 ---------------------
 
-The automated tests of the integrations below use simulations, such as a simulated kubelet or AWX API. The items under
-"For real" were also tried once or twice on the real system, with earlier versions of the collection.
+Apart from ``make kubelet``, the tests of the integrations below use a simulated kubelet or AWX API. The other items
+under "For real" were tried once or twice on the real system, with earlier versions of the collection.
 
 .. list-table::
    :header-rows: 1
@@ -73,18 +73,21 @@ The automated tests of the integrations below use simulations, such as a simulat
      - Only in simulation
      - Never tested
    * - :doc:`A schedule in Kubernetes <schedule_kubernetes>`, on one kubelet 1.34 with raised time limits
-     - - Connecting Erlang pods and storing state, from a CronJob and from a long-running pod
+     - - In ``make kubelet``: the tutorial, a rollout with the startup probe, the removal of a running member, a
+         deleted replica, and :doc:`tasks in pods <inventory>`
+       - Connecting Erlang pods and storing state, from a CronJob and from a long-running pod
        - The *restricted* Pod Security Standard, and the generated Roles
        - The test run during installation
        - The time limit of a run
        - The probes, Events, and a scrape by Prometheus
        - Port-forwarding, and ``kubectl exec``
        - Replacing the pod when a file or secret changes
-       - The removal of a running member, and a restart of Ansible in the pod
+       - A restart of Ansible in the pod
        - The small image, the kustomization, and references to existing Secrets
        - ``schedule_kubernetes_readiness: loop``
      - - Running for over four minutes with the default probe settings
-       - The hook ``on_event``, and :doc:`tasks in pods <inventory>`
+       - The hook ``on_event``
+       - The pod of a lost node, and evictions
        - The PodMonitor and the PrometheusRule, against the operator's schemas
      - - A second Kubernetes node, or an image from a registry
        - Argo CD and Flux
