@@ -7,15 +7,19 @@ from __future__ import annotations
 
 import re
 import subprocess
+import time
+from contextlib import ExitStack
 from pathlib import Path
+from unittest.mock import AsyncMock
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import driver
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import driver, migration
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.etcd_runs import refusals
 from tests.harness.redis_cluster import (
     LIVE,
+    PATIENCE,
     Cluster,
     RedisNode,
     Writer,
@@ -34,6 +38,7 @@ from tests.harness.redis_migration import (
     open_slots,
     use_earlier_account,
 )
+from tests.harness.waiting import wait_until
 
 pytestmark = pytest.mark.long
 
@@ -285,3 +290,32 @@ def test_import_that_redis_keeps_retrying_blocks_changes_until_it_is_cancelled(t
         assert (result["verdict"], result["changed"]) == ("not_whole", False), messages(result)
         target.call("CLUSTER", "MIGRATION", "CANCEL", "ID", task)
         cluster.heal_until_whole(cluster)
+
+
+def test_drain_keeps_all_keys_if_the_target_has_not_heard_of_the_newest_epoch_of_the_source() -> None:
+    """A primary raises its epoch without telling the others, as it does in a new cluster whose epochs are equal."""
+    with cheap_drain() as cluster:
+
+        def raise_epoch() -> None:
+            # The primary that believes it has the highest epoch does not raise it when it takes a slot.
+            (target,) = [node for node in cluster[1:] if node.open_slots]
+            epoch = target.call("CLUSTER", "BUMPEPOCH").split()[1]
+            wait_until(lambda: cluster[0].lines()[target.id][6] == epoch, PATIENCE, "gossip to spread the epoch")
+            assert cluster[0].call("CLUSTER", "BUMPEPOCH").startswith("BUMPED")
+            # On a busy controller, gossip overtakes the command that tells the source about the new owner.
+            stack.enter_context(at_call("SETSLOT", lambda: time.sleep(2.5), is_after=True))
+
+        with at_call("MIGRATE", raise_epoch, is_after=True), ExitStack() as stack:
+            result = cluster.heal(cluster[1:], LIVE)
+        assert cluster.missing() == []
+        assert [one["node"] for one in result["pruned"]] == [cluster[0].name], messages(result)
+
+
+def test_next_run_continues_a_migration_whose_epoch_did_not_settle() -> None:
+    with cheap_drain() as cluster:
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(migration, "poll_until", AsyncMock(return_value=False))
+            assert "stays open. The next run continues it" in messages(cluster.heal(cluster[1:], LIVE))
+        assert cluster[0].open_slots
+        cluster.heal_until_whole(cluster[1:], LIVE)
+        assert (cluster[0].slots, cluster.missing()) == ([], [])

@@ -21,7 +21,7 @@ from ..._model.nodes import Node
 from ..._model.outcomes import Done, Failed, Outcome, Unknown
 from ..._rules.base import is_data_loss_accepted
 from ..common.polling import poll_until
-from .connection import BUS_OFFSET, Command, CommandRefusedError, NodeConnection
+from .connection import BUS_OFFSET, GOSSIP, Command, CommandRefusedError, NodeConnection
 from .functions import copy_function_libraries
 from .key_transfer import MigrationEndpoint
 from .layout import eligible_slot_receivers, empty_primaries, get_layout
@@ -42,8 +42,6 @@ from .shards import Migration, describe_slots, format_slot_ranges, slot_count, s
 from .slot_mover import SlotMover, unfinished_step
 from .table_builder import describe_missing_links, find_unlinked_member_pairs
 
-GOSSIP = 30.0
-"""Seconds to wait for gossip to spread a change, which takes up to half of cluster-node-timeout (default: 15 s)."""
 _HANDSHAKE = 3.0
 """Seconds to wait for two nodes that have been introduced directly to connect."""
 _FAILOVER = 6.0

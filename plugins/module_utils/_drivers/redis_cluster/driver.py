@@ -26,9 +26,9 @@ from ..common.peer_links import PeerLinks
 from ..common.polling import poll_until
 from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, TableDriver
 from .bus_links import read_bus_links
-from .changes import GOSSIP, ClusterChanger
+from .changes import ClusterChanger
 from .clones import find_clones
-from .connection import ANSWER, CONNECTION, CommandRefusedError, NotConnectedError
+from .connection import ANSWER, CONNECTION, GOSSIP, CommandRefusedError, NotConnectedError
 from .layout import get_layout
 from .lost_configuration import describe_lost_configurations
 from .maintenance import build_maintenance_readiness

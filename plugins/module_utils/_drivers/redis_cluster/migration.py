@@ -15,7 +15,8 @@ from itertools import accumulate
 from typing import Callable, Mapping, NamedTuple, NoReturn, Optional, Sequence
 
 from ..._model.errors import ClusterError
-from .connection import Command, CommandRefusedError, ConnectionSettings, NoReplyError
+from ..common.polling import poll_until
+from .connection import GOSSIP, Command, CommandRefusedError, ConnectionSettings, NoReplyError
 from .key_mover import KeyMover
 from .key_transfer import Key, KeyTransfer, MigrationEndpoint
 from .layout import Layout
@@ -190,6 +191,11 @@ class KeyMigration:
 
     async def _assign_to_target(self, slots: int, is_last: bool) -> None:
         """Make the target the owner of slots. ``is_last``: whether the source has no other slots."""
+        if not await poll_until(self._can_target_outrank_source, GOSSIP):
+            raise CommandRefusedError(
+                f"the configuration epoch of {self._source.server.name} has not settled within {GOSSIP:g} s, so the "
+                f"migration of {describe_slots(slots)} stays open. The next run continues it"
+            )
         # The target goes first. Otherwise each node would redirect clients to the other.
         await self._set_slots(self._target, slot_list(slots)[::-1], "NODE", self._target.id)
         self.moved += slot_count(slots)
@@ -203,6 +209,23 @@ class KeyMigration:
             # Valkey 8 disconnects a waiting client when the node turns into a replica. The next observation checks it.
             if error.silent or not is_last:
                 raise
+
+    async def _can_target_outrank_source(self) -> bool:
+        """Return True if the target knows the source's configuration epoch, and that epoch is not about to rise.
+
+        The target claims a slot with the highest epoch that it knows of. If the source has a higher one, the target
+        gives the slot back and deletes its keys. A primary raises its epoch when it finds another with the same.
+        """
+        views = await asyncio.gather(*(one.connection.call("CLUSTER", "NODES") for one in (self._source, self._target)))
+        source = parse_own_node_line(views[0])
+        if source.primary:  # it claims no slots
+            return True
+        return all(
+            line.epoch >= source.epoch if line.id == source.id else line.epoch != source.epoch
+            for view in views
+            for line in parse_cluster_nodes(view)
+            if "master" in line.flags and (line.has_bus_link or line.id == source.id)
+        )
 
     async def _close_undivided_slots(self, slots: int, expected: int) -> tuple[int, int]:
         """Give each slot to the primary that has all its keys. Return the source's closed slots, and the open slots.
