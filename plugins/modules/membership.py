@@ -727,8 +727,8 @@ events:
         - V(verdict_changed) - RV(verdict) differs from the previous run's verdict. Without stored state, it is compared
           with the verdict at the start of this run.
         - V(member_joined) and V(member_left) - the members differ from the stored ones, whoever has changed them.
-        - V(member_failed) and V(member_recovered) - the cluster still lists a member and reports it as down, or the
-          member runs again.
+        - V(member_failed) and V(member_recovered) - the cluster still lists a member that is down, or the member runs
+          again.
         - V(run_failed) and V(run_recovered) - runs have begun to fail, or succeed again.
         - V(events_dropped) - the hook C(on_event) will not get some events.
         - The following types occur only with O(duration).

@@ -19,7 +19,7 @@ class KnownMember(NamedTuple):
 
     ``id``: the member's ID in a table, or its incarnation in a mesh. It is empty if it is not known.
     ``address``: where the member runs, or empty if that is the host in its name.
-    ``has_failed``: whether the cluster still lists the member, and reports it as down.
+    ``has_failed``: whether the cluster still lists the member, although it is down.
     """
 
     id: str = ""

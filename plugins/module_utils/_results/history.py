@@ -280,12 +280,12 @@ class NodeReachabilityTracker:
         self._unready_since: dict[str, float] = {}
 
     def find_booting(self, discovery: Discovery, observation: Observation) -> frozenset[str]:
-        """Return the nodes that are down and have only just been listed as unready, as each new pod is."""
+        """Return the nodes that have not yet started and have only just been listed as unready, as each new pod is."""
         now, down = time.monotonic(), observation.unreachable
         unready = () if observation.member_table else (one.name for one in discovery.nodes if one.state == NOT_READY)
         self._unready_since = {name: self._unready_since.get(name, now) for name in unready}
         recent = (name for name, since in self._unready_since.items() if now - since < _BOOT_SECONDS)
-        return frozenset(name for name in recent if name in down and down[name].is_down)
+        return frozenset(name for name in recent if name in down and down[name].is_down) - self._answered
 
     def build_reachability_events(self, discovery: Optional[Discovery], observation: Observation) -> Iterator[RunEvent]:
         """Yield ``lost`` for each node that stopped responding, and ``back`` for each lost node that responds again."""

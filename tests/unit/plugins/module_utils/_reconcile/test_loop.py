@@ -152,6 +152,14 @@ def test_member_that_dies_and_returns_is_reported_as_lost_and_then_as_back(loop)
     ]
 
 
+def test_member_that_crashes_and_turns_unready_gets_no_time_to_boot() -> None:
+    tracker = _history.NodeReachabilityTracker()
+    assert list(tracker.build_reachability_events(discovered(1, 2), mesh([1, 2]))) == []
+    unready = Discovery((*discovered(1).nodes, *(Node(name(one), state=NOT_READY) for one in (2, 3))), COMPLETE)
+    down = Mock(member_table=None, unreachable=dict.fromkeys(names(2, 3), Mock(is_down=True)))
+    assert tracker.find_booting(unready, down) == {name(3)}
+
+
 def test_members_are_not_reported_as_lost_while_all_nodes_are_unreachable(loop) -> None:
     cluster = Cluster(names(1, 2, 3))
 
