@@ -83,8 +83,11 @@ class AwxClient:
     def all(self, path: str, **query: object) -> list[AwxObject]:
         """Return the objects of all pages of a list."""
         page = self.get(path, **query)
-        objects = list(page["results"])
+        objects, followed = list(page["results"]), set()
         while page["next"]:
+            if page["next"] in followed:
+                raise RequestError(f"the list {path} repeats a page; check that no proxy drops the query of a URL")
+            followed.add(page["next"])
             page = self._read_json(f"{self._address(path, {})}?{page['next'].partition('?')[2]}")
             objects += page["results"]
         return objects
