@@ -44,7 +44,7 @@ def _run(*command, **options):
 def base(tmp_path_factory):
     """A minimal Debian 13 that trusts the certificates of this machine's package index."""
     root = tmp_path_factory.mktemp("base") / "root"
-    _run("unshare", "--mount", "debootstrap", "--variant=minbase", "trixie", root, debian_mirror())
+    _run("unshare", "--mount", "debootstrap", "--variant=minbase", "trixie", root, debian_mirror() or "")
     # Like Debian's own images, it has no downloaded packages or lists.
     _run("chroot", root, "sh", "-c", "apt-get clean && rm -rf /var/lib/apt/lists/*")
     shutil.copyfile(ssl.get_default_verify_paths().cafile, root / "etc" / "index.crt")
