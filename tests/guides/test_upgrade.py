@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import re
-import shlex
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -28,7 +27,7 @@ from tests.harness.waiting import wait_until
 
 FIRST_RELEASE = "19c1871fab9aa6ad634b2607b73262db82e871cc"
 VERSION = yaml.safe_load((ROOT / "galaxy.yml").read_text())["version"]
-SHARED = "/var/lib/collections"  # the test's machine discards changes in /var, but not in /usr
+SHARED = "/var/lib/ansible/collections"  # the test's machine discards changes in /var, but not in /usr
 ENVIRONMENT = {"PATH": f"{Path(sys.executable).parent}:/usr/bin:/usr/sbin", "LC_ALL": "C.UTF-8"}
 
 
@@ -73,15 +72,16 @@ def test_upgrade_keeps_the_schedule_and_its_state(form, tmp_path):
     old, own, source = tmp_path / "old", tmp_path / "own", publish(form, tmp_path / "new")
     subprocess.run(f"mkdir {old} && git archive {FIRST_RELEASE} | tar -xC {old}", shell=True, cwd=ROOT, check=True)
     on_controller, on_host = (
-        block.text.strip().removeprefix("sudo /opt/ansible/bin/").removesuffix(".") + source
-        for block in guide("install")
-        if "install --force" in block.text
+        re.sub(r"sudo |/opt/ansible/bin/", "", block.text)
+        .replace("install .", f"install {source}")
+        .replace("/usr/share/ansible", str(Path(SHARED).parent))
+        for block in guide("install")[-2:]
     )
     with scheduler(tmp_path) as schedule, beams(2) as nodes:
 
         def run(command, collections=own):
             environment = {**ENVIRONMENT, "HOME": str(tmp_path), "ANSIBLE_COLLECTIONS_PATH": str(collections)}
-            process = schedule.host.start("env", "-C", str(tmp_path), *shlex.split(command), environment=environment)
+            process = schedule.host.start("env", "-C", str(tmp_path), "sh", "-ec", command, environment=environment)
             output = process.communicate()[0]
             assert process.returncode == 0, output
             return output
@@ -106,7 +106,7 @@ def test_upgrade_keeps_the_schedule_and_its_state(form, tmp_path):
             nodes[0].eval(f"erlang:disconnect_node('{nodes[1].name}')")
             run(on_controller)
             assert f"Version: {VERSION}; schedule of chat: probably 1.0.0\n" in run(f"{playbook}.status")
-            run(re.sub(r"-p \S+", f"-p {SHARED}", on_host), SHARED)
+            run(f"umask 027\n{on_host}")  # the user's own copy is already the new release
             wait_for_run()
             run(role)
             wait_for_run()

@@ -29,7 +29,8 @@ _REPLACED = {"10.0.2.": "10.64.0.", "192.0.2.": "10.65.0.", "remote_user = deplo
 _INSTALLATION = """\
 sudo python3 -m venv /opt/ansible                    # Debian: package python3-venv
 sudo /opt/ansible/bin/pip install ansible-core
-sudo /opt/ansible/bin/ansible-galaxy collection install -p /usr/share/ansible/collections .
+sudo env ANSIBLE_COLLECTIONS_PATH=/usr/share/ansible/collections /opt/ansible/bin/ansible-galaxy collection install .
+sudo chmod -R a+rX /opt/ansible /usr/share/ansible
 export PATH=/opt/ansible/bin:$PATH
 """
 

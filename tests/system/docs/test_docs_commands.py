@@ -146,7 +146,8 @@ def _pip(words: list[str], files: PageFiles) -> None:
 
 
 def _sudo(words: list[str], files: PageFiles) -> None:
-    PROGRAMS[Path(words[1]).name](words[1:], files)
+    command = words[3:] if words[1] == "env" else words[1:]
+    PROGRAMS[Path(command[0]).name](command, files)
 
 
 def _apt_get(words: list[str], files: PageFiles) -> None:
@@ -227,7 +228,7 @@ PROGRAMS: dict[str, Callable[[list[str], PageFiles], None]] = {
     **dict.fromkeys(
         (
             *(".", "cat", "cd", "deactivate", "echo", "epmd", "erl", "export", "git", "kill", "mkdir", "printf"),
-            *("python3", "rm", "sed", "ss", "wait"),
+            *("chmod", "python3", "rm", "sed", "ss", "wait"),
         ),
         _standard_program,
     ),

@@ -34,6 +34,6 @@
     quiet: true
     fail_msg: >-
       {{ __schedule_subject }}: schedule_playbook: on {{ inventory_hostname }} the user {{ __schedule_user }} cannot run {{ __schedule_program }} or cannot
-      find {{ schedule_playbook }}. This user must be able to read both, so they cannot be in another user's home directory. The collection search path is
-      {{ schedule_collections_path | default('/usr/share/ansible/collections') }}. To use another, run 'ansible-galaxy collection install -p DIRECTORY' and
+      find {{ schedule_playbook }}. This user must be able to read both, so keep them out of other users' home directories, and run 'chmod -R a+rX' on
+      their directories. The collection search path is {{ schedule_collections_path | default('/usr/share/ansible/collections') }}. To use another,
       set schedule_collections_path. Output: {{ (__schedule_syntax_check.stderr ~ ' ' ~ __schedule_syntax_check.stdout) | trim }}
