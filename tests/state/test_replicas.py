@@ -218,6 +218,7 @@ def test_each_occurrence_of_an_event_is_reported_by_one_pod_and_idle_pods_write_
             pods.run("a", topology)
             pods.run("b", topology)
     assert relay.writes == []
+    assert [pods.open(pod, topology).replicas.reaction_delay > 0 for pod in "ab"] == [False, True]
 
     def claim(pod, *keys):
         return pods.open(pod, topology).replicas.claim_reports(keys)

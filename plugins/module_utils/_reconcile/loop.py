@@ -209,6 +209,8 @@ class ReconcileLoop:
             self._observer.record_pause(max(0.0, due - now()))
             if await wait_until_due(self._changed, limiter.record_round(began), due) >= end:
                 return
+            if self._changed.is_set() and (delay := self._reconciler.replicas.reaction_delay):
+                await asyncio.sleep(delay)
 
     async def _run_once(self) -> None:
         problem = self._history.problem

@@ -18,6 +18,8 @@ from .store import StateStore
 
 _SLOW_ROUND = 60.0
 """Seconds by which a round or a renewal may delay a pod's next round."""
+_HEAD_START = 0.2
+"""Seconds in which the first pod normally links a new node. If that pod is lost, joins take this much longer."""
 _MAX_REPORTS = 500
 
 
@@ -30,8 +32,16 @@ class Replicas:
 
     @property
     def has_peers(self) -> bool:
-        pods = [pod for pod, one in self._store.state.replicas.items() if one.owner == self._owner]
-        return self._pod in pods and len(pods) > 1
+        return self._pod in self._pods and len(self._pods) > 1
+
+    @property
+    def reaction_delay(self) -> float:
+        """The seconds for which this pod waits after a change, because pods that react together slow each other."""
+        return _HEAD_START if self.has_peers and self._pod != min(self._pods) else 0.0
+
+    @property
+    def _pods(self) -> list[str]:
+        return [pod for pod, one in self._store.state.replicas.items() if one.owner == self._owner]
 
     def record_list(self, state: State, discovery: Discovery, now: float) -> bool:
         """Store this pod's list, and return False if a pod of another revision has another. ``now`` is a Unix time."""
