@@ -230,6 +230,8 @@ releases:
           its replica. It may have lost deletions, so the run prints both choices.
         - redis_cluster - each printed command that discards a node's keys comes with
           the advice to copy them first.
+        - redis_cluster driver - keys could be lost if slots were moved within seconds
+          after the sender's configuration epoch had risen, as in a new cluster.
         - schedule role - a loop with its state in ConfigMaps leaves a lost node after
           15 seconds instead of five minutes, and its rollout no longer waits for
           the pod of that node. The Deployment's condition ``Available`` is now always
@@ -237,6 +239,7 @@ releases:
           available replicas.
         - schedule role - a loop's pod is not ready before its loop runs, even if
           Ansible needs over a minute to start.
+        - schedule role - an AWX list that repeats a page now fails.
         - schedule role - in AWX, a project with ``vault_password_file`` in its ``ansible.cfg``
           no longer gets another inventory source with each run of the role. The next
           run removes the duplicates.
@@ -323,6 +326,7 @@ releases:
       - events.yml
       - extra-sources.yml
       - handover.yml
+      - late.yml
       - pod-hosts.yml
       - redis-restarts.yml
       - release.yml
