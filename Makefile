@@ -75,7 +75,7 @@ mongodb: ## Test the driver external and its program mongodb with MongoDB 8.0 (f
 
 patroni: ## Test the program patroni with real Patroni clusters
 	@scripts/setup test
-	@CORES=$${CORES:-newest} scripts/test --numprocesses $$(nproc) tests/patroni
+	@CORES=$${CORES:-newest} scripts/test -m "$${MARKS-}" --numprocesses $$(nproc) tests/patroni
 
 databases: galera patroni ## Then run the soak for those two, which compares our verdicts with the servers; SEEDS, STEPS as for soak
 	@scripts/soak patroni galera --seeds $${SEEDS:-1 2 3 4} --steps $${STEPS:-25} --jobs $${JOBS:-$$(nproc)} --timeout 3600
@@ -84,7 +84,7 @@ galera: ## Test the program galera with real clusters of MariaDB and garbd, whic
 	@scripts/setup test
 	@[ -x /usr/sbin/mariadbd ] && command -v garbd >/dev/null && command -v rsync >/dev/null || \
 		scripts/install-packages mariadb-server galera-4 galera-arbitrator-4 rsync
-	@CORES=$${CORES:-newest} scripts/test --numprocesses $$(nproc) tests/galera
+	@CORES=$${CORES:-newest} scripts/test -m "$${MARKS-}" --numprocesses $$(nproc) tests/galera
 
 ansible: ## Run the main system tests that use Ansible, with each ansible-core; TESTS selects some
 	@scripts/setup test

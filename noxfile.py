@@ -124,17 +124,32 @@ def ansible_test(session: nox.Session, core: str, *arguments: str) -> str:
     return str(session.run("ansible-test", *arguments, "--local", "--color", "no", env=env, silent=True))
 
 
+def import_core(session: nox.Session, python: str) -> None:
+    """Import all of ``module_utils`` in one process of this interpreter, which has no library but Ansible."""
+    (ansible,) = Path(session.virtualenv.location).glob("lib/*/site-packages/ansible")
+    with collection(session) as copy:
+        place = copy.parents[2]
+        (place / "ansible").symlink_to(ansible)
+        files = sorted((copy / "plugins/module_utils").rglob("*.py"))
+        names = [".".join(file.relative_to(place).with_suffix("").parts) for file in files]
+        (place / "load.py").write_text("".join(f"import {name}\n" for name in names))
+        session.run(python, "-S", str(place / "load.py"), external=True)
+
+
 def add_ansible_test_sessions(core: str) -> None:
     @nox.session(name=f"sanity-{core}", python=python_for(core))
     def sanity(session: nox.Session) -> None:
         """Run all ansible-test sanity tests, with no ignore list. tests/ is not shipped, so only lint checks it."""
         session.install(ansible_core(core))
         selections: list[list[str]] = [[]]
-        # pylint takes minutes, and so does the test "import" for each Python.
+        # pylint takes minutes, and so does the test "import", which loads a file's dependencies again for each file.
         if os.environ.get("CI") == "true" and not os.environ.get("FULL_SANITY"):
-            pythons = [min(interpreters(), key=lambda one: int(one.partition(".")[2])), python_version(session)]
-            selections = [["--skip-test", "import", "--skip-test", "pylint"]]
-            selections += (["--test", "import", "--python", one] for one in pythons)
+            oldest, python = min(interpreters().items(), key=lambda one: int(one[0].partition(".")[2]))
+            selections = [
+                ["--skip-test", "import", "--skip-test", "pylint"],
+                ["--test", "import", "--python", oldest, "plugins/modules/"],
+            ]
+            import_core(session, python)
         with collection(session) as copy:
             shutil.rmtree(copy / "tests")
             printed = "".join(ansible_test(session, core, "sanity", *selection) for selection in selections)

@@ -144,6 +144,7 @@ def test_nothing_stops_during_a_state_transfer_or_a_backup(tmp_path):
         donor.sql("SET GLOBAL wsrep_desync = OFF")
 
 
+@pytest.mark.long
 def test_node_with_the_address_of_its_bootstrap_stays_until_its_file_is_fixed(tmp_path):
     with galera_cluster(tmp_path, 3, first_options=[BOOTSTRAP_ADDRESS]) as nodes, writes(nodes):
         assert gate(nodes).may_stop("bootstrap_address") == ["db2", "db3"]
@@ -207,6 +208,7 @@ def test_stop_of_a_relaying_node_is_reported_as_an_outage_and_the_documented_ste
         wait_until_synced(nodes)
 
 
+@pytest.mark.long
 def test_node_that_was_bootstrapped_after_a_crash_is_a_split_and_the_advice_works(tmp_path):
     with galera_cluster(tmp_path, 3) as nodes:
         *others, forced = nodes

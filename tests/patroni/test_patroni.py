@@ -82,6 +82,7 @@ def test_two_members_restart_with_tls_and_a_login(tmp_path):
         assert roll(tmp_path, members, options=options, secrets={"password": PASSWORD}) == ["db2", "db1"]
 
 
+@pytest.mark.long
 def test_primary_stays_unless_a_replica_can_replace_it(tmp_path):
     with patroni_cluster(tmp_path, 2) as members, writes(members):
         primary, replica = members
@@ -206,6 +207,7 @@ def find_commands(result):
     return sorted(set(re.findall("`(.*?)`", warnings(result))))
 
 
+@pytest.mark.long
 def test_replicas_of_an_abandoned_timeline_are_not_promoted_and_the_printed_commands_work(tmp_path):
     authority = CertificateAuthority(tmp_path)
     files = {"ca_cert": str(authority.certificate), "client_cert": str(authority.issue("controller"))}

@@ -56,7 +56,7 @@ server's main tests. On GitHub, a workflow runs that command every night.
 CI also uses a real Kubernetes 1.34 API server, and real :doc:`MongoDB <mongodb>` 8.0 servers.
 
 :doc:`Patroni <patroni>` 4.1 is tested with PostgreSQL 15, and :doc:`Galera <galera>` 26.4 with MariaDB 10.11. For these
-two, CI uses recorded replies. ``make test-all`` uses real servers.
+two, CI runs the main tests against lost writes on real servers, and ``make test-all`` runs the rest.
 
 What has run for real
 ---------------------

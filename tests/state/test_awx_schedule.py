@@ -256,6 +256,7 @@ def test_state_set_up_is_predicted_and_renewed(site):
 
 
 @pytest.mark.timeout(1200)
+@pytest.mark.extended
 def test_replaced_token_stays_rejected_and_objects_of_another_awx_are_left_alone(site):
     few = {"awx_operations": [], "awx_approvers": [], "awx_notify": []}
     site.run_role = partial(site.run_role, **few)

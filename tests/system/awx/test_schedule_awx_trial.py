@@ -27,6 +27,7 @@ def schedule(schedule: Scheduler, controller: Awx, tmp_path: Path) -> Scheduler:
 
 @pytest.mark.long
 @pytest.mark.timeout(900)
+@pytest.mark.extended
 def test_trial_job_decrypts_the_inventory_and_finds_a_missing_hook(schedule: Scheduler, controller: Awx) -> None:
     nodes = [SimpleNamespace(address=one, name=f"app@{one}", port=1) for one in loopback_addresses(3)]  # none runs
     files = project_files(nodes, vars_from="chat_servers")

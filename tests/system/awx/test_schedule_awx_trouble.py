@@ -56,7 +56,7 @@ def test_schedule_role_reports_awx_project_and_inventory_errors(schedule: Schedu
     assert sorted(host["name"] for host in controller.all("hosts")) == ["chat", "web"]
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_source_that_needs_a_vault_password_file_is_not_duplicated(schedule: Scheduler, controller: Awx) -> None:
     (schedule.repository / "ansible.cfg").write_text("[defaults]\nvault_password_file = ~/.vault-password\n")
     _write(schedule, "chat.cluster.yml", chat="static", web="static")

@@ -22,7 +22,7 @@ from tests.harness.erlang.rabbitmq_runs import LIVE, text_of
 from tests.harness.erlang.tls import NodeTls
 from tests.harness.waiting import wait_until
 
-pytestmark = pytest.mark.extended
+pytestmark = pytest.mark.long
 
 Heal = Callable[..., dict[str, Any]]
 
@@ -80,6 +80,7 @@ def test_one_of_two_members_rejoins_with_an_empty_disk_while_the_other_keeps_run
             assert [shop.take(queue) for queue in ("mail", "ours", "theirs")] == [b"1"] * 3
 
 
+@pytest.mark.extended
 def test_commands_revive_a_member_and_remove_one_with_its_replicas(rabbits: Rabbits, heal: Heal) -> None:
     with rabbits(3) as nodes:
         cluster(nodes)

@@ -91,6 +91,7 @@ def refusals(result: Mapping[str, Any]) -> dict[str, str]:
 @pytest.mark.long
 @pytest.mark.parametrize("family", [4, 6])
 @pytest.mark.parametrize("strategy", SOURCES)
+@pytest.mark.extended
 def test_advised_template_connects_the_nodes(strategy: str, family: int) -> None:
     assert_isolated()
     addresses: Sequence[str] = ADDRESSES[:2]
