@@ -141,7 +141,7 @@ def add_ansible_test_sessions(core: str) -> None:
     def sanity(session: nox.Session) -> None:
         """Run all ansible-test sanity tests, with no ignore list. tests/ is not shipped, so only lint checks it."""
         session.install(ansible_core(core))
-        selections: list[list[str]] = [[]]
+        selections = [session.posargs]
         # pylint takes minutes, and so does the test "import", which loads a file's dependencies again for each file.
         if os.environ.get("CI") == "true" and not os.environ.get("FULL_SANITY"):
             oldest, python = min(interpreters().items(), key=lambda one: int(one[0].partition(".")[2]))
