@@ -34,7 +34,7 @@ from tests.harness.waiting import wait_frozen, wait_until
 
 COOKIE = "a-cookie-of-the-tests"
 BASENAME = "app"
-_NO_BUSY_WAITING = ("+sbwt", "none", "+sbwtdcpu", "none", "+sbwtdio", "none")
+NO_BUSY_WAITING = ("+sbwt", "none", "+sbwtdcpu", "none", "+sbwtdio", "none")
 
 _CONTROL = r"""
 Recorder = spawn(fun() ->
@@ -97,7 +97,7 @@ class Beam:
         self.port = port
         self.pop = pop
         self.synchronises = connect_all
-        command = [*prefix, "erl", "-noshell", "+S", "1:1", "+A", "1", *_NO_BUSY_WAITING]
+        command = [*prefix, "erl", "-noshell", "+S", "1:1", "+A", "1", *NO_BUSY_WAITING]
         command += ["-sname" if short else "-name", name]
         if port is not None:
             command += ["-start_epmd", "false", "-erl_epmd_port", str(port)]

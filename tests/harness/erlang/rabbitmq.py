@@ -30,13 +30,15 @@ from pathlib import Path
 from tempfile import TemporaryDirectory, mkdtemp
 from typing import Any
 
-from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, join, start_nodes, write_cookie
+from tests.harness.erlang.beam import BASENAME, COOKIE, NO_BUSY_WAITING, Beam, join, start_nodes, write_cookie
 from tests.harness.loopback import free_port, loopback_addresses
 from tests.harness.waiting import wait_until
 
 AMQP = 5672
 _BOOT_TIMEOUT = 120
 """Seconds for a node to boot on a busy machine. It takes about 6 on an idle machine."""
+_SLOW_HANDSHAKE = ("-kernel", "net_setuptime", "60")
+"""On busy cores, a command's TLS handshake can take longer than the default of 7 seconds."""
 _MAX_NODES = 5
 """The largest number of nodes that one test uses."""
 _boot_modules: list[str] = []
@@ -95,6 +97,7 @@ class Rabbit(Beam):
         arguments += ["-boot", "start_sasl", "-syslog", "logger", "[]", "-syslog", "syslog_error_logger", "false"]
         # Loading the modules in one batch instead of one by one saves a third of the CPU time of a boot.
         arguments += ["-eval", f"code:ensure_modules_loaded({list(_boot_modules)})"]
+        arguments += _SLOW_HANDSHAKE if tls else ()
         arguments += ["-setcookie", cookie, "-s", "rabbit", "boot"]
         super().__init__(name, address, home, port=port, pop=False, tls=tls, arguments=arguments)
 
@@ -334,6 +337,7 @@ class Rabbit(Beam):
             "HOME": str(self.home),
             "RABBITMQ_NODENAME": self.name,
             "RABBITMQ_USE_LONGNAME": "true",
+            "ERL_ZFLAGS": " ".join(("+S", "1:1", *NO_BUSY_WAITING, *_SLOW_HANDSHAKE)),
             "RABBITMQ_CTL_ERL_ARGS": f"-start_epmd false -erl_epmd_port {self.port} -dist_listen false{tls}",
         }
         done = subprocess.run(["sh", "-c", command], env=environment, capture_output=True, text=True, check=False)
