@@ -20,6 +20,8 @@ SYSTEM = $(SLOWEST) $(filter-out $(SLOWEST),$(wildcard tests/faults/test_*.py te
 # make kubernetes runs this slow test against a real API server.
 ON_REAL_API = tests/system/schedule/test_schedule_kubernetes.py::test_schedule_role_changes_only_objects_that_it_created
 MAIN = not long and not extended and not booted
+# In a new checkout, each worker would compile all tests and libraries at the same time.
+COMPILE_TESTS = [ -d tests/fuzz/__pycache__ ] || scripts/test --collect-only tests/system tests/fuzz tests/unit >/dev/null
 OLDEST = 2.19
 NEWEST = 2.22
 
@@ -33,7 +35,8 @@ demo: ## Heal a split cluster of real Erlang nodes, in under a minute
 test: ## Run lint, type checks, unit tests, and the main path of every driver and strategy on real servers
 	@scripts/setup test
 	@{ .venv/nox/bin/nox -s lint && scripts/test-kubernetes-main; } >.build/lint.log 2>&1 </dev/null & \
-	CORES=$${CORES:-newest} scripts/test -m "$(MAIN)" --hypothesis-profile=brief $(PARALLEL) tests/system tests/fuzz tests/unit; tested=$$?; \
+	export CORES=$${CORES:-newest}; $(COMPILE_TESTS); \
+	scripts/test -m "$(MAIN)" --hypothesis-profile=brief $(PARALLEL) tests/system tests/fuzz tests/unit; tested=$$?; \
 	wait $$!; linted=$$?; cat .build/lint.log; exit $$((tested | linted))
 
 test-all: ## Run what .ci/run omits (as root): the oldest ansible-core, other server versions, systemd, long fuzzing

@@ -120,7 +120,7 @@ def test_several_live_nodes_are_pruned_at_once() -> None:
         assert is_whole(staying)
 
 
-@pytest.mark.parametrize("sizes", [(12, 8), (6, 5, 1)])
+@pytest.mark.parametrize("sizes", [pytest.param((12, 8), marks=pytest.mark.long), (6, 5, 1)])
 def test_split_cluster_is_healed_without_losing_a_link(sizes: Sequence[int]) -> None:
     with beams(sum(sizes)) as nodes:
         rest = list(nodes)
@@ -172,6 +172,7 @@ def test_members_that_reject_each_other_are_reported_and_not_rejoined_repeatedly
     assert lost_links(incomplete_mesh) == {}
 
 
+@pytest.mark.long
 def test_node_is_pruned_safely_on_otp_older_than_25_1(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(pruner, "_LEAVE", RemoteCall("global", "not_there_yet", []))
     with beams(6) as nodes:
@@ -210,6 +211,7 @@ def test_a_frozen_member_is_kept_as_long_as_discovery_lists_it() -> None:
         assert lost_links(nodes) == {}
 
 
+@pytest.mark.long
 def test_pruned_node_that_keeps_reconnecting_is_reported_after_one_round() -> None:
     with beams(4) as nodes:
         join(nodes)
@@ -278,6 +280,7 @@ def test_no_node_is_pruned_if_the_plan_exceeds_max_prune() -> None:
         assert lost_links(nodes) == {}
 
 
+@pytest.mark.long
 def test_prune_with_libcluster_default_functions_keeps_other_nodes_connected() -> None:
     with beams(4) as nodes:
         join(nodes)
@@ -292,6 +295,7 @@ def test_prune_with_libcluster_default_functions_keeps_other_nodes_connected() -
         assert lost_links(staying, but=[stray]) == {}
 
 
+@pytest.mark.long
 def test_custom_connect_and_disconnect_functions_are_called_per_pair_of_nodes() -> None:
     with beams(3) as nodes:
         custom: dict[str, Any] = {
@@ -330,6 +334,7 @@ def test_custom_function_that_fails_internally_is_not_reported_as_missing() -> N
         assert not any("has no function" in warning for warning in result["warnings"])
 
 
+@pytest.mark.long
 def test_repeated_runs_leak_no_atoms_on_the_members() -> None:
     with beams(2) as nodes:
 
@@ -342,6 +347,7 @@ def test_repeated_runs_leak_no_atoms_on_the_members() -> None:
         assert atoms() == atoms()
 
 
+@pytest.mark.long
 def test_hidden_and_visible_nodes_form_a_full_mesh_that_a_second_run_keeps() -> None:
     with beams(2) as visible, beams(2, port=visible[0].port, arguments=["-hidden"]) as hidden:
         nodes = [*visible, *hidden]

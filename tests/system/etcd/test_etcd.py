@@ -71,6 +71,7 @@ def test_dead_member_is_replaced_and_a_second_run_changes_nothing() -> None:
         assert heal(wanted)["changed"] is False
 
 
+@pytest.mark.long
 def test_next_learner_is_added_even_if_the_previous_learner_sees_its_promotion_late(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -107,6 +108,7 @@ def test_no_node_is_added_while_a_listed_voter_is_dead() -> None:
         assert f"voting member {members[2].name} is unreachable" in warnings(result)
 
 
+@pytest.mark.long
 def test_a_frozen_member_is_queried_once_in_a_run(monkeypatch: pytest.MonkeyPatch) -> None:
     """The run observes the cluster several times, because it also removes a dead member."""
     real, hosts = gateway.Gateway.call, []
@@ -193,6 +195,7 @@ def test_added_learner_is_removed_if_discovery_drops_it_before_it_starts() -> No
         assert (len(hex_ids(members[0])), result["verdict"]) == (3, "whole"), result["warnings"]
 
 
+@pytest.mark.long
 def test_timed_out_removal_blocks_other_changes_until_its_outcome_is_known(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -224,6 +227,7 @@ def test_timed_out_removal_blocks_other_changes_until_its_outcome_is_known(
         assert refusals(heal(wanted)) == {newcomer.name: "awaiting_start"}
 
 
+@pytest.mark.long
 def test_learner_from_a_timed_out_add_request_is_cleaned_up_by_a_later_run(monkeypatch: pytest.MonkeyPatch) -> None:
     with etcds(3) as members:
         newcomer = members.newcomer()

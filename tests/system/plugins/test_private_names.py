@@ -82,6 +82,7 @@ def test_each_way_to_use_a_private_name_is_detected(code: str) -> None:
     assert foreign_private_names(ast.parse(code), []) == {"_x"}
 
 
+@pytest.mark.long
 def test_private_names_of_other_packages_are_used_in_only_one_file() -> None:
     files = [file for top in ("plugins", "extensions", "playbooks", "roles") for file in (ROOT / top).rglob("*.py")]
     trees = {file: ast.parse(file.read_text()) for file in files}
