@@ -69,4 +69,5 @@ def _time_pod_hosts(commands: Commands, server: Api, quick: bool) -> dict[str, l
     assert "ansible_kubectl_pod" in listed
     sources = {"selfheal.cluster.nodes": ours, _STATIC: commands.write("pods.yml", listed)}
     ways = {name: partial(commands.run, "ansible-inventory", "-i", path, "--list") for name, path in sources.items()}
-    return time_alternately(ways, 1 if quick else 5)
+    # With 5,000 pods, the static file takes over a minute.
+    return time_alternately(ways, 1 if quick else 3, warm_up=False)
