@@ -142,11 +142,11 @@ def add_ansible_test_sessions(core: str) -> None:
         """Run all ansible-test sanity tests, with no ignore list. tests/ is not shipped, so only lint checks it."""
         session.install(ansible_core(core))
         selections = [session.posargs]
-        # pylint takes minutes, and so does the test "import", which loads a file's dependencies again for each file.
+        # All tests take over ten minutes. "import" is slow because it loads the dependencies again for each file.
         if os.environ.get("CI") == "true" and not os.environ.get("FULL_SANITY"):
             oldest, python = min(interpreters().items(), key=lambda one: int(one[0].partition(".")[2]))
             selections = [
-                ["--skip-test", "import", "--skip-test", "pylint"],
+                ["--test", "validate-modules", "--test", "runtime-metadata"],
                 ["--test", "import", "--python", oldest, "plugins/modules/"],
             ]
             import_core(session, python)
