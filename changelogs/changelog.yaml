@@ -230,6 +230,8 @@ releases:
           its replica. It may have lost deletions, so the run prints both choices.
         - redis_cluster - each printed command that discards a node's keys comes with
           the advice to copy them first.
+        - redis_cluster driver - creating a cluster no longer crashes if the members
+          still list the old ID of a reset node.
         - redis_cluster driver - keys could be lost if slots were moved within seconds
           after the sender's configuration epoch had risen, as in a new cluster.
         - schedule role - a loop with its state in ConfigMaps leaves a lost node after
@@ -326,6 +328,7 @@ releases:
       - events.yml
       - extra-sources.yml
       - handover.yml
+      - late.yml
       - late.yml
       - pod-hosts.yml
       - redis-restarts.yml

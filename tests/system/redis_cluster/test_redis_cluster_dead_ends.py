@@ -20,6 +20,7 @@ from tests.harness.redis_cluster import (
     Cluster,
     RedisNode,
     Writer,
+    at_call,
     empty_nodes,
     maintenance,
     messages,
@@ -304,3 +305,21 @@ def test_empty_member_of_another_cluster_is_neither_reset_nor_added() -> None:
         assert "FLUSHALL" not in messages(result)
         wait_healthy(foreign)
         wait_healthy(cluster)
+
+
+def test_new_cluster_gives_no_slots_to_the_old_id_of_a_node_that_was_reset() -> None:
+    """Valkey can finish a half-made join just before the run resets the node."""
+    with empty_nodes(3) as cluster:
+        first, _second, last = sorted(cluster, key=lambda node: node.id)
+        last.configure(cluster_announce_bus_port=CLOSED_PORT)
+        last.call("CLUSTER", "MEET", first.address, first.port)
+        wait_until(lambda: first.id in last.lines(), PATIENCE, "one half of the handshake")
+
+        def finish_handshake() -> None:
+            last.configure(cluster_announce_bus_port=0)
+            first.call("CLUSTER", "MEET", last.address, last.port)
+            wait_until(lambda: last.id in first.lines(), PATIENCE, "the other half")
+
+        with at_call("RESET", finish_handshake, is_after=False):
+            cluster.heal_until_whole(cluster, create=True)
+        assert sorted(len(node.slots) for node in cluster) == [5461, 5461, 5462]

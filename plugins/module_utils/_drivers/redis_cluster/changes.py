@@ -118,7 +118,7 @@ class ClusterChanger:
 
     async def add_slots(self) -> Outcome:
         """Divide the slots of a new cluster among its first primaries."""
-        primaries = choose_initial_primaries(self._shards.members, self._rules.replicas or 0)
+        primaries = choose_initial_primaries(self._shards.members, self._running, self._rules.replicas or 0)
         receivers = sorted(name for name in primaries if name not in self._shards.slot_counts_by_primary) or primaries
         for name, slots in divide_slots(self._shards.unassigned, receivers).items():
             await self._connection_to_member(name).run_status_commands(

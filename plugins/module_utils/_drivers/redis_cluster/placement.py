@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 from dataclasses import replace
-from typing import AbstractSet, Callable, Iterable, Mapping, NamedTuple, Optional, Sequence
+from typing import AbstractSet, Callable, Container, Iterable, Mapping, NamedTuple, Optional, Sequence
 
 from .layout import Layout
 from .shards import SLOT_COUNT, ShardMember, slot_count, take_highest_numbered_slots
@@ -24,8 +24,9 @@ class SlotMove(NamedTuple):
     slots: int
 
 
-def choose_initial_primaries(members: Mapping[str, ShardMember], replicas: int) -> list[str]:
+def choose_initial_primaries(members: Mapping[str, ShardMember], running: Container[str], replicas: int) -> list[str]:
     """Choose the primaries of a new cluster, on as many hosts as possible. Members that already own slots are kept."""
+    members = {name: one for name, one in members.items() if name in running}  # a reset node's old id is still listed
     chosen = [name for name in sorted(members) if members[name].slots]
     free = [name for name in sorted(members) if name not in chosen and not members[name].primary]
     while free and len(chosen) < max(1, len(members) // (replicas + 1)):

@@ -193,7 +193,7 @@ class ShardedRules(ReplaceableMemberRules):
         members = {**shards.members, **{node: shards.newcomers[node] for node in joining}}
         available = wanted & table.running_member_names.union(joining)
         if is_new:
-            primaries = choose_initial_primaries(members, self.replicas or 0)
+            primaries = choose_initial_primaries(members, table.running_member_names.union(joining), self.replicas or 0)
             detail = f"the slots are divided among {len(primaries)} primaries"
             yield connect_action(
                 RedisOperation.ADD_SLOTS, primaries[0], choose_member_to_call(table, primaries[0]), detail

@@ -598,7 +598,7 @@ def test_member_may_stop_only_if_its_shard_has_another_up_to_date_node(changes, 
 @pytest.mark.parametrize("hosts", ["aabbcc", "abcabc", "aaabbb", "abccba"])
 def test_no_replica_shares_a_host_with_its_primary_if_that_can_be_avoided(hosts):
     members = {str(number): ShardMember(host) for number, host in enumerate(hosts)}
-    primaries = placement.choose_initial_primaries(members, 1)
+    primaries = placement.choose_initial_primaries(members, members, 1)
     pairs = placement.assign_replicas_to_primaries(
         members, dict.fromkeys(primaries, ()), sorted(members.keys() - primaries), 1
     )
