@@ -128,7 +128,8 @@ systemd: ## Test the schedule role in a container that boots systemd (as root)
 
 guides: ## Follow the install page and the Kubernetes tutorial, and build and run the image (as root)
 	@scripts/setup test
-	@command -v debootstrap >/dev/null && command -v buildah >/dev/null || scripts/install-packages debootstrap buildah
+	@command -v debootstrap >/dev/null && command -v buildah >/dev/null && command -v systemd-nspawn >/dev/null || \
+		scripts/install-packages debootstrap buildah systemd-container
 	@CORES=$${CORES:-newest} scripts/with-conda kubernetes-client=1.34 scripts/with-conda kubernetes-server=1.34 scripts/test tests/guides
 
 kubelet: ## Follow the Kubernetes tutorial on a real kubelet in an emulated machine (as root)

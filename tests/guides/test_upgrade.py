@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Follows "Upgrading" from version 1.0.0, while the schedule's runs follow one another. It needs git's history."""
+"""Follows "Upgrading" from version 1.0.0, under a cron job and under a systemd loop. It needs git's history."""
 
 from __future__ import annotations
 
@@ -21,14 +21,22 @@ from tests.harness.ansible.command import copy_checkout
 from tests.harness.docs.code_blocks import guide
 from tests.harness.erlang.beam import COOKIE, beams, is_whole
 from tests.harness.paths import ROOT
+from tests.harness.schedule.booted import Control, booted
 from tests.harness.schedule.machine import ANSIBLE_PLAYBOOK
-from tests.harness.schedule.role import scheduler, topology_of_nodes
+from tests.harness.schedule.role import Role, scheduler, topology_of_nodes
 from tests.harness.waiting import wait_until
 
 FIRST_RELEASE = "19c1871fab9aa6ad634b2607b73262db82e871cc"
 VERSION = yaml.safe_load((ROOT / "galaxy.yml").read_text())["version"]
 SHARED = "/var/lib/ansible/collections"  # the test's machine discards changes in /var, but not in /usr
 ENVIRONMENT = {"PATH": f"{Path(sys.executable).parent}:/usr/bin:/usr/sbin", "LC_ALL": "C.UTF-8"}
+
+
+@pytest.fixture(scope="module")
+def old(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("old")
+    subprocess.run(f"git archive {FIRST_RELEASE} | tar -xC {directory}", shell=True, cwd=ROOT, check=True)
+    return directory
 
 
 def publish(form, directory):
@@ -68,9 +76,8 @@ def running_schedule(host):
 
 @pytest.mark.timeout(1200)
 @pytest.mark.parametrize("form", ["tarball", "git"])
-def test_upgrade_keeps_the_schedule_and_its_state(form, tmp_path):
-    old, own, source = tmp_path / "old", tmp_path / "own", publish(form, tmp_path / "new")
-    subprocess.run(f"mkdir {old} && git archive {FIRST_RELEASE} | tar -xC {old}", shell=True, cwd=ROOT, check=True)
+def test_upgrade_keeps_the_schedule_and_its_state(form, old, tmp_path):
+    own, source = tmp_path / "own", publish(form, tmp_path / "new")
     on_controller, on_host = (
         re.sub(r"sudo |/opt/ansible/bin/", "", block.text)
         .replace("install .", f"install {source}")
@@ -115,3 +122,53 @@ def test_upgrade_keeps_the_schedule_and_its_state(form, tmp_path):
             run(f"{playbook}.pause -e for=0")
             wait_for_run()
         assert is_whole(nodes)
+
+
+@pytest.mark.booted
+@pytest.mark.timeout(1800)
+def test_upgrade_restarts_a_systemd_loop_with_its_state(old, tmp_path):
+    install = guide("install")[-1].text
+    (stop,) = re.findall(r"``(sudo systemctl .*?)``", (ROOT / "docs/docsite/rst/install.rst").read_text())
+    copy_checkout(tmp_path / "new")
+    with booted() as host, beams(2) as nodes:
+        host.write("/etc/hosts", f"127.0.0.1 localhost {host.ok('uname', '-n')}")  # sudo looks up the host's name
+        host.uninstall_collection()
+        host.copy_tree(old, "/root/old")
+        host.copy_tree(tmp_path / "new", "/root/new")
+        schedule = Role(
+            Control(host),
+            host.write,
+            schedule_backend="systemd",
+            schedule_loop=True,
+            schedule_interval=1,
+            schedule_ansible_playbook="/opt/ansible/bin/ansible-playbook",
+            schedule_collections_path=None,
+            schedule_systemd_start=None,
+            schedule_trial=None,
+        )
+        schedule.inventory(chat=topology_of_nodes(nodes, cookie_file=None, cookie=COOKIE))
+
+        def play(name, *arguments):
+            command = ("/opt/ansible/bin/ansible-playbook", "-i", str(schedule.file), f"selfheal.cluster.{name}")
+            return host.ok(*command, *arguments)
+
+        host.ok("sh", "-ec", f"cd /root/old\n{install}")
+        schedule.apply().ok()
+        wait_until(lambda: is_whole(nodes), 200, "the old loop to link the nodes")
+        play("pause", "-e", "for=1h")
+        nodes[0].eval(f"erlang:disconnect_node('{nodes[1].name}')")
+
+        host.ok("sh", "-ec", f"cd /root/new\n{stop}\n{install}")
+        assert f"Version: {VERSION}; schedule of chat: probably 1.0.0\n" in play("status")
+        schedule.apply().ok()
+        wait_until(lambda: f"Version: {VERSION}\n" in play("status"), 200, "a round of the new loop")
+
+        assert not is_whole(nodes), "the pause of the old release still holds"
+        play("pause", "-e", "for=0")
+        wait_until(lambda: is_whole(nodes), 200, "the new loop to link the nodes")
+
+        # Most releases change none of the role's files.
+        host.ok("sh", "-ec", stop)
+        nodes[0].eval(f"erlang:disconnect_node('{nodes[1].name}')")
+        schedule.apply().ok()
+        wait_until(lambda: is_whole(nodes), 200, "the role to start the loop again")

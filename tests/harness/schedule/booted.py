@@ -106,7 +106,7 @@ class Booted:
         libraries = Path(sysconfig.get_path("purelib"))
         self._bind(libraries, environment / libraries.relative_to(sys.prefix))
         self.write(environment / "pyvenv.cfg", f"home = {home}/bin\n")
-        for name in ("playbook", "inventory"):
+        for name in ("playbook", "inventory", "galaxy"):
             program = f"#!{environment}/bin/python\nfrom ansible.cli.{name} import main\n\nmain()\n"
             self.write(environment / "bin" / f"ansible-{name}", program, 0o755)
         self._inside(environment / "bin" / "python").symlink_to(
@@ -223,6 +223,14 @@ class Booted:
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(content)
         file.chmod(mode)
+
+    def copy_tree(self, source: Path, path: str) -> None:
+        shutil.copytree(source, self._inside(path), symlinks=True)
+
+    def uninstall_collection(self) -> None:
+        """Unmount this checkout until the next boot, so that ansible-galaxy can install a release in its place."""
+        self.ok("umount", _COLLECTION)
+        self.ok("rmdir", _COLLECTION)
 
     def exists(self, path: str | Path) -> bool:
         return self.run("test", "-e", str(path)).returncode == 0
