@@ -139,7 +139,7 @@ def import_core(session: nox.Session, python: str) -> None:
 def add_ansible_test_sessions(core: str) -> None:
     @nox.session(name=f"sanity-{core}", python=python_for(core))
     def sanity(session: nox.Session) -> None:
-        """Run all ansible-test sanity tests, with no ignore list. tests/ is not shipped, so only lint checks it."""
+        """Run ansible-test sanity on the shipped files, with no ignore list. CI runs only the quick tests."""
         session.install(ansible_core(core))
         selections = [session.posargs]
         # All tests take over ten minutes. "import" is slow because it loads the dependencies again for each file.

@@ -2,7 +2,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Publishes a release when a tag such as v1.2.3 is pushed. Run antsibull-changelog first; see tests/README.md.
+# Publishes a release when a tag such as v1.2.3 is pushed. Run make version first; see tests/README.md.
 name: Release
 
 "on":
