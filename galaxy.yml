@@ -30,28 +30,18 @@ tags:
 dependencies: {}
 # Galaxy requires this key. The domain is reserved for examples: set the real URL before you publish.
 repository: https://git.example.com/selfheal/cluster
+# ansible-galaxy also copies untracked files, such as a user's inventory or Vault password. The key "manifest" could
+# list what to ship, but installing would then need the library distlib.
 build_ignore:
-  - .ansible
-  - .build
-  - .ci
-  - .config
-  - .devcontainer
-  - .github
-  - .gitignore
-  - .hypothesis
-  - .import_linter_cache
-  - .mypy_cache
-  - .pre-commit-config.yaml
-  - .pytest_cache
-  - .ruff_cache
-  - .venv
-  - .yamllint
-  - Makefile
-  - antsibull-nox.toml
-  - docs/examples/image/context
-  - molecule
-  - noxfile.py
-  - pyproject.toml
-  - scripts
-  - tests
+  # Each of a path's first five characters must occur at that position in one of the shipped names: CHANGELOG.md,
+  # CONTRIBUTING.md, COPYING, LICENSES, README.md, REUSE.toml, SECURITY.md, changelogs, docs/, extensions, meta/,
+  # playbooks, plugins, roles.
+  - "[!CLRScdempr]*"
+  - "?[!EHIOehlox]*"
+  - "??[!ACNPUacltu]*"
+  - "???[!DENSTUYaegnsy]*"
+  - "????[!/EGIMNRbgins]*"
+  - playbook[!s]*
+  - "*/.*"
   - "*.tar.gz"
+  - docs/examples/image/context

@@ -17,7 +17,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.harness.ansible.command import Ansible
+from tests.harness.ansible.command import Ansible, copy_checkout
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole
 from tests.harness.paths import ROOT
 from tests.harness.pipes import pipe
@@ -73,6 +73,27 @@ def test_tarball_has_all_runtime_and_doc_files_and_no_development_files(files: s
         name for name in tracked() if name.partition("/")[0] in RUNTIME | DOCUMENTATION and (ROOT / name).is_file()
     }
     assert {name for name in files if name.partition("/")[0] not in GENERATED} == wanted
+
+
+def test_installing_a_checkout_omits_the_users_own_files(tmp_path):
+    """The manual makes the installed files readable by all users."""
+    checkout, place = tmp_path / "checkout", tmp_path / "collections"
+    copy_checkout(checkout)
+    own = (
+        ".env .vault-password docs/examples/.env id_rsa cookie COOKIE SECRET pw password.txt ca.pem client.key config "
+        "certs/a.key chat.cluster.yml external.cluster.yml redis.cluster.yml etcd.cluster.yml prod/hosts playbook.yml "
+        "schedule.yml ansible.cfg inventory/hosts group_vars/all.yml docker/env venv/pyvenv.cfg env/pyvenv.cfg"
+    )
+    for name in own.split():
+        (checkout / name).parent.mkdir(exist_ok=True)
+        (checkout / name).write_text("secret")
+
+    ansible = Ansible(tmp_path, ANSIBLE_COLLECTIONS_PATH=str(place))
+    ansible.run("ansible-galaxy", "collection", "install", str(checkout)).ok()
+
+    installed = place / "ansible_collections/selfheal/cluster"
+    assert {path.name for path in installed.iterdir()} == RUNTIME | DOCUMENTATION | GENERATED
+    assert not list(installed.rglob(".*"))
 
 
 def test_tarball_changelog_describes_this_release(tarball: Path, files: set[str]) -> None:

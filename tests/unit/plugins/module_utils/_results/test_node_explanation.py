@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import replace
+from fnmatch import fnmatch
 from typing import Any
 
 import pytest
@@ -160,7 +161,7 @@ def test_every_referenced_guide_and_section_exists() -> None:
         titles = re.findall(r"^(.+)\n(?:=+|-+|~+)$", text, re.MULTILINE)
         assert not anchor or anchor in [title.lower().replace(" ", "-") for title in titles], guide
     ignored = yaml.safe_load((ROOT / "galaxy.yml").read_text())["build_ignore"]
-    assert not [path for path in ignored if f"{subject.DOCUMENTATION}/".startswith(f"{path}/")], "guides must ship"
+    assert not [one for one in ignored if fnmatch(f"{subject.DOCUMENTATION}/", f"{one}*")], "guides must ship"
 
 
 def test_member_to_explain_is_found_by_name_address_or_member_id() -> None:
