@@ -164,7 +164,7 @@ def add_ansible_test_sessions(core: str) -> None:
     def units(session: nox.Session) -> None:
         """Run the unit tests through ansible-test. Arguments select files."""
         test_tools = ("mock", "pytest", "pytest-mock", "pytest-xdist")  # ansible-test would install these with pip
-        session.install(ansible_core(core), *test_tools, "-r", "tests/unit/requirements.txt")
+        session.install(ansible_core(core), "pip", *test_tools, "-r", "tests/unit/requirements.txt")
         with collection(session):
             print(ansible_test(session, core, "units", "--python", python_version(session), *session.posargs), end="")
 

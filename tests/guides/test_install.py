@@ -5,13 +5,18 @@
 
 from __future__ import annotations
 
+import json
+import os
+import re
 import shlex
 import subprocess
+import sys
 
 import pytest
 
 from tests.harness.ansible.command import Ansible, copy_checkout
 from tests.harness.docs.code_blocks import guide
+from tests.harness.paths import ROOT
 
 EXAMPLE_URL = "https://git.example.com/selfheal"
 
@@ -35,3 +40,44 @@ def test_collection_is_installed_from_git(tmp_path):
     demo = subprocess.check_output(["ansible-playbook", "selfheal.cluster.demo"], env=environment, text=True)
     assert "●" in demo
     assert "\\n" not in demo
+
+
+@pytest.fixture
+def shell(tmp_path):
+    """Return a function that runs a script as a user who has Python and uv, and returns all its output."""
+    path = f"{tmp_path}/venv/bin:{ROOT}/.venv/uv/bin:{os.environ['PATH']}"
+    environment = {**os.environ, "PATH": path, "ANSIBLE_COLLECTIONS_PATH": str(tmp_path / "collections")}
+
+    def run(script):
+        command = ["sh", "-ec", f"exec 2>&1; {script}"]
+        done = subprocess.run(
+            command, cwd=tmp_path, env=environment, input="", capture_output=True, text=True, check=False
+        )
+        assert done.returncode == 0, done.stdout
+        return done.stdout
+
+    return run
+
+
+def test_offline_host_gets_ansible_and_the_collection(shell):
+    download, install = re.findall(r"``(pip .*?wheels.*?)``", (ROOT / "docs/docsite/rst/install.rst").read_text())
+    shell(f"{sys.executable} -m venv venv; {download}; ansible-galaxy collection build {ROOT}")
+
+    offline = (
+        f"{install}; venv/bin/ansible-galaxy collection install *.tar.gz; "
+        "venv/bin/ansible-playbook --syntax-check selfheal.cluster.converge"
+    )
+    assert "converge.yml" in shell(f"unshare --net sh -ec {shlex.quote(offline)}")
+
+
+@pytest.mark.parametrize("create", ["{} -m venv venv", "uv venv --python {} venv"], ids=["pip", "uv"])
+def test_printed_command_installs_a_missing_library(shell, create):
+    shell(create.format(sys.executable))
+    shell(f"uv pip install --python venv ansible-core; ansible-galaxy collection install {ROOT}")
+    source = json.dumps({"strategy": "dns", "config": {"query": "chat.example.test", "node_basename": "chat"}})
+    discover = f"unshare --net ansible localhost -m selfheal.cluster.nodes_info -a '{source}' || true"
+
+    shell(re.search(r"Install it with: (.*')", shell(discover))[1])
+
+    assert "chat.example.test" in (output := shell(discover))
+    assert "is missing" not in output

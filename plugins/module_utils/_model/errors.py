@@ -9,6 +9,7 @@ import shlex
 import sys
 from contextlib import contextmanager
 from dataclasses import replace
+from importlib.util import find_spec
 from typing import Any, Iterator, Mapping, Optional, Sequence
 
 from .findings import Code, Finding
@@ -50,7 +51,10 @@ class MissingLibraryError(ClusterError):
     """
 
     def __init__(self, requirement: str, traceback: Optional[str] = None) -> None:
-        command = " ".join(map(shlex.quote, (sys.executable or "python3", "-m", "pip", "install", requirement)))
+        python = shlex.quote(sys.executable or "python3")
+        needs_uv = sys.prefix != sys.base_prefix and not find_spec("pip")  # uv makes virtual environments without pip
+        installer = f"uv pip install --python {python}" if needs_uv else f"{python} -m pip install"
+        command = f"{installer} {shlex.quote(requirement)}"
         super().__init__(f"the Python library {requirement} is missing. Install it with: {command}")
         self.traceback = traceback
 
