@@ -344,15 +344,12 @@ releases:
       bugfixes:
         - all plugins - the printed command that installs a missing Python library
           now also works if uv installed Ansible.
-        - membership - with a ``cluster-node-timeout`` above 60 seconds, the driver
-          ``redis_cluster`` could give up too early while it waited to assign slots
-          to another primary. It now waits as long as that timeout.
       security_fixes:
         - installation - installing or building from a checkout also copied your own
           files from its top directory, such as a Vault password. A system-wide installation
           made them readable by all users, and images included them. If you kept secrets
-          there, change them, and delete the old images and tarballs.
+          anywhere in the checkout, move them out before you upgrade. Then change them, and
+          delete the old images and tarballs.
     fragments:
       - install.yml
-      - redis-gossip.yml
     release_date: '2027-01-01'

@@ -314,10 +314,8 @@ def test_drain_keeps_all_keys_if_the_target_has_not_heard_of_the_newest_epoch_of
 def test_next_run_continues_a_migration_whose_epoch_did_not_settle() -> None:
     with cheap_drain() as cluster:
         with pytest.MonkeyPatch.context() as patch:
-            patch.setattr(migration, "poll_until", wait := AsyncMock(return_value=False))
-            cluster[0].call("CONFIG", "SET", "cluster-node-timeout", 90_000)
+            patch.setattr(migration, "poll_until", AsyncMock(return_value=False))
             assert "stays open. The next run continues it" in messages(cluster.heal(cluster[1:], LIVE))
-        assert wait.call_args.args[1] == 90, "such a node pings less often"
         assert cluster[0].open_slots
         cluster.heal_until_whole(cluster[1:], LIVE)
         assert (cluster[0].slots, cluster.missing()) == ([], [])

@@ -21,7 +21,7 @@ from ..._model.nodes import Node
 from ..._model.outcomes import Done, Failed, Outcome, Unknown
 from ..._rules.base import is_data_loss_accepted
 from ..common.polling import poll_until
-from .connection import BUS_OFFSET, Command, CommandRefusedError, NodeConnection
+from .connection import BUS_OFFSET, GOSSIP, Command, CommandRefusedError, NodeConnection
 from .functions import copy_function_libraries
 from .key_transfer import MigrationEndpoint
 from .layout import eligible_slot_receivers, empty_primaries, get_layout
@@ -38,7 +38,6 @@ from .placement import (
 )
 from .replies import NodeReport
 from .rules import ShardedRules
-from .server import GOSSIP
 from .shards import Migration, describe_slots, format_slot_ranges, slot_count, slot_list, slot_ranges
 from .slot_mover import SlotMover, unfinished_step
 from .table_builder import describe_missing_links, find_unlinked_member_pairs
@@ -300,7 +299,7 @@ class ClusterChanger:
         def has_dead_primary_lost_slots(reports: Reports) -> bool:
             return not any(number in one.lines and one.lines[number].slots for one in reports.values())
 
-        if not await self._poll_nodes_until(self._running, has_dead_primary_lost_slots, self._shards.gossip_timeout):
+        if not await self._poll_nodes_until(self._running, has_dead_primary_lost_slots):
             return Unknown(f"some members still list the dead primary as the owner of {describe_slots(slots)}")
         return unfinished_step(
             f"{slot_count(slots)} slots assigned to {', '.join(receivers)}. The keys in these slots were lost with the "
@@ -390,7 +389,7 @@ class ClusterChanger:
             voters = {number for number, line in lines.items() if line and line.primary == own.primary}
             return own.primary in voters and len(voters) >= quorum_size(len(owners))
 
-        await poll_until(is_role_known, self._shards.gossip_timeout)
+        await poll_until(is_role_known, max(GOSSIP, self._shards.servers[replica].node_timeout or 0))
 
     async def _wait_for_bus_links(self, names: Sequence[str]) -> Outcome:
         if await self._poll_nodes_until(
@@ -405,7 +404,9 @@ class ClusterChanger:
             "cause, check the firewall for their cluster bus ports, each cluster-announce-ip, and any TLS settings"
         )
 
-    async def _poll_nodes_until(self, names: Sequence[str], holds: Callable[[Reports], bool], seconds: float) -> bool:
+    async def _poll_nodes_until(
+        self, names: Sequence[str], holds: Callable[[Reports], bool], seconds: float = GOSSIP
+    ) -> bool:
         """Poll the named nodes until all respond and the condition ``holds`` is true. Return False on timeout."""
 
         async def read_nodes_and_check_condition() -> bool:

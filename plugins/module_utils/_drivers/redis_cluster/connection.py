@@ -30,6 +30,8 @@ from ..._model.findings import Code
 
 CONNECTION, ANSWER = "connection", "answer"
 """The phases in which a query of a node can fail: while connecting, or while waiting for the reply."""
+GOSSIP = 30.0
+"""Seconds to wait for gossip to spread a change, which takes up to half of cluster-node-timeout (default: 15 s)."""
 BUS_OFFSET = 10000
 """The default offset from a node's client port to its cluster bus port."""
 _MAX_ERROR_LENGTH = 300

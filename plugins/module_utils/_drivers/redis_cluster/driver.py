@@ -28,7 +28,7 @@ from ..table_driver import ClusterReading, MembershipChange, RetryableRefusal, T
 from .bus_links import read_bus_links
 from .changes import ClusterChanger
 from .clones import find_clones
-from .connection import ANSWER, CONNECTION, CommandRefusedError, NotConnectedError
+from .connection import ANSWER, CONNECTION, GOSSIP, CommandRefusedError, NotConnectedError
 from .layout import get_layout
 from .lost_configuration import describe_lost_configurations
 from .maintenance import build_maintenance_readiness
@@ -41,7 +41,6 @@ from .options import node_client_port
 from .replication import LinkReader
 from .replies import NodeReport
 from .rules import ShardedRules
-from .server import GOSSIP
 from .slot_mover import SlotMover
 from .table_builder import TableBuilder, merge_member_lists
 from .wrong_ports import WrongPorts

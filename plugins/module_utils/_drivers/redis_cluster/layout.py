@@ -11,7 +11,7 @@ from typing import AbstractSet, Mapping, Optional
 
 from ..._model.member_table import MemberTable
 from ..._model.results import ShardResult
-from .server import GOSSIP, MemoryLimit, Server, shard_memory_limit, why_replica_cannot_take_over
+from .server import MemoryLimit, Server, shard_memory_limit, why_replica_cannot_take_over
 from .shards import Migration, ShardMember, slot_count, slot_ranges
 
 
@@ -54,11 +54,6 @@ class Layout:
     def is_cluster_being_created(self) -> bool:
         """Whether the cluster is still being created: it has slots without an owner, and no keys."""
         return bool(self.unassigned) and not any(member.has_keys for member in self.members.values())
-
-    @property
-    def gossip_timeout(self) -> float:
-        """Seconds to wait for a change that a node does not announce, so that only its regular pings spread it."""
-        return max([GOSSIP, *(self.servers[name].node_timeout or 0 for name in self.members if name in self.servers)])
 
     @property
     def fix_command(self) -> str:

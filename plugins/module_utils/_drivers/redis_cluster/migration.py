@@ -16,7 +16,7 @@ from typing import Callable, Mapping, NamedTuple, NoReturn, Optional, Sequence
 
 from ..._model.errors import ClusterError
 from ..common.polling import poll_until
-from .connection import Command, CommandRefusedError, ConnectionSettings, NoReplyError
+from .connection import GOSSIP, Command, CommandRefusedError, ConnectionSettings, NoReplyError
 from .key_mover import KeyMover
 from .key_transfer import Key, KeyTransfer, MigrationEndpoint
 from .layout import Layout
@@ -191,10 +191,10 @@ class KeyMigration:
 
     async def _assign_to_target(self, slots: int, is_last: bool) -> None:
         """Make the target the owner of slots. ``is_last``: whether the source has no other slots."""
-        seconds = self._layout.gossip_timeout
-        if not await poll_until(self._can_target_outrank_source, seconds):
+        # A longer wait could outlast a stopping pod's grace period, and the next run can finish the open slots.
+        if not await poll_until(self._can_target_outrank_source, GOSSIP):
             raise CommandRefusedError(
-                f"the configuration epoch of {self._source.server.name} has not settled within {seconds:g} s, so the "
+                f"the configuration epoch of {self._source.server.name} has not settled within {GOSSIP:g} s, so the "
                 f"migration of {describe_slots(slots)} stays open. The next run continues it"
             )
         # The target goes first. Otherwise each node would redirect clients to the other.

@@ -27,8 +27,6 @@ SETTINGS = (
 )
 """The settings that the driver uses and that INFO does not show."""
 DEFAULT_NODE_TIMEOUT = 15.0
-GOSSIP = 30.0
-"""Seconds to wait for gossip to spread a change, which takes up to half of cluster-node-timeout."""
 _FULL = 0.95
 """The fraction of its memory limit up to which a migration fills a server. The rest is for buffers and new writes."""
 _NOT_DATA = (
