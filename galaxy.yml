@@ -41,7 +41,13 @@ build_ignore:
   - "??[!ACNPUacltu]*"
   - "???[!DENSTUYaegnsy]*"
   - "????[!/EGIMNRbgins]*"
+  # Likely names that pass those patterns
+  - play
+  - play[!b]*
   - playbook[!s]*
+  - playbooks[!/]*
+  - roles[!/]*
+  - README.*.*
   - "*/.*"
   - "*.tar.gz"
   - docs/examples/image/context

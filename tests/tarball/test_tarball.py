@@ -82,7 +82,8 @@ def test_installing_a_checkout_omits_the_users_own_files(tmp_path):
     own = (
         ".env .vault-password docs/examples/.env id_rsa cookie COOKIE SECRET pw password.txt ca.pem client.key config "
         "certs/a.key chat.cluster.yml external.cluster.yml redis.cluster.yml etcd.cluster.yml prod/hosts playbook.yml "
-        "schedule.yml ansible.cfg inventory/hosts group_vars/all.yml docker/env venv/pyvenv.cfg env/pyvenv.cfg"
+        "schedule.yml ansible.cfg inventory/hosts group_vars/all.yml docker/env venv/pyvenv.cfg env/pyvenv.cfg "
+        "play/vars.yml plays/vars.yml playbooks-prod/vars.yml playbooks.yml roles.yml README.local.md"
     )
     for name in own.split():
         (checkout / name).parent.mkdir(exist_ok=True)
