@@ -252,8 +252,9 @@ def glob(pattern: str) -> list[str]:
 
 def write_changelog(session: nox.Session, copy: Path) -> None:
     """Generate the changelog from the fragments, as a release would."""
-    if any((copy / "changelogs" / "fragments").glob("*.yml")):
-        session.run("antsibull-changelog", "release", "--update-existing", env={"HOME": str(HOME)})
+    has_fragments = any((copy / "changelogs" / "fragments").glob("*.yml"))
+    command = ("release", "--update-existing") if has_fragments else ("generate",)
+    session.run("antsibull-changelog", *command, env={"HOME": str(HOME)})
 
 
 @nox.session(name="version", default=False)
