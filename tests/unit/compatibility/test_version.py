@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import re
-import runpy
 from pathlib import Path
 
 import pytest
@@ -49,10 +48,11 @@ def test_changelog_announces_no_internal_plugin():
 
 
 def test_ansible_before_the_declared_version_is_refused(monkeypatch):
+    source = (ROOT / "plugins/__init__.py").read_text()
     minor = int(re.search(r'requires_ansible: ">=2\.(\d+)', (ROOT / "meta/runtime.yml").read_text())[1])
     for version in (f"2.{minor}.0rc1", "2.100.0", "3.0.0"):
         monkeypatch.setattr("ansible.module_utils.ansible_release.__version__", version)
-        runpy.run_path(str(ROOT / "plugins/__init__.py"))
+        exec(source, {})
     monkeypatch.setattr("ansible.module_utils.ansible_release.__version__", f"2.{minor - 1}.9")
     with pytest.raises(SystemExit, match=f"needs ansible-core 2.{minor} or newer, but this is 2.{minor - 1}.9"):
-        runpy.run_path(str(ROOT / "plugins/__init__.py"))
+        exec(source, {})

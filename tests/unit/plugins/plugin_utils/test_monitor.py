@@ -91,7 +91,10 @@ def test_image_that_writes_no_health_files_becomes_ready_and_is_never_killed(tmp
 
 def test_current_image_is_not_ready_however_long_ansible_takes_to_start(tmp_path):
     (tmp_path / "started").write_text("-600\n")
-    paths = f"{tmp_path}:{SCRIPTS.parents[3]}/.build/collections"
+    namespace = tmp_path / "installed/ansible_collections/selfheal"
+    namespace.mkdir(parents=True)
+    (namespace / "cluster").symlink_to(SCRIPTS.parents[3])
+    paths = f"{tmp_path}:{tmp_path}/installed"
     assert probe("ready", tmp_path, ANSIBLE_COLLECTIONS_PATH=paths) == "Ansible is starting"
 
 
