@@ -178,6 +178,16 @@ class Rabbit(Beam):
     def resume_streams(self) -> None:
         self.eval("holder ! go")
 
+    @contextmanager
+    def slow_streams(self) -> Iterator[None]:
+        """Delay each start and stop of a stream replica on this node, as a busy machine does."""
+        delay = "fun(_, {in, {_, _, {_Request, _Child}}}, _) -> timer:sleep(400); (_, _, _) -> ok end"
+        assert self.eval(f"sys:install(osiris_server_sup, {{slow, {delay}, ok}})") == "ok"
+        try:
+            yield
+        finally:
+            self.eval("sys:remove(osiris_server_sup, slow)")
+
     def start_shovel(self, queue: str) -> None:
         """Start a shovel from a queue to itself. A shovel is a client inside the node that reconnects."""
         self.eval("rabbit:start_apps([rabbitmq_shovel])", 60)
@@ -280,9 +290,9 @@ class Rabbit(Beam):
         return self.eval(f"begin {found}, {{Name, _}} = amqqueue:get_pid(Q), element(1, {members}) end", 30) == "ok"
 
     def recorded_leader(self, queue: str) -> str:
-        """Return the node that the metadata names as a quorum queue's leader. It lags behind an election."""
+        """Return the node that the metadata names as a queue's or stream's leader. It lags behind an election."""
         found = f'{{ok, Q}} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"/">>, queue, <<"{queue}">>))'
-        return self.eval(f"begin {found}, {{_, Node}} = amqqueue:get_pid(Q), {{text, atom_to_list(Node)}} end")
+        return self.eval(f"begin {found}, {{text, atom_to_list(amqqueue:qnode(Q))}} end")
 
     def partitions(self) -> frozenset[str]:
         """Return the members from which this node reports a partition."""

@@ -296,13 +296,12 @@ class TestClusterWithQueues:
         leave = f"element(1, ra:remove_member({{{ORDERS}, node()}}, {{{ORDERS}, '{forgotten.name}'}}))"
         is_gone = f"case ra:members({{{ORDERS}, node()}}) of {{ok, [_, _], _}} -> true; _ -> {leave} end"
         wait_until(lambda: nodes[0].eval(is_gone) == "true", 60, "the replica to leave the Raft group")
-        result = heal(members, tmp_path, **GROW)
+        # If the removal were repeated after the stream's leader has stopped, and before its follower has, the stream
+        # would never start again.
+        follower = next(node for node in nodes[:2] if node.name != node.recorded_leader("log"))
+        with follower.slow_streams():
+            result = heal(members, tmp_path, **GROW)
         assert result["changed"], warnings(result)
-        # On a busy machine, RabbitMQ 3.10 can leave a stream replica stopped after these edits. The run advises this.
-        for node in members:
-            if f"stream://log on {node.name} does not run" in warnings(result):
-                node.stop_app()
-                node.start_app()
         wait_until_whole(members, tmp_path, **GROW)
         assert nodes[0].replicas("orders") == nodes[0].replicas("log") == names(members)
         assert not heal(members, tmp_path, **GROW)["changed"]

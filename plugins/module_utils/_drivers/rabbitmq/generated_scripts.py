@@ -419,29 +419,32 @@ F@save_pending_replicas([Replica || Replica <- Pending, Restore(Replica) =:= pen
 rabbit_stream_queue:add_replica(VHost, Name, Node); false -> Server = setelement(2, amqqueue:get_pid(Queue), Node),
 IsLeftOver = not F@has_replica_on(Node, Queue) andalso F@has_empty_log(Server), IsLeftOver andalso
 ra:force_delete_server(quorum_queues, Server), rabbit_quorum_queue:add_member(VHost, Name, Node, 5000) end end,
-F@delete_replica = fun (Queue, Node) -> {resource, VHost, _, Name} = amqqueue:get_name(Queue), case F@is_stream(Queue)
-of true -> F@delete_stream_replica(Queue, Node); false -> F@delete_queue_replica(VHost, Name, Node) end end, F@grow =
-fun (Queue, Node, []) -> F@add_replica(Queue, Node); (Queue, Node, Forgotten) -> {resource, VHost, _, Name} =
-amqqueue:get_name(Queue), F@wait_until(fun() -> lists:all(fun(Current) -> case [Other || Other <- Forgotten,
-F@has_replica_on(Other, Current)] of [] -> F@add_replica(Current, Node) =:= ok; [Other | _] -> F@delete_replica(Current,
-Other), false end end, F@find_queue(VHost, Name)) end) end, F@grow_all = fun (Node, Members, Survey, IsCoordinated) ->
-[F@grow(Queue, Node, F@replica_nodes(Queue) -- Members) || Queue <- F@all_queues(), F@needs_majority(Queue),
-IsCoordinated orelse not F@is_stream(Queue), not F@has_replica_on(Node, Queue), F@has_quorum(Queue, Survey)] end,
-F@is_still_pending = fun ([Count, VHost, Name]) when is_integer(Count) -> lists:any(fun(Queue) ->
-F@needs_majority(Queue) andalso length(F@replica_nodes(Queue)) < Count end, F@find_queue(VHost, Name)); (_) -> true end,
-F@inherit_replicas = fun (Node, Survey, IsCoordinated) -> Pending = F@pending_replicas(), F@wait_until(fun() -> [] =:=
-[F@add_replica(Queue, Node) || Queue <- F@short_queues(Pending), IsCoordinated orelse not F@is_stream(Queue), not
-F@has_replica_on(Node, Queue), F@has_quorum(Queue, Survey)] end), Left = [Replica || Replica <- Pending,
-F@is_still_pending(Replica)], Left =:= Pending orelse F@save_pending_replicas(Left) end, F@is_coordinator_member = fun
-(Node, Coordinators) -> case ra:members(Coordinators) of {ok, Servers, _} -> lists:member({rabbit_stream_coordinator,
-Node}, Servers); _ -> false end end, F@add_to_coordinator = fun (Node, Coordinators) -> F@wait_until(fun() ->
-F@is_coordinator_member(Node, Coordinators) orelse begin [ra:cast_aux_command(Server, maybe_resize_coordinator_cluster)
-|| Server <- Coordinators], false end end) end, F@main = fun (#{node := Node, members := Members, listed := Listed,
-store := Store, grow := Grow}) -> Coordinators = F@stream_coordinators(Members, Node), F@with_change_lock(Members, fun()
--> Survey = F@survey_replicas([Node | Members]), IsCoordinated = Coordinators =/= [] andalso F@wait_until(fun() ->
-element(1, ra:members(Coordinators)) =:= ok end), F@fill_empty_replicas(Node, Survey), F@restore_replicas(Node, Survey),
-Grow andalso F@grow_all(Node, Listed ++ F@members(Store), Survey, IsCoordinated), F@inherit_replicas(Node, Survey,
-IsCoordinated), IsCoordinated andalso F@add_to_coordinator(Node, Coordinators), ok end) end, F@main(Script@inputs)
+F@replace_forgotten_replicas = fun ({resource, VHost, _, Name}, Node, Forgotten) -> F@wait_until(fun() ->
+lists:all(fun(Queue) -> case [Other || Other <- Forgotten, F@has_replica_on(Other, Queue)] of [] -> F@add_replica(Queue,
+Node) =:= ok; [Other | _] -> F@delete_queue_replica(VHost, Name, Other), false end end, F@find_quorum_queue(VHost,
+Name)) end) end, F@grow = fun (Queue, Node, Forgotten) -> case {Forgotten, F@is_stream(Queue)} of {[], _} ->
+F@add_replica(Queue, Node); {[Other | _], true} -> F@delete_stream_replica(Queue, Other), shrunk_stream; {_, false} ->
+F@replace_forgotten_replicas(amqqueue:get_name(Queue), Node, Forgotten) end end, F@can_grow = fun (Queue, Node, Survey,
+WithStreams) -> Runs = fun(Other) -> F@replica_problem(Other, Queue, Survey) =:= none end, not F@has_replica_on(Node,
+Queue) andalso F@has_quorum(Queue, Survey) andalso (not F@is_stream(Queue) orelse WithStreams andalso lists:all(Runs,
+F@replica_nodes(Queue))) end, F@grow_all = fun (Node, Members, Survey, WithStreams) -> Results = [F@grow(Queue, Node,
+F@replica_nodes(Queue) -- Members) || Queue <- F@all_queues(), F@needs_majority(Queue), F@can_grow(Queue, Node, Survey,
+WithStreams)], lists:member(shrunk_stream, Results) end, F@is_still_pending = fun ([Count, VHost, Name]) when
+is_integer(Count) -> lists:any(fun(Queue) -> F@needs_majority(Queue) andalso length(F@replica_nodes(Queue)) < Count end,
+F@find_queue(VHost, Name)); (_) -> true end, F@inherit_replicas = fun (Node, Survey, WithStreams) -> Pending =
+F@pending_replicas(), F@wait_until(fun() -> [] =:= [F@add_replica(Queue, Node) || Queue <- F@short_queues(Pending),
+F@can_grow(Queue, Node, Survey, WithStreams)] end), Left = [Replica || Replica <- Pending, F@is_still_pending(Replica)],
+Left =:= Pending orelse F@save_pending_replicas(Left) end, F@is_coordinator_member = fun (Node, Coordinators) -> case
+ra:members(Coordinators) of {ok, Servers, _} -> lists:member({rabbit_stream_coordinator, Node}, Servers); _ -> false end
+end, F@add_to_coordinator = fun (Node, Coordinators) -> F@wait_until(fun() -> F@is_coordinator_member(Node,
+Coordinators) orelse begin [ra:cast_aux_command(Server, maybe_resize_coordinator_cluster) || Server <- Coordinators],
+false end end) end, F@main = fun (#{node := Node, members := Members, listed := Listed, store := Store, grow := Grow})
+-> Coordinators = F@stream_coordinators(Members, Node), F@with_change_lock(Members, fun() -> Survey =
+F@survey_replicas([Node | Members]), IsCoordinated = Coordinators =/= [] andalso F@wait_until(fun() -> element(1,
+ra:members(Coordinators)) =:= ok end), F@fill_empty_replicas(Node, Survey), F@restore_replicas(Node, Survey),
+HasShrunkStream = Grow andalso F@grow_all(Node, Listed ++ F@members(Store), Survey, IsCoordinated),
+F@inherit_replicas(Node, Survey, IsCoordinated andalso not HasShrunkStream), IsCoordinated andalso
+F@add_to_coordinator(Node, Coordinators), ok end) end, F@main(Script@inputs)
 """)
 
 AT_RISK = _link(r"""

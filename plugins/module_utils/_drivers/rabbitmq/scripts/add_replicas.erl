@@ -19,10 +19,13 @@
 %%      leaders of the other queues fill the node's empty replicas.
 %%   3. Replace each pending replica of the node with a new one, and store the replicas that remain pending.
 %%   4. With grow, add a replica of every quorum queue and stream that has a quorum. First remove its replicas on
-%%      forgotten nodes, which would raise the quorum and never vote.
+%%      forgotten nodes, which would raise the quorum and never vote. A stream then gets its replica in a later call.
 %%   5. Add the replicas that forgotten members held.
 %%   6. Make the stream coordinator add the node now. By itself it takes up to half a minute.
 %%   Steps 4 to 6 leave out the streams and the coordinator if the coordinator has no leader.
+%%
+%% Each change of a stream restarts it, even a repeated removal. Another change during that restart can leave a replica
+%% or the whole stream stopped for good (3.10 to 4.2). So a call changes a stream once, and only if its replicas run.
 -module(add_replicas).
 -export([main/1]).
 -import(cluster, [members/1, with_change_lock/2, wait_until/1, stream_coordinators/2]).
@@ -39,8 +42,8 @@ main(#{node := Node, members := Members, listed := Listed, store := Store, grow 
         fill_empty_replicas(Node, Survey),
         restore_replicas(Node, Survey),
         %% Khepri returns an empty list if its query fails. Every replica would then seem to be on a forgotten node.
-        Grow andalso grow_all(Node, Listed ++ members(Store), Survey, IsCoordinated),
-        inherit_replicas(Node, Survey, IsCoordinated),
+        HasShrunkStream = Grow andalso grow_all(Node, Listed ++ members(Store), Survey, IsCoordinated),
+        inherit_replicas(Node, Survey, IsCoordinated andalso not HasShrunkStream),
         IsCoordinated andalso add_to_coordinator(Node, Coordinators),
         ok
     end).
@@ -86,12 +89,11 @@ replace_replica(Node, VHost, Name) ->
     not IsStillListed andalso rabbit_quorum_queue:add_member(VHost, Name, Node, 5000) =:= ok.
 
 %% A queue refuses a change until the previous change is committed, and a stream lists a new replica late.
-inherit_replicas(Node, Survey, IsCoordinated) ->
+%% Adding the same replica again does not restart a stream.
+inherit_replicas(Node, Survey, WithStreams) ->
     Pending = pending_replicas(),
     wait_until(fun() ->
-        [] =:= [add_replica(Queue, Node)
-                || Queue <- short_queues(Pending), IsCoordinated orelse not is_stream(Queue),
-                   not has_replica_on(Node, Queue), has_quorum(Queue, Survey)]
+        [] =:= [add_replica(Queue, Node) || Queue <- short_queues(Pending), can_grow(Queue, Node, Survey, WithStreams)]
     end),
     Left = [Replica || Replica <- Pending, is_still_pending(Replica)],
     Left =:= Pending orelse save_pending_replicas(Left).
@@ -103,23 +105,33 @@ is_still_pending(_) ->
     true.
 
 %% Without a leader of the stream coordinator, each change of a stream would block for minutes.
-grow_all(Node, Members, Survey, IsCoordinated) ->
-    [grow(Queue, Node, replica_nodes(Queue) -- Members)
-     || Queue <- all_queues(), needs_majority(Queue), IsCoordinated orelse not is_stream(Queue),
-        not has_replica_on(Node, Queue), has_quorum(Queue, Survey)].
+can_grow(Queue, Node, Survey, WithStreams) ->
+    Runs = fun(Other) -> replica_problem(Other, Queue, Survey) =:= none end,
+    not has_replica_on(Node, Queue) andalso has_quorum(Queue, Survey)
+        andalso (not is_stream(Queue) orelse WithStreams andalso lists:all(Runs, replica_nodes(Queue))).
 
-grow(Queue, Node, []) ->
-    add_replica(Queue, Node);
+%% Return true if a replica of a stream was removed.
+grow_all(Node, Members, Survey, WithStreams) ->
+    Results = [grow(Queue, Node, replica_nodes(Queue) -- Members)
+               || Queue <- all_queues(), needs_majority(Queue), can_grow(Queue, Node, Survey, WithStreams)],
+    lists:member(shrunk_stream, Results).
+
 grow(Queue, Node, Forgotten) ->
-    {resource, VHost, _, Name} = amqqueue:get_name(Queue),
-    %% A queue refuses a change until the previous change is committed, and a stream restarts after each.
+    case {Forgotten, is_stream(Queue)} of
+        {[], _} -> add_replica(Queue, Node);
+        {[Other | _], true} -> delete_stream_replica(Queue, Other), shrunk_stream;
+        {_, false} -> replace_forgotten_replicas(amqqueue:get_name(Queue), Node, Forgotten)
+    end.
+
+%% A queue refuses a change until the previous change is committed.
+replace_forgotten_replicas({resource, VHost, _, Name}, Node, Forgotten) ->
     wait_until(fun() ->
-        lists:all(fun(Current) ->
-            case [Other || Other <- Forgotten, has_replica_on(Other, Current)] of
-                [] -> add_replica(Current, Node) =:= ok;
-                [Other | _] -> delete_replica(Current, Other), false
+        lists:all(fun(Queue) ->
+            case [Other || Other <- Forgotten, has_replica_on(Other, Queue)] of
+                [] -> add_replica(Queue, Node) =:= ok;
+                [Other | _] -> delete_queue_replica(VHost, Name, Other), false
             end
-        end, find_queue(VHost, Name))
+        end, find_quorum_queue(VHost, Name))
     end).
 
 add_replica(Queue, Node) ->
@@ -133,13 +145,6 @@ add_replica(Queue, Node) ->
             IsLeftOver = not has_replica_on(Node, Queue) andalso has_empty_log(Server),
             IsLeftOver andalso ra:force_delete_server(quorum_queues, Server),
             rabbit_quorum_queue:add_member(VHost, Name, Node, 5000)
-    end.
-
-delete_replica(Queue, Node) ->
-    {resource, VHost, _, Name} = amqqueue:get_name(Queue),
-    case is_stream(Queue) of
-        true -> delete_stream_replica(Queue, Node);
-        false -> delete_queue_replica(VHost, Name, Node)
     end.
 
 add_to_coordinator(Node, Coordinators) ->
