@@ -188,6 +188,18 @@ class Rabbit(Beam):
         finally:
             self.eval("sys:remove(osiris_server_sup, slow)")
 
+    @contextmanager
+    def broken_stream(self) -> Iterator[None]:
+        """Stop this node's only stream replica, and keep it from starting by a file in place of its directory."""
+        child = "[{Id, Pid, _, _}] = supervisor:which_children(osiris_server_sup)"
+        path = "Path = filename:join(application:get_env(osiris, data_dir, none), Id)"
+        damage = "ok = file:del_dir_r(Path), ok = file:write_file(Path, <<>>), exit(Pid, kill)"
+        file = self.eval(f"begin {child}, {path}, {damage}, {{text, Path}} end")
+        try:
+            yield
+        finally:
+            self.eval(f'file:delete("{file}")')
+
     def start_shovel(self, queue: str) -> None:
         """Start a shovel from a queue to itself. A shovel is a client inside the node that reconnects."""
         self.eval("rabbit:start_apps([rabbitmq_shovel])", 60)

@@ -277,6 +277,26 @@ def test_unresponsive_stream_writer_blocks_a_removal_without_a_long_wait(rabbits
 
 
 @pytest.mark.long
+def test_member_is_not_removed_while_a_stream_could_not_restart_without_it(rabbits: Rabbits, tmp_path: Path) -> None:
+    with rabbits(3) as nodes:
+        cluster(nodes)
+        leader, broken, leaving = nodes
+        with client(leader.address) as shop:
+            shop.declare("log", "stream")
+            shop.publish("log", b"1")
+        wait_until(lambda: broken.stream_end() == 0, 60, "the replica to have the message")
+        with broken.broken_stream():
+            result = heal([leader, broken], tmp_path, policy=LIVE)
+            assert not result["pruned"]
+            assert leaving.stream_end() == 0, result["warnings"]
+            with client(leader.address) as shop:
+                shop.publish("log", b"2")
+        wait_until(lambda: broken.stream_end() == 1 and leaving.may_stop(), 60, "the replica to recover")
+        result = heal([leader, broken], tmp_path, policy=LIVE)
+        assert [link["node"] for link in result["pruned"]] == [leaving.name], result["warnings"]
+
+
+@pytest.mark.long
 def test_queue_declared_during_a_join_is_not_lost(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(2) as nodes:
         newcomer = nodes[1]

@@ -64,7 +64,8 @@ def parse_change_failure(result: Any, node: str) -> Optional[FailedOrUnknown]:
     if what == "lost":
         return data_loss_failure(parse_queue_names(detail))
     if what == "behind":
-        return Failed(f"the other replicas of {parse_queue_names(detail)[0]} have not caught up yet. {_RETRY}")
+        stream = parse_queue_names(detail)[0]
+        return Failed(f"the other replicas of {stream} have not caught up yet, or too few of them run. {_RETRY}")
     if isinstance(what, str) and what in _COUNTED:
         return Failed(_COUNTED[what].format(detail))
     atoms = _extract_result_atoms(result)

@@ -537,20 +537,25 @@ F@with_change_lock F@connected_members F@all_queues F@is_quorum_queue F@is_strea
 F@doubtful_logs F@stream_replicas_by_id F@local_replicas F@mirror_nodes F@replica_nodes F@local_problem
 F@replica_problems F@survey_replicas F@queue_label F@replica_problem F@voters F@others_hold_all_messages F@spare_voters
 F@has_quorum F@survives F@call_if_connected F@delayed_exchanges F@retained_tables F@retained_messages F@plugin_data
-F@queues_at_risk F@poll F@wait_until F@has_replica_on F@save_pending_replicas F@pending_replicas F@add_pending_replicas
+F@queues_at_risk F@has_replica_on F@poll F@wait_until F@save_pending_replicas F@pending_replicas F@add_pending_replicas
 F@delete_stream_replica F@raft_servers F@remove_from_raft_group F@has_db_cluster F@stream_coordinators F@drain
 F@client_plugins F@begin_maintenance F@listeners F@kill_clients F@kill_until_none_is_left F@disconnect_clients
 F@end_maintenance
 
 F@is_accepted = fun ({Kind, VHost, Name}, AcceptedLoss) -> lists:member(<<Kind/binary, ":", VHost/binary, "/",
-Name/binary>>, AcceptedLoss) end, F@replication_state = fun (Stream) -> try
-osiris_writer:query_replication_state(amqqueue:get_pid(Stream)) catch _:_ -> #{} end end, F@other_replicas_catch_up =
-fun (Stream, Node) -> Others = F@replica_nodes(Stream) -- [Node], case [Offset || {Offset, _} <-
-maps:values(F@replication_state(Stream))] of [] -> false; Offsets -> Newest = lists:max(Offsets), F@wait_until(fun() ->
-State = F@replication_state(Stream), CaughtUp = [Other || Other <- Others, element(1, maps:get(Other, State, {-1, 0}))
->= Newest], 2 * length(CaughtUp) > length(Others) end) end end, F@queues_to_preserve = fun (Node, AcceptedLoss) ->
-[Queue || Queue <- F@all_queues(), F@needs_majority(Queue), F@has_replica_on(Node, Queue), not
-F@is_accepted(F@queue_label(Queue), AcceptedLoss)] end, F@remove_replicas = fun (Node, AcceptedLoss) ->
+Name/binary>>, AcceptedLoss) end, F@queues_to_preserve = fun (Node, AcceptedLoss) -> [Queue || Queue <- F@all_queues(),
+F@needs_majority(Queue), F@has_replica_on(Node, Queue), not F@is_accepted(F@queue_label(Queue), AcceptedLoss)] end,
+F@replication_state = fun (Stream) -> try osiris_writer:query_replication_state(amqqueue:get_pid(Stream)) catch _:_ ->
+#{} end end, F@other_replicas_catch_up = fun (Stream, Node) -> Others = F@replica_nodes(Stream) -- [Node], case [Offset
+|| {Offset, _} <- maps:values(F@replication_state(Stream))] of [] -> false; Offsets -> Newest = lists:max(Offsets),
+F@wait_until(fun() -> State = F@replication_state(Stream), CaughtUp = [Other || Other <- Others, element(1,
+maps:get(Other, State, {-1, 0})) >= Newest], 2 * length(CaughtUp) > length(Others) end) end end,
+F@most_other_replicas_run = fun (Stream, Node, #{nodes := Nodes} = Survey) -> Others = F@replica_nodes(Stream) --
+[Node], Running = [Other || Other <- Others, lists:member(Other, Nodes), F@replica_problem(Other, Stream, Survey) =:=
+none], 2 * length(Running) > length(Others) end, F@find_unready_stream = fun (Streams, Node, Members) -> case
+lists:search(fun(Stream) -> not F@other_replicas_catch_up(Stream, Node) end, Streams) of false -> Survey =
+F@survey_replicas(Members), lists:search(fun(Stream) -> not F@most_other_replicas_run(Stream, Node, Survey) end,
+Streams); Behind -> Behind end end, F@remove_replicas = fun (Node, AcceptedLoss) ->
 rabbit_quorum_queue:shrink_all(Node), case erlang:function_exported(rabbit_stream_queue, delete_all_replicas, 1) of true
 -> rabbit_stream_queue:delete_all_replicas(Node); false -> [F@delete_stream_replica(Queue, Node) || Queue <-
 F@queues_to_preserve(Node, AcceptedLoss), F@is_stream(Queue)] end end, F@remove_from_mqtt_tracker = fun (Node, Members)
@@ -577,9 +582,9 @@ F@forget_node(Node, Store, Timeout); {true, true} -> F@reset_and_forget(Node, St
 {copies_left, length(F@queues_to_preserve(Node, AcceptedLoss))} end, Result =:= ok andalso
 F@remove_from_coordinator(Node, F@stream_coordinators(Members, Node)), Result end, F@remove_if_safe = fun (#{node :=
 Node, members := Members, accepted_loss := AcceptedLoss} = Inputs) -> Survey = F@survey_replicas(Members), case [Label
-|| Label <- F@queues_at_risk(Node, false, Survey), not F@is_accepted(Label, AcceptedLoss)] of [] -> IsBehind =
-fun(Queue) -> F@is_stream(Queue) andalso not F@other_replicas_catch_up(Queue, Node) end, case lists:search(IsBehind,
-F@queues_to_preserve(Node, AcceptedLoss)) of false -> F@remove_member(Inputs); {value, Stream} -> {behind,
+|| Label <- F@queues_at_risk(Node, false, Survey), not F@is_accepted(Label, AcceptedLoss)] of [] -> Streams = [Queue ||
+Queue <- F@queues_to_preserve(Node, AcceptedLoss), F@is_stream(Queue)], case Streams =/= [] andalso
+F@find_unready_stream(Streams, Node, Members) of false -> F@remove_member(Inputs); {value, Stream} -> {behind,
 [F@queue_label(Stream)]} end; AtRisk -> {lost, AtRisk} end end, F@quorum_critical_queues = fun (Node, Timeout) -> case
 erlang:function_exported(rabbit_upgrade_preparation, list_with_minimum_quorum_for_cli, 0) of true -> rpc:call(Node,
 rabbit_upgrade_preparation, list_with_minimum_quorum_for_cli, [], Timeout); false -> rpc:call(Node, rabbit_quorum_queue,

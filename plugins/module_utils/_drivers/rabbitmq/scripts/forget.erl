@@ -20,7 +20,7 @@
 %%   {critical, Count}                 queues or streams need the node for their quorum
 %%   {clients, Count}                  some clients could not be disconnected
 %%   {lost, [{Kind, VHost, Name}]}     these would be lost, and are not in accepted_loss
-%%   {behind, [{Kind, VHost, Name}]}   the other replicas of this stream have not caught up
+%%   {behind, [{Kind, VHost, Name}]}   the other replicas of this stream have not caught up, or do not run
 %%   {copies_left, Count}              queues or streams still list a replica on the node
 %%   {not_stopped, Error}              RabbitMQ did not stop on the node
 %%   {failed, Reason}                  an exception
@@ -30,7 +30,7 @@
 %%   2. For a dead node, check that it is still disconnected. For a running node, check that no queue needs it for its
 %%      quorum, and disconnect its clients.
 %%   3. Check again that only accepted queues and streams would be lost.
-%%   4. Wait until the other replicas of each stream have caught up.
+%%   4. Wait until the other replicas of each stream have caught up, and check that most of them run.
 %%   5. Store the replicas to restore as pending. Remove the node's replicas, and wait until no queue or stream lists
 %%      them. Remove the node from MQTT's Raft group.
 %%   6. Stop and reset a running node.
@@ -44,7 +44,7 @@
 -import(clients, [begin_maintenance/2, disconnect_clients/3, end_maintenance/3]).
 -import(queues, [all_queues/0, replica_nodes/1, has_replica_on/2, needs_majority/1, is_stream/1, queue_label/1,
                  delete_stream_replica/2]).
--import(replica_states, [survey_replicas/1, queues_at_risk/3]).
+-import(replica_states, [survey_replicas/1, replica_problem/3, queues_at_risk/3]).
 -import(pending, [add_pending_replicas/1]).
 
 main(#{node := Node, members := Members, is_running := IsRunning} = Inputs) ->
@@ -86,8 +86,8 @@ remove_if_safe(#{node := Node, members := Members, accepted_loss := AcceptedLoss
     Survey = survey_replicas(Members),
     case [Label || Label <- queues_at_risk(Node, false, Survey), not is_accepted(Label, AcceptedLoss)] of
         [] ->
-            IsBehind = fun(Queue) -> is_stream(Queue) andalso not other_replicas_catch_up(Queue, Node) end,
-            case lists:search(IsBehind, queues_to_preserve(Node, AcceptedLoss)) of
+            Streams = [Queue || Queue <- queues_to_preserve(Node, AcceptedLoss), is_stream(Queue)],
+            case Streams =/= [] andalso find_unready_stream(Streams, Node, Members) of
                 false -> remove_member(Inputs);
                 {value, Stream} -> {behind, [queue_label(Stream)]}
             end;
@@ -102,6 +102,22 @@ is_accepted({Kind, VHost, Name}, AcceptedLoss) ->
 queues_to_preserve(Node, AcceptedLoss) ->
     [Queue || Queue <- all_queues(), needs_majority(Queue), has_replica_on(Node, Queue),
               not is_accepted(queue_label(Queue), AcceptedLoss)].
+
+find_unready_stream(Streams, Node, Members) ->
+    case lists:search(fun(Stream) -> not other_replicas_catch_up(Stream, Node) end, Streams) of
+        false ->
+            Survey = survey_replicas(Members),
+            lists:search(fun(Stream) -> not most_other_replicas_run(Stream, Node, Survey) end, Streams);
+        Behind ->
+            Behind
+    end.
+
+%% The removal restarts the stream, which needs a majority of the other replicas. In an idle stream, a replica that
+%% cannot start still seems to have caught up.
+most_other_replicas_run(Stream, Node, #{nodes := Nodes} = Survey) ->
+    Others = replica_nodes(Stream) -- [Node],
+    Running = [Other || Other <- Others, lists:member(Other, Nodes), replica_problem(Other, Stream, Survey) =:= none],
+    2 * length(Running) > length(Others).
 
 %% Wait until a majority of the other replicas has the offset that is the newest now. A new replica of a stream is
 %% listed long before it has all data.
