@@ -344,12 +344,20 @@ releases:
       bugfixes:
         - all plugins - the printed command that installs a missing Python library
           now also works if uv installed Ansible.
+        - rabbitmq driver - removing a member could stop an idle stream if another
+          of its replicas could not start. The removal now waits until most of the
+          other replicas run.
+        - rabbitmq driver - with ``grow``, replacing a replica on a forgotten node
+          could stop a stream or one of its replicas for good. The driver now removes
+          the old replica once, and adds a replica only while the stream's others
+          run.
       security_fixes:
         - installation - installing or building from a checkout also copied your own
           files from its top directory, such as a Vault password. A system-wide installation
           made them readable by all users, and images included them. If you kept secrets
-          anywhere in the checkout, move them out before you upgrade. Then change them, and
-          delete the old images and tarballs.
+          anywhere in the checkout, move them out before you upgrade. Then change
+          them, and delete the old images and tarballs.
     fragments:
       - install.yml
+      - streams.yml
     release_date: '2027-01-01'

@@ -18,7 +18,7 @@ from tests.harness.amqp import client
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.erlang import rabbitmq_runs
 from tests.harness.erlang.rabbitmq import Rabbit, Rabbits, cluster, rabbits_again, without_disk
-from tests.harness.erlang.rabbitmq_runs import LIVE, text_of
+from tests.harness.erlang.rabbitmq_runs import LIVE, eval_from_guide, text_of
 from tests.harness.erlang.tls import NodeTls
 from tests.harness.waiting import wait_until
 
@@ -51,6 +51,13 @@ def heal_until_whole(heal: Heal, nodes: list[Rabbit]) -> None:
     while (result := heal(nodes))["verdict"] != "whole":
         assert time.monotonic() < deadline, text_of(result)
         time.sleep(0.5)
+
+
+def restart_stream_replica(node: Rabbit) -> None:
+    """Kill the node's only stream replica, and wait until the coordinator has started another."""
+    replicas = "[Pid || {_, Pid, _, _} <- supervisor:which_children(osiris_server_sup)]"
+    killed = node.eval(f"[Replica || Replica <- {replicas}, exit(Replica, kill)]")
+    wait_until(lambda: node.eval(replicas) not in {killed, "[]"}, 60, f"a new replica on {node.name}")
 
 
 def test_one_of_two_members_rejoins_with_an_empty_disk_while_the_other_keeps_running(
@@ -136,3 +143,28 @@ def test_commands_reset_an_empty_cluster_and_start_what_has_stopped(rabbits: Rab
         second.stop_app()
         second.paste(str(heal(nodes)["unreachable_nodes"]), "start_app")
         heal_until_whole(heal, nodes)
+
+
+@pytest.mark.extended
+def test_command_in_the_guide_starts_a_stream_replica_that_missed_an_election(rabbits: Rabbits, heal: Heal) -> None:
+    with rabbits(3) as nodes:
+        cluster(nodes)
+        leader, _, late = nodes
+        with client(leader.address) as shop:
+            shop.declare("log", "stream")
+            shop.publish("log", b"1")
+        heal_until_whole(heal, nodes)
+        leader.lead_coordinator()
+        # Suspend the coordinator's process that starts the replica, so that its report misses the election.
+        hold = "fun() -> register(holder, self()), erlang:suspend_process(Caller), receive go -> ok end end"
+        on_start = f"spawn(node(Caller), {hold}), timer:sleep(2000), done"
+        hook = f"fun(_, {{in, {{_, {{Caller, _}}, {{start_child, _}}}}}}, _) -> {on_start}; (_, _, _) -> ok end"
+        assert late.eval(f"sys:install(osiris_server_sup, {{{hook}, ok}})") == "ok"
+        for node in (late, leader):
+            restart_stream_replica(node)
+        time.sleep(12)  # After a start that has merely failed, the coordinator tries again within 10 s.
+        assert '"A stream replica stays stopped"' in text_of(heal(nodes))
+
+        eval_from_guide(late, "transfer_leadership")
+        heal_until_whole(heal, nodes)
+        wait_until(lambda: late.stream_end() == 0, 60, "the replica to have the message")

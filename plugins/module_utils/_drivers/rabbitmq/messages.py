@@ -281,10 +281,12 @@ def describe_replica_faults(problems: Iterable[ReplicaProblem], version: str) ->
         elif problem == "unknown":
             yield f"{node} did not report in time whether its replica of {abbreviate_names(queues)} runs"
         elif problem == "stopped":
+            has_stream = any(queue.startswith("stream:") for queue in queues)
+            for_streams = f'. For a stream, first see "A stream replica stays stopped" in {GUIDE}'
             yield (
                 f"the replica of {abbreviate_names(queues)} on {node} does not run. If the node is in maintenance "
                 "mode, run `rabbitmq-upgrade revive` on it. Otherwise see its log, and restart it if the replica does "
-                "not recover. A restart deletes the node's transient messages"
+                f"not recover. A restart deletes the node's transient messages{for_streams if has_stream else ''}"
             )
 
 
