@@ -233,12 +233,14 @@ class Rabbit(Beam):
     def has_shovel(self) -> bool:
         return self.eval("rabbit_direct:list_local()") != "[]"
 
-    def stream_end(self) -> int:
-        """Return the last offset of the node's only stream, or -1 if there is none."""
-        counters = "maps:values(osiris_counters:overview())"
-        return int(
-            self.eval(f"lists:max([-1 | [maps:get(offset, One) || One <- {counters}, is_map_key(offset, One)]])")
-        )
+    def stream_end(self, stream: str) -> int:
+        """Return the last offset of this node's replica of a stream, or -1 if it is empty or does not run."""
+        # A reused node keeps the counters of its earlier streams and roles.
+        child = "{Id, _, _, [Role]} <- supervisor:which_children(osiris_server_sup)"
+        is_replica = f'string:prefix(Id, "__{stream}_") =/= nomatch'
+        key = f'{{Role, {{resource, <<"/">>, queue, <<"{stream}">>}}}}'
+        counters = f"maps:get({key}, osiris_counters:overview(), #{{}})"
+        return int(self.eval(f"lists:max([-1 | [maps:get(offset, {counters}, -1) || {child}, {is_replica}]])"))
 
     def queues(self) -> frozenset[str]:
         return self.names("[binary_to_atom(N) || {resource, _, _, N} <- rabbit_amqqueue:list_names()]")

@@ -256,7 +256,7 @@ def test_member_is_removed_only_after_stream_replicas_have_caught_up(rabbits: Ra
             node.resume_streams()
         result = heal(staying, tmp_path, policy=LIVE)
         assert [link["node"] for link in result["pruned"]] == [leaving.name], result["warnings"]
-        assert max(node.stream_end() for node in staying) == 1
+        wait_until(lambda: all(node.stream_end("log") == 1 for node in staying), 60, "both messages on each replica")
 
 
 @pytest.mark.long
@@ -284,14 +284,14 @@ def test_member_is_not_removed_while_a_stream_could_not_restart_without_it(rabbi
         with client(leader.address) as shop:
             shop.declare("log", "stream")
             shop.publish("log", b"1")
-        wait_until(lambda: broken.stream_end() == 0, 60, "the replica to have the message")
+        wait_until(lambda: broken.stream_end("log") == 0, 60, "the replica to have the message")
         with broken.broken_stream():
             result = heal([leader, broken], tmp_path, policy=LIVE)
             assert not result["pruned"]
-            assert leaving.stream_end() == 0, result["warnings"]
+            assert leaving.stream_end("log") == 0, result["warnings"]
             with client(leader.address) as shop:
                 shop.publish("log", b"2")
-        wait_until(lambda: broken.stream_end() == 1 and leaving.may_stop(), 60, "the replica to recover")
+        wait_until(lambda: broken.stream_end("log") == 1 and leaving.may_stop(), 60, "the replica to recover")
         result = heal([leader, broken], tmp_path, policy=LIVE)
         assert [link["node"] for link in result["pruned"]] == [leaving.name], result["warnings"]
 
@@ -354,7 +354,7 @@ def test_members_that_lose_their_disks_one_by_one_rejoin_without_losing_a_messag
             assert [link["node"] for link in result["connected"]] == [emptied.name], result["warnings"]
             assert (result["verdict"], result["warnings"]) == ("whole", [])
             assert emptied.members() == nodes[0].members() == nodes[0].replicas("orders") == members.keys()
-            wait_until(lambda node=emptied: node.stream_end() == 0, 60, "RabbitMQ to fill the replica of the stream")
+            wait_until(lambda node=emptied: node.stream_end("log") == 0, 60, "RabbitMQ to fill the stream replica")
         nodes[0].kill()
         wait_until(lambda: emptied.has_leader("orders"), 60, "a leader")
         # On 3.10, basic.get goes only to the recorded leader.
@@ -392,7 +392,7 @@ def test_wiped_member_that_the_cluster_reaches_during_its_boot_gets_all_messages
                 shop.publish(queue, b"1")
         emptied = without_disk(nodes[2], stack, is_reachable=True)
         wait_until(lambda: heal([*nodes[:2], emptied], tmp_path)["verdict"] == "whole", 120, "a healthy cluster")
-        wait_until(lambda: emptied.stream_end() == 0, 60, "RabbitMQ to fill the replica of the stream")
+        wait_until(lambda: emptied.stream_end("log") == 0, 60, "RabbitMQ to fill the stream replica")
         wait_until(lambda: emptied.has_message("orders"), 60, "the replica to have the message")
 
 

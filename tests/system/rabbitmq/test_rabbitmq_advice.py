@@ -167,4 +167,4 @@ def test_command_in_the_guide_starts_a_stream_replica_that_missed_an_election(ra
 
         eval_from_guide(late, "transfer_leadership")
         heal_until_whole(heal, nodes)
-        wait_until(lambda: late.stream_end() == 0, 60, "the replica to have the message")
+        wait_until(lambda: late.stream_end("log") == 0, 60, "the replica to have the message")

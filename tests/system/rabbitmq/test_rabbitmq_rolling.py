@@ -116,7 +116,9 @@ def test_rolling_restart_loses_no_confirmed_message(brokers: Brokers) -> None:
     with client(nodes[0].address) as shop:
         assert confirmed <= set(iter(lambda: shop.take("orders"), None))
     # A confirmation needs only a majority of the replicas.
-    wait_until(lambda: nodes[0].stream_end() >= len(confirmed) - 1, 60, "the stream to hold all confirmed messages")
+    wait_until(
+        lambda: nodes[0].stream_end("log") >= len(confirmed) - 1, 60, "the stream to hold all confirmed messages"
+    )
 
 
 def test_two_brokers_restart_only_with_the_majority_accepted_and_no_replica_behind(
