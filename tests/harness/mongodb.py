@@ -10,6 +10,7 @@ import socket
 import subprocess
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -130,6 +131,8 @@ def initiate(servers: Sequence[Mongod], settings: dict[str, Any] = QUICK, **own_
         return all(first == "PRIMARY" and set(others) <= {"SECONDARY", "ARBITER"} for first, *others in views)
 
     wait_until(is_formed, 120, "the replica set")
+    read_config = partial(servers[0].command, "replSetGetConfig", commitmentStatus=True)
+    wait_until(lambda: read_config()["commitmentStatus"], 120, "the first configuration to be committed")
 
 
 def wait_until_missed(observers: Sequence[Mongod]) -> None:

@@ -213,8 +213,11 @@ def test_delayed_removal_has_no_effect_once_it_is_settled(tmp_path):
     with mongods(tmp_path, 3) as (a, b, c):
         initiate([a, b, c])
         with majority_writes([a, b, c]):
-            lost = heal([a, b], argv=["sh", "-c", swallow, str(held), sys.executable, str(PROGRAM)])
-            assert [one["state"] for one in lost["steps"]] == ["unknown"]
+            for _run in range(3):  # a run refuses the removal while a member of the new set lags behind
+                lost = heal([a, b], argv=["sh", "-c", swallow, str(held), sys.executable, str(PROGRAM)])
+                if held.exists():
+                    break
+            assert [one["state"] for one in lost["steps"]] == ["unknown"], warnings(lost)
             assert heal([a, b, c])["verdict"] == "whole"
             late = subprocess.run([sys.executable, PROGRAM], input=held.read_bytes(), capture_output=True, check=True)
         assert (json.loads(late.stdout)["outcome"], len(a.votes())) == ("failed", 3)
