@@ -13,9 +13,9 @@ unexport PYTHONDONTWRITEBYTECODE
 PARALLEL = --numprocesses $$((3 * $$(nproc))) --dist loadfile --no-loadscope-reorder
 # The slowest files start first, so that all workers finish at about the same time.
 RABBITMQ = tests/system/rabbitmq/test_rabbitmq.py tests/system/rabbitmq/test_rabbitmq_doubt.py tests/system/rabbitmq/test_rabbitmq_deployments.py
-SLOWEST = $(RABBITMQ) tests/system/rolling/test_rolling.py tests/system/runs/test_runner.py tests/system/reports/test_terminal.py \
-	tests/system/schedule/test_schedule_kubernetes.py tests/system/schedule/test_schedule_systemd.py tests/faults/test_members.py tests/system/awx/test_schedule_awx.py tests/system/runs/test_role_tasks.py \
-	tests/system/awx/test_schedule_awx_operations.py tests/system/schedule/test_schedule_cron.py tests/system/schedule/test_schedule_project.py
+SLOWEST = $(RABBITMQ) tests/system/rolling/test_rolling.py tests/system/runs/test_runner.py tests/system/docs/test_docs_existing_inventory.py \
+	tests/system/erlang/test_erlang_harm.py tests/system/strategies/test_dns_samples.py tests/system/strategies/test_extra_sources_mesh.py \
+	tests/system/stages/test_stages.py $(wildcard tests/system/schedule/test_*.py)
 SYSTEM = $(SLOWEST) $(filter-out $(SLOWEST),$(wildcard tests/faults/test_*.py tests/system/*/test_*.py))
 # make kubernetes runs this slow test against a real API server.
 ON_REAL_API = tests/system/schedule/test_schedule_kubernetes.py::test_schedule_role_changes_only_objects_that_it_created
