@@ -32,6 +32,9 @@ AS_MODULE = {"environment": {"FOR_A_PROCESS": "of its own"}}
 RUNNER = "runner"
 """The action name under which the runner's result for each topology is recorded."""
 
+SLOW_POLLING = "[defaults]\ninternal_poll_interval = 0.01\n"
+"""The start of an ``ansible.cfg``. By default, a waiting playbook wakes up a thousand times a second."""
+
 _BIN = Path(sys.executable).parent
 _TIMEOUT = 300
 
@@ -81,8 +84,8 @@ class Ansible:
 
     def __init__(self, home: Path, **environment: str) -> None:
         self.home = home
-        if home.is_dir():  # by default, a waiting playbook wakes up a thousand times a second
-            (home / ".ansible.cfg").write_text("[defaults]\ninternal_poll_interval = 0.01\n")
+        if home.is_dir():
+            (home / ".ansible.cfg").write_text(SLOW_POLLING)
         self.environment = {
             "PATH": f"{_BIN}{os.pathsep}{os.environ['PATH']}",
             "HOME": str(home),

@@ -30,6 +30,7 @@ from typing import Any
 
 import jinja2
 
+from tests.harness.ansible.command import SLOW_POLLING
 from tests.harness.ansible.forked import FAST_START
 from tests.harness.awx.api import Awx, now
 from tests.harness.awx.notifications import notify_of_approval, notify_of_job
@@ -231,8 +232,9 @@ class Jobs:
     def _runner_directory(self, project: int) -> Path:
         self._number += 1
         root = self._directory / f"awx_{self._number}"
-        for part in ("inventory", "env", "artifacts"):
+        for part in ("inventory", "env", "artifacts", "home"):
             (root / part).mkdir(parents=True)
+        (root / "home" / ".ansible.cfg").write_text(SLOW_POLLING)
         repository = self._controller.repositories[self._controller.get("projects", project)["scm_url"]]
         shutil.copytree(repository, root / "project")
         (root / "requirements_collections").symlink_to(ROOT / ".build" / "collections")

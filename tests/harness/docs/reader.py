@@ -16,6 +16,7 @@ from pathlib import Path
 
 from ansible.parsing.vault import VaultLib, VaultSecret
 
+from tests.harness.ansible.command import SLOW_POLLING
 from tests.harness.ansible.forked import FAST_START
 from tests.harness.docs.code_blocks import SHELL, Block
 from tests.harness.http_service import running
@@ -81,7 +82,7 @@ class Reader:
         """Write the files up to the next commands, run those, and return their output."""
         for block in self._blocks:
             if block.file:
-                self.write(block.file, _for_test_network(block.content))
+                self.write(block.file, _for_test_network(block.content).replace("[defaults]\n", SLOW_POLLING))
             elif block.text == _INSTALLATION:
                 self._environment["PATH"] = f"/opt/ansible/bin:{self._environment['PATH']}"
             else:

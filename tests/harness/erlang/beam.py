@@ -24,11 +24,12 @@ import tempfile
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
-from functools import partial
+from functools import cache, partial
 from pathlib import Path
 from typing import Any, Protocol, TypeVar
 
 from tests.harness.loopback import free_port, loopback_addresses
+from tests.harness.paths import ROOT
 from tests.harness.pipes import pipe
 from tests.harness.waiting import wait_frozen, wait_until
 
@@ -104,8 +105,7 @@ class Beam:
         command += ["-kernel", "inet_dist_use_interface", _erlang_address(interface or address)]
         family = "inet6" if ":" in address else "inet"
         command += ["-proto_dist", f"{family}_tls" if tls else f"{family}_tcp"]
-        if tls:
-            command += ["-ssl_dist_optfile", str(tls)]
+        command += ["-ssl_dist_optfile", str(tls)] if tls else _boot_without_crypto()
         if not pop:
             command += ["-kernel", "prevent_overlapping_partitions", "false"]
         if not connect_all:
@@ -318,6 +318,22 @@ def write_cookie(home: Path, cookie: str) -> Path:
     path.write_text(cookie)
     path.chmod(0o400)
     return path
+
+
+@cache
+def _boot_without_crypto() -> tuple[str, ...]:
+    """Return arguments that hide ``crypto`` behind an empty module until the node has booted.
+
+    Loading it takes a third of the CPU time of a boot, which needs it for one random number and falls back to ``rand``.
+    """
+    directory = ROOT / ".build" / "empty_crypto"
+    if not (directory / "crypto.beam").exists():
+        directory.mkdir(exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=directory) as own:
+            Path(own, "crypto.erl").write_text("-module(crypto).\n")
+            subprocess.run(["erlc", "crypto.erl"], cwd=own, check=True)
+            Path(own, "crypto.beam").replace(directory / "crypto.beam")
+    return "-pa", str(directory), "-eval", f'code:del_path("{directory}"), code:delete(crypto), code:purge(crypto)'
 
 
 def _erlang_address(address: str) -> str:

@@ -14,6 +14,7 @@ from functools import partial
 import pytest
 import yaml
 
+from tests.harness.ansible.command import SLOW_POLLING
 from tests.harness.docs.code_blocks import files, guide
 from tests.harness.etcd import Member, Members, etcds
 from tests.harness.etcd_networks import routed
@@ -86,7 +87,7 @@ def etcd() -> Iterator[tuple[Site, Members]]:
 def test_role_restarts_each_member_through_its_handler_until_a_host_is_unreachable(etcd: tuple[Site, Members]) -> None:
     site, members = etcd
     site.servers[0].kill()
-    site.write("ansible.cfg", "[defaults]\nroles_path = roles")
+    site.write("ansible.cfg", f"{SLOW_POLLING}roles_path = roles")
     options = (*ROLLING, "-e", "rolling_tasks=role.yml", "--tags", "etcd")
     run = site.ansible.playbook(*options, ANSIBLE_SHOW_CUSTOM_STATS="1")
     assert (run.code, site.restarted) == (4, [members[1].address, members[2].address]), run.output
@@ -181,7 +182,7 @@ def test_machines_with_two_redis_nodes_reboot_once_and_only_as_replicas() -> Non
             for number, (ssh, address) in enumerate(zip(site.ssh_addresses, net.addresses))
         }
         site.write("hosts", yaml.safe_dump({"redis": {"hosts": hosts}}))
-        site.write("ansible.cfg", "[privilege_escalation]\nbecome = true")
+        site.write("ansible.cfg", f"{SLOW_POLLING}[privilege_escalation]\nbecome = true")
         topology = {key: value for key, value in cluster.topology(cluster).items() if key != "topology"}
         site.write(
             "app.cluster.yml", json.dumps({"plugin": "selfheal.cluster.nodes", "topologies": {"cache": topology}})
