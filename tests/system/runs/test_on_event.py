@@ -85,7 +85,7 @@ def test_each_topology_gets_its_events_beside_a_hanging_hook_and_with_run_once(h
     assert COOKIE not in str(hooked.receiver.posts)
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_test_event_and_mistakes(hooked):
     with beams(2) as nodes:
         hooked.define(nodes)

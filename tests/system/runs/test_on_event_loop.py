@@ -116,7 +116,7 @@ def test_hanging_hook_delays_no_join_and_no_other_hook_and_is_stopped(hooked):
             assert "some events are still waiting" in loop.ends()
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_loop_in_the_users_own_play_passes_its_variables_or_says_that_it_delivers_at_its_end(hooked):
     skipped = {"ansible.builtin.fail": {}, "tags": "skipped"}
     hooked.write("event.yml", [_posting(greeting="{{ word }} {{ name_of_node }}", user="{{ ansible_user }}"), skipped])
@@ -154,7 +154,7 @@ def test_failed_discovery_and_a_loop_that_cannot_start_are_failures_and_no_depar
     ]
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_handlers_of_the_hooks_role_run_for_each_event_in_a_single_run_and_in_a_loop(hooked):
     hooked.write("lb/tasks/main.yml", [{"ansible.builtin.debug": {}, "changed_when": True, "notify": "reload"}])
     hooked.write("lb/handlers/main.yml", [{"name": "reload", **POST}])

@@ -27,6 +27,7 @@ def test_variable_that_the_schedule_lacks_fails_the_test_event_and_installs_noth
         assert schedule.host.run("test", "-e", "/etc/cron.d/selfheal").returncode
 
 
+@pytest.mark.extended
 def test_loop_warns_of_hooks_that_run_late(tmp_path):
     with scheduler(tmp_path, backend="systemd", loop=True) as schedule:
         schedule.host.write(schedule.file.with_name("event.yml"), "[]")
