@@ -296,7 +296,7 @@ def _describe_leftover_replicas(node: str, problems: Collection[ReplicaProblem],
     deletions = _join_commands(("rabbitmq-streams", "delete_replica", "--vhost", *path, node) for path in streams)
     remedies = {
         "queue": f"Run on a member: {format_command('rabbitmq-queues', 'shrink', node)}",
-        "stream": f"Run on a member: {deletions}",
+        "stream": f"Run on a member: {deletions}. Wait until a stream runs again before you remove another replica",
     }
     if version.startswith(("3.10.", "3.11.")):
         remedies["stream"] = f'See "A queue counts a forgotten node" in {GUIDE}'

@@ -104,7 +104,8 @@ is_still_pending([Count, VHost, Name]) when is_integer(Count) ->
 is_still_pending(_) ->
     true.
 
-%% Without a leader of the stream coordinator, each change of a stream would block for minutes.
+%% A stream may still be restarting unless all its replicas run. WithStreams is false if this call has restarted one,
+%% or if the stream coordinator has no leader, so that each change would block for minutes.
 can_grow(Queue, Node, Survey, WithStreams) ->
     Runs = fun(Other) -> replica_problem(Other, Queue, Survey) =:= none end,
     not has_replica_on(Node, Queue) andalso has_quorum(Queue, Survey)
