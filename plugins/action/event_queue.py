@@ -14,9 +14,9 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._model.roster import JOINED, LEFT
-from ..plugin_utils._execution.hooks import begin_event_hook
-from ..plugin_utils._execution.on_event.mailbox import receive
-from ..plugin_utils._execution.user_hosts import may_be_new_host
+from ..plugin_utils._hooks.located_events import begin_event_hook
+from ..plugin_utils._hooks.mailbox import receive
+from ..plugin_utils._topology.user_hosts import may_be_new_host
 
 _ARRIVALS = (JOINED, "joined", "added", "connect_failed", "connect_refused")
 """The events that can be a node's first."""
@@ -33,8 +33,8 @@ class ActionModule(ActionBase):
             mailbox = Path(self._templar.template(variables["__event"])["mailbox"])
             return {"changed": False, **self._take_event(mailbox, variables)}
         from ..modules.event_queue import COMMAND
-        from ..plugin_utils._execution.on_event.hook import build_test_event
-        from ..plugin_utils._execution.on_event.queue_action import QueueAction
+        from ..plugin_utils._actions.queue_action import QueueAction
+        from ..plugin_utils._hooks.hook import build_test_event
 
         if step == "test":
             event = build_test_event(variables.get("converge_result", {}))

@@ -15,11 +15,11 @@ from ansible.utils.display import Display
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._state.safeguards.maintenance import process_identity
 from ..modules.maintenance import COMMAND
-from ..plugin_utils._execution.batch import hosts_in_step
-from ..plugin_utils._execution.interruption import is_interrupted
-from ..plugin_utils._execution.module_action import ModuleAction
-from ..plugin_utils._execution.topology_host import TopologyHost, find_topology
+from ..plugin_utils._actions.module_action import ModuleAction
 from ..plugin_utils._inventory.machines import describe_machines, discovered_node_name
+from ..plugin_utils._runner.interruption import is_interrupted
+from ..plugin_utils._topology.batch import hosts_in_step
+from ..plugin_utils._topology.topology_host import TopologyHost, find_topology
 
 
 class ActionModule(ModuleAction):

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from ..modules.membership_info import COMMAND
-from ..plugin_utils._execution.module_action import ModuleAction
+from ..plugin_utils._actions.module_action import ModuleAction
 from ..plugin_utils._inventory.machines import NAMED_VARIABLE
 
 

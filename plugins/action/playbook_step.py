@@ -20,12 +20,9 @@ from ..module_utils._model.reasons import Verdict
 from ..module_utils._private_api import hide_task_source
 from ..module_utils._results.findings import warnings_beside_report
 from ..modules import membership, membership_info
-from ..plugin_utils._execution.arguments import arguments_from_host_variables
-from ..plugin_utils._execution.fleet import PlayRunner
-from ..plugin_utils._execution.hooks import begin_hooks, end_hooks
-from ..plugin_utils._execution.role_options import RoleOptions
-from ..plugin_utils._execution.task_file_options import next_step_from_options
-from ..plugin_utils._execution.topology_host import describe_missing_strategy
+from ..plugin_utils._actions.fleet import PlayRunner
+from ..plugin_utils._hooks.located_events import begin_hooks, end_hooks
+from ..plugin_utils._hooks.role_options import RoleOptions
 from ..plugin_utils._report.check import Criteria
 from ..plugin_utils._report.host_outcomes import (
     custom_stats,
@@ -38,6 +35,9 @@ from ..plugin_utils._report.terminal import show_check, show_table
 from ..plugin_utils._report.topology_result import parse_result
 from ..plugin_utils._report.trial import wants_artifact
 from ..plugin_utils._report.writing import FILES_SPEC
+from ..plugin_utils._task_files.options import next_step_from_options
+from ..plugin_utils._topology.arguments import arguments_from_host_variables
+from ..plugin_utils._topology.topology_host import describe_missing_strategy
 
 _COMMANDS = {"converge": membership.COMMAND, "read": membership_info.COMMAND}
 _SPEC = {

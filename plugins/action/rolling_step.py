@@ -24,16 +24,16 @@ from ..module_utils._model.names import abbreviate_names
 from ..module_utils._model.options import check_known_choice
 from ..module_utils._private_api import hide_task_source
 from ..module_utils._state.safeguards.maintenance import RUNNING, STOPPED
-from ..plugin_utils._execution.exit_report import set_exit_report
-from ..plugin_utils._execution.rolling import RollingPlanner
-from ..plugin_utils._execution.rolling_limit import check_limit
-from ..plugin_utils._execution.rolling_report import RollingProgress
-from ..plugin_utils._execution.rolling_tasks import TaskFile
-from ..plugin_utils._execution.user_hosts import describe_missing_hosts, describe_user_hosts, resolve_list
 from ..plugin_utils._inventory.escaping import escape_templates
 from ..plugin_utils._inventory.machines import find_discovered_hosts
 from ..plugin_utils._report.table import TableLine, wrap_text
 from ..plugin_utils._report.terminal import print_lines
+from ..plugin_utils._rolling.limit import check_limit
+from ..plugin_utils._rolling.planner import RollingPlanner
+from ..plugin_utils._rolling.report import RollingProgress
+from ..plugin_utils._rolling.tasks import TaskFile
+from ..plugin_utils._runner.exit_report import set_exit_report
+from ..plugin_utils._topology.user_hosts import describe_missing_hosts, describe_user_hosts, resolve_list
 from . import maintenance, membership_info, nodes_info
 
 Result = Mapping[str, Any]

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from ..modules.state_copy import COMMAND
-from ..plugin_utils._execution.module_action import ModuleAction
+from ..plugin_utils._actions.module_action import ModuleAction
 
 
 class ActionModule(ModuleAction):

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import TypeVar
 
-from ..plugin_utils._execution.interruption import install_signal_handler
+from ..plugin_utils._runner.interruption import install_signal_handler
 
 T = TypeVar("T")
 

@@ -13,7 +13,6 @@ from typing import Any
 from ansible.errors import AnsibleFilterError
 from ansible.utils.display import Display
 
-from ..plugin_utils._execution.hook_variables import explain_undefined_variable
 from ..plugin_utils._inventory.source_options import PluginError, strip_ansible_tags
 from ..plugin_utils._report.table import diagram_lines, summary_line
 from ..plugin_utils._report.topology_result import parse_result
@@ -22,6 +21,7 @@ from ..plugin_utils._schedule.kubernetes_files import check_size, kustomize_file
 from ..plugin_utils._schedule.kubernetes_yaml import format_manifest
 from ..plugin_utils._schedule.pod_spec import merge_pod_spec, sidecar_warnings
 from ..plugin_utils._schedule.project import Project, read_files
+from ..plugin_utils._topology.hook_variables import explain_undefined_variable
 
 
 def failure_text(result: Mapping[str, Any], no_log: Any) -> str:

@@ -79,7 +79,6 @@ from ansible.utils.display import Display
 from ..module_utils._config.argument_spec import DISCOVERY_SPEC
 from ..module_utils._model.suggestions import unknown_options
 from ..module_utils._private_api import remove_kubernetes_key_files
-from ..plugin_utils._execution.topology_host import TopologyHost, find_topology
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
 from ..plugin_utils._inventory.source_options import (
     PluginError,
@@ -89,6 +88,7 @@ from ..plugin_utils._inventory.source_options import (
     resolve_secrets,
     validate_source,
 )
+from ..plugin_utils._topology.topology_host import TopologyHost, find_topology
 
 
 class LookupModule(LookupBase):

@@ -25,12 +25,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import (
     parse_hosts_text as hosts_of,
 )
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.event_tail import format_event as event_line
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import TOPOLOGY_KEYS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import custom_stats
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import format_report_table as table_of
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import STATUSES
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._runner.event_tail import format_event as event_line
 
 from tests.harness.ansible.background import STATUS_EVENTS
 from tests.harness.ansible.command import Ansible

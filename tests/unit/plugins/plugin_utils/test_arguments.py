@@ -16,13 +16,13 @@ from ansible.errors import AnsibleError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest, execute_command
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import (
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._runner.runner import task_result
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._topology.arguments import (
     MistypedValueError,
     build_validated_request,
     short_secret_warnings,
 )
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.in_process import is_equivalent_interpreter
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import task_result
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._topology.in_process import is_equivalent_interpreter
 
 SECRET = "True"
 """The secret looks like the boolean True, which must not be masked."""

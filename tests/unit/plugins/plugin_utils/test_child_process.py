@@ -9,7 +9,7 @@ import os
 import signal
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.child_process import ChildProcess, Send
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._runner.child_process import ChildProcess, Send
 
 pytestmark = pytest.mark.filterwarnings("ignore:.*multi-threaded:DeprecationWarning")  # pytest itself has threads
 

@@ -10,7 +10,7 @@ import os
 from pathlib import Path
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.event_tail import EventTailer, format_event
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._runner.event_tail import EventTailer, format_event
 
 from tests.harness.waiting import wait_until
 

@@ -19,9 +19,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.id
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.source import emit_events
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.task_file_options import (
-    next_step_from_options,
-)
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import check_keys
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import (
     PluginError,
@@ -34,6 +31,9 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.kuberne
     required_rbac_rules,
 )
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.project import Controller
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._task_files.options import (
+    next_step_from_options,
+)
 
 WEB = {"strategy": "static", "config": {"nodes": ["127.0.0.1"], "node_basename": "web"}}
 WORKER = {"strategy": "static", "config": {"nodes": ["127.0.0.2"], "node_basename": "worker"}}

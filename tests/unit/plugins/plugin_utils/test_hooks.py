@@ -17,7 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.identiti
     identify_changed_nodes,
     merge_identities,
 )
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import hooks
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._hooks import located_events as hooks
 
 OLD = {"names": ["10.0.0.3"], "hosts": ["10.0.0.3"]}
 NEW = {"names": ["kv3", "10.0.0.4"], "hosts": ["10.0.0.4"]}

@@ -11,8 +11,8 @@ import signal
 from collections.abc import Iterator
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import interruption as _interruption
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.interruption import (
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._runner import interruption as _interruption
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._runner.interruption import (
     _track_active_run,
     install_signal_handler,
     is_interrupted,

@@ -15,9 +15,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest, execute_command
 from ansible_collections.selfheal.cluster.plugins.modules.membership import COMMAND
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import loop_supervisor
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import build_validated_request
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import task_result
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._runner import loop_supervisor
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._runner.runner import task_result
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._topology.arguments import build_validated_request
 
 
 def result_of_loop(command, request, is_interrupted):

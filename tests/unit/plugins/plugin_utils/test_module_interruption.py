@@ -12,7 +12,7 @@ from multiprocessing import get_context
 from multiprocessing.connection import Connection
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import interruption
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._runner import interruption
 
 pytestmark = pytest.mark.filterwarnings("ignore:.*multi-threaded:DeprecationWarning")  # pytest itself has threads
 

@@ -26,8 +26,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.round import WorkLeft
 from ansible_collections.selfheal.cluster.plugins.modules.membership import COMMAND
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import build_validated_request
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.loop_supervisor import supervise_loop
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._monitor import (
     conditions,
     loop_reporter,
@@ -39,6 +37,8 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._monitor.loop_rep
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._monitor.metrics_server import MetricsServer
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._monitor.monitor import _Monitor
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._monitor.pod_events import PodEvents
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._runner.loop_supervisor import supervise_loop
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._topology.arguments import build_validated_request
 
 from tests.harness.waiting import wait_until
 

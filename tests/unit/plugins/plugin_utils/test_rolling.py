@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.rolling import RollingPlanner
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.rolling_report import RollingProgress
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._rolling.planner import RollingPlanner
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._rolling.report import RollingProgress
 
 ADDRESSES = {"a": "10.0.0.1", "b": "10.0.0.1", "c": "10.0.0.3", "d": "10.0.0.4", "e": "10.0.0.5", "x": "10.0.0.9"}
 

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 from ansible.parsing.dataloader import DataLoader
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.rolling_tasks import TaskFile
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._rolling.tasks import TaskFile
 
 HOST = {"delegate_to": "{{ rolling_node.host }}"}
 PLAIN = {"systemd_service": {"name": "etcd"}}

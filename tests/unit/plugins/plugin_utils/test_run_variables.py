@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.run_variables import (
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._topology.run_variables import (
     assign_names,
     describe_dropped_safeguards,
     names_to_remove,

@@ -19,8 +19,8 @@ import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import signals as interruption
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import runner
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.role_options import HOOKS, RoleOptions
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._hooks.role_options import HOOKS, RoleOptions
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._runner import runner
 
 from tests.harness.paths import ROOT
 from tests.harness.waiting import wait_until

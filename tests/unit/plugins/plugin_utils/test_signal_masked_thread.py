@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import signal
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.interruption import SignalMaskedThread
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._runner.interruption import SignalMaskedThread
 
 
 def blocked() -> set[int]:

@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 from ansible.errors import AnsibleActionFail
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import task_file_steps as _steps
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.task_file_options import (
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._task_files import steps as _steps
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._task_files.options import (
     next_step_from_options,
 )
 

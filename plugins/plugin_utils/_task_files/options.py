@@ -21,7 +21,7 @@ from ...module_utils._rules.declared import UserDeclaredClusterBehaviour, rules_
 from ...module_utils._strategies.registry import get_declared_options
 from .._inventory.cluster_file import FACTS_SPEC
 from .._inventory.source_options import PluginError, strip_ansible_tags, validate_options, validate_source
-from .task_file_steps import next_step
+from .steps import next_step
 
 _OPTIONS_SPEC: dict[str, dict[str, Any]] = {
     "check_mode": {"type": "bool", "default": False},

@@ -24,22 +24,27 @@ from ansible.utils.display import Display
 from ...module_utils._model.errors import add_topology_prefix
 from ...module_utils._module import Command, CommandRequest
 from ...module_utils._private_api import inventory_host
+from .._hooks.hook import Hook
+from .._hooks.loops import prepare_hooks_of_loop
+from .._hooks.role_options import RoleOptions
+from .._hooks.trial import check_task_file, check_vault_password, send_test_event
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.source_options import TopologyError
 from .._monitor.health_files import HealthFiles
 from .._report.topology_result import parse_result
 from .._report.trial import TRIAL_VARIABLE
-from .arguments import MistypedValueError, arguments_from_host_variables, build_validated_request, short_secret_warnings
-from .event_tail import follow_event_files, with_absolute_events_file
-from .in_process import can_share_process
-from .loop_supervisor import report_failure
-from .on_event.hook import Hook
-from .on_event.loops import prepare_hooks_of_loop
-from .role_options import RoleOptions
-from .run_variables import REMOVE, assign_names, parse_names, parse_survey_answer
-from .runner import print_debug_log, run_topologies
-from .topology_host import TopologyHost
-from .trial import check_task_file, check_vault_password, send_test_event
+from .._runner.event_tail import follow_event_files, with_absolute_events_file
+from .._runner.loop_supervisor import report_failure
+from .._runner.runner import print_debug_log, run_topologies
+from .._topology.arguments import (
+    MistypedValueError,
+    arguments_from_host_variables,
+    build_validated_request,
+    short_secret_warnings,
+)
+from .._topology.in_process import can_share_process
+from .._topology.run_variables import REMOVE, assign_names, parse_names, parse_survey_answer
+from .._topology.topology_host import TopologyHost
 
 _INVALID_VARIABLE_ERRORS = (AnsibleError, TypeError, ValueError)
 

@@ -16,7 +16,7 @@ from ...module_utils._model.member_table import RUNS
 from ...module_utils._model.names import abbreviate_names, natural_sorted
 from ...module_utils._model.reasons import Reason
 from ...module_utils._reconcile.machines import find_machines
-from .user_hosts import choose_fallback_host
+from .._topology.user_hosts import choose_fallback_host
 
 Result = Mapping[str, Any]
 

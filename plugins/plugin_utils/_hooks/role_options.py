@@ -18,9 +18,9 @@ from ...module_utils._model.errors import OptionError
 from ...module_utils._reconcile.event_delivery import DEFAULT_TIMEOUT
 from ...module_utils._state.storage.location import turns_state_off
 from .._report.trial import TRIAL_VARIABLE
-from .hooks import HOOKS
-from .loop_supervisor import total_loop_duration_seconds
-from .on_event.hook import Hook
+from .._runner.loop_supervisor import total_loop_duration_seconds
+from .hook import Hook
+from .located_events import HOOKS
 
 _DRIVER_TASKS = ("list_nodes_tasks", "connect_tasks", "disconnect_tasks")
 _DRIVER_OPTIONS = ("driver", "driver_config", "connect", "disconnect", "list_nodes")

@@ -10,15 +10,15 @@ from typing import Any
 
 from ansible.template import Templar
 
-from ....module_utils._reconcile.event_delivery import QUEUE_SPEC
-from ..._inventory.cluster_file import describe_late_hooks
-from ..._inventory.controller_paths import with_controller_paths
-from ..._report.terminal import print_warning
-from ..arguments import build_validated_request
-from ..role_options import RoleOptions
+from ...module_utils._reconcile.event_delivery import QUEUE_SPEC
+from .._inventory.cluster_file import describe_late_hooks
+from .._inventory.controller_paths import with_controller_paths
+from .._report.terminal import print_warning
+from .._topology.arguments import build_validated_request
 from .command_line import CommandLine, why_no_second_playbook
 from .dispatcher import Dispatcher
 from .hook import find_queue_arguments
+from .role_options import RoleOptions
 
 _AS_MODULE = (
     "the loop runs as a separate module. Run it on the controller with Ansible's own Python, and without become, "

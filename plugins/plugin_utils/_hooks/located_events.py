@@ -19,8 +19,8 @@ from ...module_utils._model.roster import LEFT
 from ...module_utils._model.trouble import TROUBLE_EVENTS
 from ...module_utils._reconcile.machines import find_machines
 from .._inventory.machines import find_discovered_hosts
-from .exit_report import set_exit_report
-from .user_hosts import choose_fallback_host, describe_missing_hosts, describe_user_hosts
+from .._runner.exit_report import set_exit_report
+from .._topology.user_hosts import choose_fallback_host, describe_missing_hosts, describe_user_hosts
 
 HOOKS = {
     "joined": "on_join",

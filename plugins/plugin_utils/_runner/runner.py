@@ -15,11 +15,11 @@ import signal
 import tempfile
 import threading
 import time
-from collections.abc import Callable, Mapping
-from contextlib import AbstractContextManager, nullcontext, redirect_stderr, redirect_stdout, suppress
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import AbstractContextManager, contextmanager, nullcontext, redirect_stderr, redirect_stdout, suppress
 from functools import partial
 from multiprocessing import parent_process
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Protocol
 
 from ansible import constants as C
 from ansible.utils.display import Display
@@ -27,6 +27,7 @@ from ansible.utils.display import Display
 from ...module_utils._io.sharing import share_instances
 from ...module_utils._module import Command, CommandRequest, CommandResult, execute_command
 from ...module_utils._reconcile.signals import cancel_threads_on_signal
+from ...module_utils._state.storage.jobs import detect_run_context
 from .._monitor.monitor import monitor_loops
 from .child_process import ChildProcess, Send
 from .interruption import forward_interrupts_to_runner
@@ -34,7 +35,6 @@ from .loop_supervisor import report_failure, report_warning, supervise_loop, tot
 
 if TYPE_CHECKING:
     from .._monitor.loop_reporter import LoopReporter
-    from .on_event.dispatcher import Dispatcher
 
 _MAX_THREADS = 100
 """The maximum number of concurrent single runs. Loops are not limited, because they must all run at once."""
@@ -45,6 +45,16 @@ _POLL_SECONDS = 0.5
 _SLICE_SECONDS = 0.005
 _MAX_SLICES = 6
 """The number of time slices for which one run may delay the start of the next."""
+
+
+class Dispatcher(Protocol):
+    """Delivers a loop's events to its hook, in a thread beside the loop."""
+
+    def start(self, observer: LoopReporter | None) -> None: ...
+
+    def execute_loop(self, command: Command, request: CommandRequest) -> CommandResult: ...
+
+    def end_soon(self, is_urgent: bool) -> bool: ...
 
 
 def run_topologies(
@@ -202,14 +212,16 @@ class _RunThreads:
             os.kill(os.getpid(), signal.SIGTERM)
 
 
+@contextmanager
 def _dispatch_events(
     dispatchers: Mapping[str, Dispatcher], reporters: Mapping[str, LoopReporter], is_interrupted: Callable[[], bool]
-) -> AbstractContextManager[None]:
-    if not dispatchers:
-        return nullcontext()
-    from .on_event.dispatcher import run_dispatchers
-
-    return run_dispatchers(dispatchers, reporters, is_interrupted)
+) -> Iterator[None]:
+    """Deliver events during the block, and afterwards until the last are delivered or their time is over."""
+    for key, one in dispatchers.items():
+        one.start(reporters.get(key))
+    yield
+    while sum(one.end_soon(detect_run_context().is_scheduled or is_interrupted()) for one in dispatchers.values()):
+        time.sleep(_SLICE_SECONDS * 10)
 
 
 def _share_kubernetes_watches(is_needed: bool) -> AbstractContextManager[None]:

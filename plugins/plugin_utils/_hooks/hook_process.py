@@ -16,9 +16,9 @@ from typing import IO, Any
 
 from ansible import constants as C
 
-from ....module_utils._io.secrets import mask_tracked_secrets
-from ..._inventory.vault import MEMORY_DIRECTORY
-from ..hook_variables import explain_undefined_variable
+from ...module_utils._io.secrets import mask_tracked_secrets
+from .._inventory.vault import MEMORY_DIRECTORY
+from .._topology.hook_variables import explain_undefined_variable
 from .command_line import CommandLine
 from .hook import Hook
 from .mailbox import POLL_SECONDS, PREFIX, Mailbox, remove_leftovers

@@ -19,10 +19,10 @@ from ansible.template import Templar
 from ansible.utils.display import Display
 
 from ...module_utils._state.storage.location import turns_state_off
-from .arguments import warn_of_dropped_safeguards
-from .hooks import HOOKS
-from .in_process import becomes_on_controller
-from .topology_host import ROLE, TopologyHost
+from .._hooks.located_events import HOOKS
+from .._topology.arguments import warn_of_dropped_safeguards
+from .._topology.in_process import becomes_on_controller
+from .._topology.topology_host import ROLE, TopologyHost
 
 _STATE_OPTIONS = ("config", "driver", "extra_sources", "memory", "policy.scope")
 """The options that, with the name, select a topology's stored state."""

@@ -9,10 +9,10 @@ import os
 from collections.abc import Mapping
 from typing import Any
 
-from ....module_utils._state.events.backlog import name_holder
-from ..hooks import begin_event_hook, end_hooks
-from ..module_action import ModuleAction
-from .hook import find_queue_arguments, has_time_for_event
+from ...module_utils._state.events.backlog import name_holder
+from .._hooks.hook import find_queue_arguments, has_time_for_event
+from .._hooks.located_events import begin_event_hook, end_hooks
+from .module_action import ModuleAction
 
 
 class QueueAction(ModuleAction):

@@ -15,15 +15,15 @@ from ansible import constants as C
 from ansible.errors import AnsibleError
 from ansible.template import Templar
 
-from ....module_utils._config.topology import discovery_options_with_defaults
-from ....module_utils._model.findings import Code
-from ....module_utils._model.nodes import COMPLETE
-from ....module_utils._reconcile.event_delivery import QUEUE_SPEC
-from ....module_utils._state.events.backlog import new_event
-from ....module_utils._state.storage.jobs import detect_run_context
-from ..._inventory.source_options import TopologyError
-from ..arguments import arguments_from_host_variables, build_validated_request
-from ..interruption import is_interrupted
+from ...module_utils._config.topology import discovery_options_with_defaults
+from ...module_utils._model.findings import Code
+from ...module_utils._model.nodes import COMPLETE
+from ...module_utils._reconcile.event_delivery import QUEUE_SPEC
+from ...module_utils._state.events.backlog import new_event
+from ...module_utils._state.storage.jobs import detect_run_context
+from .._inventory.source_options import TopologyError
+from .._runner.interruption import is_interrupted
+from .._topology.arguments import arguments_from_host_variables, build_validated_request
 
 _SECONDS_IN_SCHEDULED_RUN = 45.0
 """The time after which a scheduled run starts no further hook, because the next run's joins would have to wait."""

@@ -31,14 +31,14 @@ from .._inventory.source_options import TopologyError
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
 from .._monitor.health_files import HealthFiles
 from .._monitor.task_reporter import TaskReporter
-from .arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
-from .event_tail import follow_event_files, with_absolute_events_file
-from .in_process import becomes_on_controller, can_run_in_process
-from .interruption import is_interrupted, stop_module_on_interrupt
-from .loop_supervisor import total_loop_duration_seconds
+from .._runner.event_tail import follow_event_files, with_absolute_events_file
+from .._runner.interruption import is_interrupted, stop_module_on_interrupt
+from .._runner.loop_supervisor import total_loop_duration_seconds
+from .._runner.runner import print_debug_log, run_topologies
+from .._topology.arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
+from .._topology.in_process import becomes_on_controller, can_run_in_process
+from .._topology.topology_host import ROLE, TopologyHost, describe_missing_strategy, find_topology
 from .named_task import NamedTask, warn_of_replaced_options
-from .runner import print_debug_log, run_topologies
-from .topology_host import ROLE, TopologyHost, describe_missing_strategy, find_topology
 
 
 class ModuleAction(ActionBase):
@@ -172,7 +172,7 @@ class ModuleAction(ActionBase):
         is_in_process = can_run_in_process(self._task, target_variables, self._templar, self._runs_on_controller)
         hook = None
         if "__converge_own_task" in variables and total_loop_duration_seconds(arguments.get("duration") or 0):
-            from .on_event.loops import prepare_hooks_of_loop  # most tasks are not loops
+            from .._hooks.loops import prepare_hooks_of_loop  # most tasks are not loops
 
             hook = prepare_hooks_of_loop(self._task, variables, self._templar, log_file, is_in_process)
         if is_in_process:

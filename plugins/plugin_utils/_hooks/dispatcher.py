@@ -10,25 +10,24 @@ import math
 import os
 import threading
 import time
-from collections.abc import Callable, Collection, Iterator, Mapping
-from contextlib import contextmanager, suppress
+from collections.abc import Collection
+from contextlib import suppress
 from functools import partial
 from typing import IO
 
 from ansible import constants as C
 
-from ....module_utils._loop.loop_observer import LoopObserver
-from ....module_utils._model.errors import ClusterError
-from ....module_utils._model.roster import DROPPED
-from ....module_utils._module import Command, CommandRequest, CommandResult, execute_command
-from ....module_utils._reconcile.event_delivery import open_queue
-from ....module_utils._results.events import add_timestamp, build_event
-from ....module_utils._state.events.backlog import Delivery, EventQueue, name_event, name_holder
-from ....module_utils._state.events.delivery_order import is_trouble
-from ....module_utils._state.events.event_log import backlog_listener
-from ....module_utils._state.events.unsaved_trouble import UnsavedTrouble, UnsavedTroubleQueue
-from ....module_utils._state.storage.jobs import detect_run_context
-from ..loop_supervisor import append_event
+from ...module_utils._loop.loop_observer import LoopObserver
+from ...module_utils._model.errors import ClusterError
+from ...module_utils._model.roster import DROPPED
+from ...module_utils._module import Command, CommandRequest, CommandResult, execute_command
+from ...module_utils._reconcile.event_delivery import open_queue
+from ...module_utils._results.events import add_timestamp, build_event
+from ...module_utils._state.events.backlog import Delivery, EventQueue, name_event, name_holder
+from ...module_utils._state.events.delivery_order import is_trouble
+from ...module_utils._state.events.event_log import backlog_listener
+from ...module_utils._state.events.unsaved_trouble import UnsavedTrouble, UnsavedTroubleQueue
+from .._runner.loop_supervisor import append_event
 from .command_line import CommandLine
 from .hook import Hook
 from .hook_process import start_hook_process
@@ -201,19 +200,6 @@ class Dispatcher:
         append_event(self._log_file, self._request.topology, event, self._request.mask_secrets(text))
         if event in ("hook_failed", DROPPED):
             self._observer.record_event(add_timestamp(build_event(event, None, text)))
-
-
-@contextmanager
-def run_dispatchers(
-    dispatchers: Mapping[str, Dispatcher], observers: Mapping[str, LoopObserver], is_interrupted: Callable[[], bool]
-) -> Iterator[None]:
-    """Deliver events during the block, and afterwards until the last are delivered or their time is over."""
-    for key, one in dispatchers.items():
-        one.start(observers.get(key))
-    yield
-    is_scheduled = detect_run_context().is_scheduled
-    while sum(one.end_soon(is_scheduled or is_interrupted()) for one in dispatchers.values()):
-        time.sleep(_POLL_SECONDS / 4)
 
 
 def _take_slot(first: int = 0) -> IO[bytes] | None:

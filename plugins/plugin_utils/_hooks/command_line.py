@@ -17,9 +17,9 @@ from ansible import context
 from ansible.parsing.vault import VaultHelper
 from ansible.template import is_trusted_as_template
 
-from ....module_utils._private_api import inventory_host
-from ..._inventory.vault import share_vault_passwords
-from ..._monitor.health_files import DIRECTORY_VARIABLE
+from ...module_utils._private_api import inventory_host
+from .._inventory.vault import share_vault_passwords
+from .._monitor.health_files import DIRECTORY_VARIABLE
 from .hook import Hook
 
 _OPTIONS = {

@@ -16,10 +16,10 @@ from ansible.parsing.vault import EncryptedString
 from ...module_utils._config.sources import written_sources
 from ...module_utils._model.nodes import PARTIAL
 from ...module_utils._model.reasons import Verdict
-from .hook_variables import find_named_variables
-from .on_event.command_line import CommandLine
-from .on_event.hook import Hook, build_test_event
-from .on_event.hook_process import start_hook_process
+from .._topology.hook_variables import find_named_variables
+from .command_line import CommandLine
+from .hook import Hook, build_test_event
+from .hook_process import start_hook_process
 
 _END_OF_AWX_MARKER = "\x1b[K"
 """In an AWX job, ansible-runner puts an event's ID before each line of the hook's output."""
