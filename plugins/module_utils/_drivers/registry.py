@@ -9,10 +9,9 @@ uses it. The imports are statements, because Ansible reads those to decide which
 
 from __future__ import annotations
 
-from typing import Callable, Mapping
+from typing import TYPE_CHECKING, Callable, Mapping
 
 from .._model.options import DriverOptions, Topology
-from .base import Driver
 from .ejabberd import options as ejabberd
 from .erlang import options as erlang
 from .etcd import options as etcd
@@ -20,6 +19,9 @@ from .exec import options as exec_driver
 from .external import options as external
 from .rabbitmq import options as rabbitmq
 from .redis_cluster import options as redis_cluster
+
+if TYPE_CHECKING:
+    from .base import Driver
 
 
 def _load_erlang() -> Callable[[Topology], Driver]:

@@ -6,22 +6,22 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from typing import Any, Mapping
 
 from ..._io.programs import ARGV
 from ..._model.display import Column
 from ..._model.errors import OptionError
 from ..._model.options import DriverOptions, Option, duration_option, port_option, positive_int_option
-from .protocol import Json
 from .shipped import LIBRARIES
 
 
-def _check_secrets(option: str, secrets: Json) -> None:
+def _check_secrets(option: str, secrets: Mapping[str, Any]) -> None:
     for name, value in secrets.items():
         if not isinstance(value, str):
             raise OptionError(f"{option}.{name}", "is not a string: quote it")
 
 
-def _check_one_program(config: Json) -> None:
+def _check_one_program(config: Mapping[str, Any]) -> None:
     if config["argv"] and config["program"]:
         raise OptionError("driver_config.argv", "cannot be combined with driver_config.program. Remove one of them")
     if not config["argv"] and not config["program"]:
