@@ -143,3 +143,11 @@ def split_list_items(values: Iterable[Any], at_blanks: bool = True) -> list[Any]
         run = list(group)
         entries += filter(None, map(str.strip, entry.findall(",".join(run)))) if is_text else run
     return rejoin_split_passwords(entries)
+
+
+def total_loop_duration_seconds(duration: Any) -> float:
+    """Return the option ``duration`` in seconds. An invalid value gives 0, and the run itself reports the error."""
+    try:
+        return parse_duration("duration", duration)
+    except OptionError:
+        return 0.0

@@ -10,12 +10,12 @@ down and unreported for hours.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
-from contextlib import suppress
-from typing import TYPE_CHECKING, Any
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager, suppress
+from typing import TYPE_CHECKING, NamedTuple
 
 from ...module_utils._config.topology import parse_fail_on, parse_topology
-from ...module_utils._config.values import parse_duration
+from ...module_utils._config.values import total_loop_duration_seconds
 from ...module_utils._loop.loop_observer import current_observer
 from ...module_utils._loop.timing import Backoff, LoopTiming, parse_loop_timing
 from ...module_utils._model.errors import ClusterError
@@ -24,6 +24,7 @@ from ...module_utils._module import CommandRequest, CommandResult
 from ...module_utils._reconcile.runs import check_max_rounds
 from ...module_utils._results.events import add_timestamp, build_event
 from ...module_utils._results.events_file import EventsFile
+from .._monitor.monitor import monitor_loops
 
 if TYPE_CHECKING:
     from .._monitor.loop_reporter import LoopReporter
@@ -35,12 +36,34 @@ _ACCUMULATED_KEYS = ("connected", "pruned", "events")
 """The result keys that accumulate over restarts."""
 
 
-def total_loop_duration_seconds(duration: Any) -> float:
-    """Return the option ``duration`` in seconds. An invalid value gives 0, and the run itself reports the error."""
-    try:
-        return parse_duration("duration", duration)
-    except ClusterError:
-        return 0.0
+class SupervisedLoop(NamedTuple):
+    """A loop that is restarted after a failure. ``reporter`` is set in a pod that has probes."""
+
+    request: CommandRequest
+    reporter: LoopReporter | None
+
+    def run(self, run: Callable[[CommandRequest], CommandResult], is_interrupted: Callable[[], bool]) -> CommandResult:
+        return supervise_loop(run, self.request, is_interrupted, self.reporter)
+
+    def report_failed_start(self, problem: str) -> None:
+        report_failure(self.request.params["events_file"], self.request.topology, problem, is_final=True)
+        if self.reporter:
+            self.reporter.record_failure(problem)
+            self.reporter.record_end()
+
+
+@contextmanager
+def supervise_loops(loops: Mapping[str, CommandRequest], restart_all: bool) -> Iterator[Mapping[str, SupervisedLoop]]:
+    """Monitor the loops during the block, and yield the supervised loops, keyed like ``loops``.
+
+    :param restart_all: whether to supervise the loops outside a pod that has probes too.
+    """
+    with monitor_loops(loops, lambda text: _report_warning(next(iter(loops.values())), text)) as reporters:
+        yield {
+            key: SupervisedLoop(request, reporters.get(key))
+            for key, request in loops.items()
+            if restart_all or key in reporters
+        }
 
 
 def supervise_loop(
@@ -102,7 +125,7 @@ def report_failure(events_file: str, topology: str, problem: str, is_final: bool
     append_event(events_file, topology, event, reason)
 
 
-def report_warning(request: CommandRequest, text: str) -> None:
+def _report_warning(request: CommandRequest, text: str) -> None:
     """Write a problem of the loops' monitor to a loop's events file."""
     append_event(request.params["events_file"], request.topology, "warning", request.mask_secrets(text))
 

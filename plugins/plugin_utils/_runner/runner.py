@@ -24,17 +24,17 @@ from typing import TYPE_CHECKING, Any, Protocol
 from ansible import constants as C
 from ansible.utils.display import Display
 
+from ...module_utils._config.values import total_loop_duration_seconds
 from ...module_utils._io.sharing import share_instances
 from ...module_utils._module import Command, CommandRequest, CommandResult, execute_command
 from ...module_utils._reconcile.signals import cancel_threads_on_signal
 from ...module_utils._state.storage.jobs import detect_run_context
-from .._monitor.monitor import monitor_loops
 from .child_process import ChildProcess, Send
 from .interruption import forward_interrupts_to_runner
-from .loop_supervisor import report_failure, report_warning, supervise_loop, total_loop_duration_seconds
 
 if TYPE_CHECKING:
     from .._monitor.loop_reporter import LoopReporter
+    from .loop_supervisor import SupervisedLoop
 
 _MAX_THREADS = 100
 """The maximum number of concurrent single runs. Loops are not limited, because they must all run at once."""
@@ -106,25 +106,24 @@ def run_in_threads(
     open_files = _raise_open_files_limit()
     limit = len(requests) if has_loops else max(1, min(_MAX_THREADS, open_files // _OPEN_FILES_PER_RUN))
     with (
-        monitor_loops(loops, lambda text: report_warning(next(iter(loops.values())), text)) as reporters,
+        _supervise_loops(loops, restart_loops) as supervised,
         share_instances(),
         _share_kubernetes_watches(has_loops and len(requests) > 1),
         cancel_threads_on_signal() as is_interrupted,
-        _dispatch_events(hooks, reporters, is_interrupted),
+        _dispatch_events(hooks, supervised, is_interrupted),
     ):
+        reporters = {key: loop.reporter for key, loop in supervised.items() if loop.reporter}
 
         def run_request(
-            request: CommandRequest, reporter: LoopReporter | None, hook: Dispatcher | None
+            request: CommandRequest, loop: SupervisedLoop | None, hook: Dispatcher | None
         ) -> dict[str, Any]:
             run = partial(hook.execute_loop if hook else execute_command, command)
             if is_interrupted():
                 return _failed_result(request, "interrupted before the run started")
-            if reporter or (restart_loops and _is_loop_request(request)):
-                return task_result(request, supervise_loop(run, request, is_interrupted, reporter))
-            return task_result(request, run(request))
+            return task_result(request, loop.run(run, is_interrupted) if loop else run(request))
 
         def run_worker(key: str, request: CommandRequest) -> None:
-            send(key, run_request(request, reporters.get(key), hooks.get(key)))
+            send(key, run_request(request, supervised.get(key), hooks.get(key)))
             if key in reporters:
                 reporters[key].record_end()
 
@@ -137,11 +136,8 @@ def run_in_threads(
                 if restart_loops and _is_loop_request(request):
                     advice = "Raise the process or memory limit, or select fewer topologies"
                     problem = f"a thread for the reconciliation loop could not start: {error}. {advice}"
-                    report_failure(request.params["events_file"], request.topology, problem, is_final=True)
+                    supervised[key].report_failed_start(problem)
                     send(key, _failed_result(request, problem))
-                    if key in reporters:
-                        reporters[key].record_failure(problem)
-                        reporters[key].record_end()
                 else:
                     without_thread.append((key, request))
                     limit = limit if has_loops else max(1, len(threads.running))
@@ -214,14 +210,24 @@ class _RunThreads:
 
 @contextmanager
 def _dispatch_events(
-    dispatchers: Mapping[str, Dispatcher], reporters: Mapping[str, LoopReporter], is_interrupted: Callable[[], bool]
+    dispatchers: Mapping[str, Dispatcher], loops: Mapping[str, SupervisedLoop], is_interrupted: Callable[[], bool]
 ) -> Iterator[None]:
     """Deliver events during the block, and afterwards until the last are delivered or their time is over."""
     for key, one in dispatchers.items():
-        one.start(reporters.get(key))
+        one.start(loops[key].reporter if key in loops else None)
     yield
     while sum(one.end_soon(detect_run_context().is_scheduled or is_interrupted()) for one in dispatchers.values()):
         time.sleep(_SLICE_SECONDS * 10)
+
+
+def _supervise_loops(
+    loops: Mapping[str, CommandRequest], restart_all: bool
+) -> AbstractContextManager[Mapping[str, SupervisedLoop]]:
+    if not loops:
+        return nullcontext({})
+    from .loop_supervisor import supervise_loops  # this loads the reconciler, the state and the monitor
+
+    return supervise_loops(loops, restart_all)
 
 
 def _share_kubernetes_watches(is_needed: bool) -> AbstractContextManager[None]:
