@@ -21,6 +21,7 @@ from ansible.utils.display import Display
 
 from ...module_utils._config.argument_errors import describe_argument_errors
 from ...module_utils._config.topology import discovery_options_with_defaults
+from ...module_utils._config.values import total_loop_duration_seconds
 from ...module_utils._io.awx_job import export_awx_launch
 from ...module_utils._model.errors import add_topology_prefix
 from ...module_utils._model.names import abbreviate_names
@@ -33,7 +34,6 @@ from .._monitor.health_files import HealthFiles
 from .._monitor.task_reporter import TaskReporter
 from .._runner.event_tail import follow_event_files, with_absolute_events_file
 from .._runner.interruption import is_interrupted, stop_module_on_interrupt
-from .._runner.loop_supervisor import total_loop_duration_seconds
 from .._runner.runner import print_debug_log, run_topologies
 from .._topology.arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
 from .._topology.in_process import becomes_on_controller, can_run_in_process
