@@ -14,12 +14,12 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ._config.argument_errors import describe_argument_errors
 from ._config.argument_spec import top_level_spec
 from ._config.secret_options import find_secret_options, mask_options
+from ._io.debug_log import capture_log
 from ._io.secrets import mask
 from ._model.errors import ClusterError, ErrorWithModuleResult, MissingLibraryError, add_topology_prefix
 from ._model.options import Spec
 from ._model.results import ModuleResult
 from ._private_api import module_verbosity
-from ._reconcile.debug_log import capture_log
 from ._results.findings import REPORTED_VARIABLE, warnings_beside_report
 
 DEBUG_VERBOSITY = 3

@@ -182,11 +182,11 @@ notes:
 
 from ..module_utils._config.argument_spec import DISCOVERY_SPEC
 from ..module_utils._config.topology import parse_source
+from ..module_utils._io.debug_log import log_discovery, log_duration
 from ..module_utils._model.errors import ErrorWithModuleResult
 from ..module_utils._model.nodes import FAILED, PARTIAL
 from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, CommandRequest, run_as_module
-from ..module_utils._reconcile.debug_log import log_discovery, log_duration
 from ..module_utils._results.discovery_data import discovery_to_result
 from ..module_utils._strategies.registry import discover
 

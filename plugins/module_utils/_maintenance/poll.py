@@ -10,12 +10,13 @@ import math
 from typing import Awaitable, Callable, Mapping, NamedTuple, Optional
 
 from .._drivers.base import Driver
+from .._io.debug_log import log_discovery
 from .._model.errors import RoundAborted
 from .._model.nodes import FAILED, Discovery
 from .._model.observation import Observation, without_other_applications
 from .._model.policy import Policy
 from .._model.readiness import ReplicationState
-from .._reconcile.debug_log import log_discovery, log_observation
+from .._reconcile.debug_log import log_observation
 from .._reconcile.stored_facts import with_stored_facts
 from .._rules.stopping import StopRules
 from .._state.safeguards.maintenance import pod_of_node

@@ -15,6 +15,7 @@ from typing import Any, Awaitable, Callable
 
 from .._drivers.base import Driver
 from .._drivers.registry import create_driver
+from .._io.signals import cancel_on_signal
 from .._io.threads import to_thread
 from .._model.findings import Code, Finding, findings_with_code
 from .._model.machines import identify_members
@@ -25,7 +26,6 @@ from .._model.readiness import ServerProcess
 from .._model.results import ModuleResult
 from .._reconcile.machines import find_machines
 from .._reconcile.runs import run_in_new_event_loop
-from .._reconcile.signals import cancel_on_signal
 from .._results.events import Emit
 from .._results.findings import finding_to_result, format_warnings, group_findings
 from .._state.storage.clock import iso_time

@@ -9,6 +9,7 @@ import asyncio
 from typing import Awaitable, Callable, Mapping, Optional, Sequence
 
 from .._drivers.base import Driver
+from .._io.debug_log import log_duration
 from .._io.request_guard import RequestBlockedError, guard_requests
 from .._model.errors import ClusterError
 from .._model.findings import Code, Finding
@@ -19,7 +20,7 @@ from .._model.plan import CONNECT, PRUNE, Action, Plan, Stage
 from .._results.record import RunRecord
 from .._state.topology_state import TopologyState
 from .connect_history import ConnectHistory
-from .debug_log import log_duration, log_outcome
+from .debug_log import log_outcome
 from .gates import read_gates
 from .harm_watch import HarmWatch
 

@@ -12,12 +12,12 @@ from enum import Enum, auto
 from typing import Optional
 
 from .._drivers.base import Driver
+from .._io.debug_log import log_duration
 from .._model.observation import Observation
 from .._model.plan import CONNECT, Plan
 from .._results.record import RunRecord
 from .._state.storage.backend import StateError
 from .._state.topology_state import TopologyState
-from .debug_log import log_duration
 
 _STEP = 0.25
 """Seconds after which a waiting loop checks whether the holder has stalled."""

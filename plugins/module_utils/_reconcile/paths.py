@@ -6,12 +6,12 @@
 from __future__ import annotations
 
 from .._drivers.base import Driver
+from .._io.debug_log import log_duration
 from .._model.harm import BrokenPath
 from .._model.observation import Observation
 from .._model.plan import Plan
 from .._planner.separation import find_pairs_to_be_linked
 from .._state.topology_state import TopologyState
-from .debug_log import log_duration
 
 
 async def find_broken_paths(

@@ -10,6 +10,7 @@ import logging
 from enum import Enum
 from typing import Awaitable, NamedTuple, Optional, Sequence, TypeVar
 
+from .._io.debug_log import log_duration
 from .._model.findings import OUTSIDE_CODES
 from .._model.harm import BrokenPath, Harm
 from .._model.nodes import COMPLETE, Discovery
@@ -24,7 +25,7 @@ from .._planner.prune import prune_candidates
 from .._results.record import RunRecord
 from .._rules.base import Rules
 from .confirmation import confirm_discovery
-from .debug_log import log_duration, log_plan
+from .debug_log import log_plan
 from .executor import Outcomes, failed_nodes, pending_nodes, pruned_nodes
 from .former_members import FormerMembers, describe_handover, describe_unrelated_list
 from .locking import Access, acquire_lock, keep_plain_connects

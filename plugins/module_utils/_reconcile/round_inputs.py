@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 from typing import Awaitable, Callable, NamedTuple, Optional, Sequence
 
 from .._drivers.base import Driver
+from .._io.debug_log import log_discovery, log_duration
 from .._model.errors import RoundAborted
 from .._model.findings import NO_ANSWER_CODES
 from .._model.harm import BrokenPath
@@ -26,7 +27,7 @@ from .._results.record import RunRecord
 from .._rules.base import Rules
 from .._state.topology_state import TopologyState
 from .._strategies.registry import has_cross_check
-from .debug_log import log_discovery, log_duration, log_observation
+from .debug_log import log_observation
 from .executor import PlanExecutor
 from .gates import read_gates
 from .named_members import NamedMembers

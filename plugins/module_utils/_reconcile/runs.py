@@ -12,6 +12,7 @@ from .._config.topology import BUSY, parse_fail_on
 from .._drivers.registry import create_driver
 from .._io.net import parse_ip_literal, resolve_host
 from .._io.request_guard import report_request
+from .._io.signals import cancel_on_signal
 from .._io.threads import to_thread
 from .._model.errors import OptionError, RoundAborted, RoundError, UnreachableError
 from .._model.findings import Code
@@ -25,7 +26,6 @@ from .._results.record import PreviousRunEndState, RunRecord
 from .._state.topology_state import TopologyState
 from .._strategies.registry import discover
 from .reconciler import Reconciler
-from .signals import cancel_on_signal
 from .source_reader import SourceReader
 
 _RESOLVER_TIMEOUT = 2.0

@@ -19,7 +19,7 @@ from multiprocessing import get_context
 from multiprocessing.connection import Connection
 from typing import Any, cast
 
-from ...module_utils._reconcile.signals import SIGNALS
+from ...module_utils._io.signals import SIGNALS
 
 Send = Callable[[str, Mapping[str, Any]], None]
 """Sends a topology's key and result to the parent. Any thread may call it."""

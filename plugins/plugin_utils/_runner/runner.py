@@ -26,8 +26,8 @@ from ansible.utils.display import Display
 
 from ...module_utils._config.values import total_loop_duration_seconds
 from ...module_utils._io.sharing import share_instances
+from ...module_utils._io.signals import cancel_threads_on_signal
 from ...module_utils._module import Command, CommandRequest, CommandResult, execute_command
-from ...module_utils._reconcile.signals import cancel_threads_on_signal
 from ...module_utils._state.storage.jobs import detect_run_context
 from .child_process import ChildProcess, Send
 from .interruption import forward_interrupts_to_runner

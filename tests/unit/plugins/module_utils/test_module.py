@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 from ansible.module_utils.testing import patch_module_args
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.debug_log import log
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
     MissingLibraryError,
     OptionError,
@@ -20,7 +21,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest, run_as_module
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.debug_log import log
 
 SECRET = "a-secret-nobody-may-see"
 SPEC = {"topology": {"type": "str", "default": "default"}, "secret": {"type": "str", "no_log": True}}

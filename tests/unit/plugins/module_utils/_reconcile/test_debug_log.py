@@ -12,12 +12,12 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._io import debug_log
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.debug_log import log
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError, RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest, execute_command
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import debug_log
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.debug_log import log
 
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Runs
