@@ -7,18 +7,20 @@ from __future__ import annotations
 
 import json
 from dataclasses import replace
-from typing import Any, Iterable, Iterator, Mapping, Sequence, Union
+from typing import TYPE_CHECKING, Any, Iterable, Iterator, Mapping, Sequence, Union
 
 from .._model.findings import NO_ANSWER_CODES, NODE_CODES, OUTSIDE_CODES, SCHEDULE_CODES, Code, Finding
 from .._model.names import abbreviate_names, natural_sorted
 from .._model.nodes import FAILED, Discovery
-from .._model.observation import Observation
 from .._model.outcomes import Failed, Pending, Unknown
 from .._model.plan import CONNECT, PRUNE, Action, Plan
 from .._model.reasons import Reason
 from .._model.results import FindingResult, OverrideResult, RefusalCause
-from .._planner.obstacles import Override
 from .operations import verb_for_action
+
+if TYPE_CHECKING:  # every module imports this file, also for a discovery
+    from .._model.observation import Observation
+    from .._planner.obstacles import Override
 
 REPORTED_VARIABLE = "SELFHEAL_CLUSTER_REPORTED"
 """A playbook sets this environment variable to signal to modules that it will print a report."""
