@@ -746,7 +746,6 @@ from dataclasses import replace
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._config.topology import parse_topology
 from ..module_utils._config.values import parse_duration
-from ..module_utils._loop.loop import run_loop
 from ..module_utils._loop.timing import parse_loop_timing
 from ..module_utils._model.errors import OptionError, RoundError
 from ..module_utils._model.results import ModuleResult
@@ -788,6 +787,8 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
         events = EventsFile(topology.name, params["events_file"], request.mask_secrets)
         if request.check_mode or not timing.duration:
             return converge(topology, request.check_mode, params["max_rounds"], params["full"], state, events.append)
+        from ..module_utils._loop.loop import run_loop  # most tasks are single runs
+
         try:
             looped = run_loop(topology, params["max_rounds"], params["full"], timing, events.append, state)
         except RoundError as error:
