@@ -21,7 +21,6 @@ from ...module_utils._config.argument_spec import DEFAULT_DRIVER, TOPOLOGY_SPEC
 from ...module_utils._config.sources import EXTRA_SOURCES, written_sources
 from ...module_utils._config.topology import check_driver_supports_options, parse_fail_on, parse_watch_option
 from ...module_utils._drivers import registry as drivers
-from ...module_utils._drivers import tasks
 from ...module_utils._model.errors import OptionError
 from ...module_utils._model.options import CALLS, check_known_choice, foreign_options
 from ...module_utils._model.suggestions import unknown_options
@@ -178,6 +177,8 @@ def _check_strategy_and_driver(options: Mapping[str, Any], known: Mapping[str, A
     fail_on = known.get("fail_on") or ()
     parse_fail_on([fail_on] if isinstance(fail_on, str) else [word for word in fail_on if word])
     if any(options.get(key) for key in _TASK_FILE_OPTIONS):
+        from ...module_utils._drivers import tasks  # this loads the base class of the drivers, and the rules
+
         check_driver_supports_options("task files", tasks.OPTIONS, known)
     elif any(options.get(key) for key in _DRIVER_OPTIONS):
         _check_driver(options, known)
