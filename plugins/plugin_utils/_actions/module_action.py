@@ -13,7 +13,7 @@ import tempfile
 from collections.abc import Mapping
 from contextlib import AbstractContextManager, nullcontext
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ansible import constants as C
 from ansible.plugins.action import ActionBase
@@ -30,8 +30,6 @@ from ...module_utils._results.findings import REPORTED_VARIABLE, warnings_beside
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.source_options import TopologyError
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
-from .._monitor.health_files import HealthFiles
-from .._monitor.task_reporter import TaskReporter
 from .._runner.event_tail import follow_event_files, with_absolute_events_file
 from .._runner.interruption import is_interrupted, stop_module_on_interrupt
 from .._runner.runner import print_debug_log, run_topologies
@@ -39,6 +37,9 @@ from .._topology.arguments import arguments_from_host_variables, build_validated
 from .._topology.in_process import becomes_on_controller, can_run_in_process
 from .._topology.topology_host import ROLE, TopologyHost, describe_missing_strategy, find_topology
 from .named_task import NamedTask, warn_of_replaced_options
+
+if TYPE_CHECKING:
+    from .._monitor.task_reporter import TaskReporter
 
 
 class ModuleAction(ActionBase):
@@ -68,8 +69,12 @@ class ModuleAction(ActionBase):
 
     def _create_loop_reporter(self, variables: Mapping[str, Any]) -> TaskReporter | None:
         """Return a reporter if this task is a loop in a pod that has probes. An async loop outlives its task."""
-        files = HealthFiles.from_environment()
-        if not files or "duration" not in self.command.spec or self._task.check_mode or self._task.async_val:
+        if "duration" not in self.command.spec or self._task.check_mode or self._task.async_val:
+            return None
+        from .._monitor.health_files import HealthFiles  # a discovery needs no monitor
+        from .._monitor.task_reporter import TaskReporter
+
+        if not (files := HealthFiles.from_environment()):
             return None
         arguments = self._task.args
         duration = arguments.get("duration") or self._templar.template(variables.get("topology_duration"))

@@ -18,8 +18,6 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.template import Templar
 from ansible.utils.display import Display
 
-from ...module_utils._state.storage.location import turns_state_off
-from .._hooks.located_events import HOOKS
 from .._topology.arguments import warn_of_dropped_safeguards
 from .._topology.in_process import becomes_on_controller
 from .._topology.topology_host import ROLE, TopologyHost
@@ -47,6 +45,8 @@ class NamedTask(NamedTuple):
         with suppress(TypeError):  # validation reports a policy that is not a dictionary
             values["policy.scope"] = check_type_dict(given.get("policy") or {}).get("scope")
         if (memory := given.get("memory")) is not None:
+            from ...module_utils._state.storage.location import turns_state_off  # a discovery needs no state
+
             # Without one of its own, the topology may use the memory that a schedule was installed with.
             own = self.host.resolve("topology_memory")
             is_same = not turns_state_off(str(memory)) if own is None else str(memory) == str(own)
@@ -103,6 +103,8 @@ class NamedTask(NamedTuple):
             yield
 
     def warn_of_skipped_hooks(self) -> None:
+        from .._hooks.located_events import HOOKS  # most tasks change nothing
+
         if hooks := " and ".join(hook for hook in HOOKS.values() if f"topology_{hook}" in self.host.variables):
             Display().warning(
                 f"topology {self.host.name!r}: a module does not run {hooks}. To run hooks, use the role {ROLE} in a "
