@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import resource
 import time
 from pathlib import Path
 
@@ -20,6 +21,12 @@ def memory_of(pid: int) -> int:
 def peak_memory() -> int:
     """Return this process's peak resident memory in kB. getrusage(2) would include the parent's peak."""
     return _status("self", "VmHWM")
+
+
+def cpu_time_of_children() -> float:
+    """Return the CPU seconds of the child processes that have ended, including the children that they waited for."""
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
 
 
 def _status(process: int | str, field: str) -> int:

@@ -24,6 +24,7 @@ ROWS = (
     "prune",
     "healthy",
     "startup",
+    "discovery_play",
     "pods",
     "inventory",
     "inventory_poll",
@@ -109,7 +110,10 @@ def powers(findings: Sequence[Finding]) -> list[float]:
 
 
 def time_alternately(
-    rivals: Mapping[str, Callable[[], object]], runs: int, warm_up: bool = True
+    rivals: Mapping[str, Callable[[], object]],
+    runs: int,
+    warm_up: bool = True,
+    clock: Callable[[], float] = time.perf_counter,
 ) -> dict[str, list[float]]:
     """Time each contestant ``runs`` times. They alternate, so that drift in the machine's speed affects all alike.
 
@@ -118,10 +122,10 @@ def time_alternately(
     seconds: dict[str, list[float]] = {name: [] for name in rivals}
     for run in range(0 if warm_up else 1, runs + 1):
         for name, work in rivals.items():
-            start = time.perf_counter()
+            start = clock()
             work()
             if run:
-                seconds[name].append(time.perf_counter() - start)
+                seconds[name].append(clock() - start)
     return seconds
 
 

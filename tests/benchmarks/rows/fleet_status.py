@@ -5,11 +5,11 @@
 
 from __future__ import annotations
 
-import resource
 from collections.abc import Iterator
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from tests.benchmarks import cpu_time_of_children
 from tests.benchmarks.commands import Commands, static
 from tests.benchmarks.findings import Finding
 from tests.harness.erlang.beam import beams, join
@@ -27,16 +27,11 @@ def findings(quick: bool) -> Iterator[Finding]:
             topologies = {f"chat{number}": static(nodes[:3]) for number in range(size)}
             file = {"plugin": "selfheal.cluster.nodes", "discover": False, "topologies": topologies}
             arguments = ("-i", commands.write(f"of{size}.cluster.yml", file), "selfheal.cluster.status")
-            before = _processor_time()
+            before = cpu_time_of_children()
             printed = commands.run("ansible-playbook", *arguments, SELFHEAL_CLUSTER_MEMORY=f"{directory}/{size}")
             assert "claimed" not in printed, printed
-            return _processor_time() - before
+            return cpu_time_of_children() - before
 
         pairs = [(seconds(count), seconds(count // 10)) for _run in range(1 if quick else 3)]
     ours, tenth = zip(*pairs)
     yield Finding("Read a fleet with prunes: CPU time", count, {"all": ours, _TENTH: tenth}, goals={_TENTH: 11.7})
-
-
-def _processor_time() -> float:
-    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return usage.ru_utime + usage.ru_stime
