@@ -15,8 +15,6 @@
 - file: _loop/loop.py
   function: ReconcileLoop._note_cache
   reason: Logging only.
-- file: _reconcile/signals.py
-  reason: Left out. A mutant would let a test's signal end the test process. The file only cancels runs.
 - file: _loop/loop_observer.py
   reason: Timing only. It computes when a monitor takes a loop for hung.
 - file: _loop/source_polls.py

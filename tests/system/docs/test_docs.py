@@ -151,7 +151,7 @@ def _diagram(block: Block, ansible: Ansible) -> None:
 
 def _debug_log(block: Block, ansible: Ansible) -> None:
     """Check that each line matches a format string of the debug log."""
-    source = (ROOT / "plugins" / "module_utils" / "_reconcile" / "debug_log.py").read_text()
+    source = "".join(file.read_text() for file in (ROOT / "plugins" / "module_utils").glob("*/debug_log.py"))
     texts = re.findall(r'log\.debug\(\s*"(.+?)"', source)
     formats = [re.sub(r"%[\\.\d]*[sdfg]", ".*", re.escape(text)) for text in texts]
     for line in block.text.splitlines():
