@@ -10,11 +10,27 @@ import re
 import subprocess
 import sys
 
+import pytest
+
 _PLUGINS = "ansible_collections.selfheal.cluster.plugins"
+_DISCOVER = f"""
+from {_PLUGINS}.module_utils._module import CommandRequest
+from {_PLUGINS}.modules.nodes_info import COMMAND
+from {_PLUGINS}.plugin_utils._runner.runner import run_in_threads
+
+params, results = dict(strategy="static", config=dict(nodes=["chat@127.0.0.1"]), attempt=0), dict()
+run_in_threads(COMMAND, dict(chat=CommandRequest(params, False, set())), results.__setitem__)
+assert results["chat"]["status"] == "complete", results
+"""
+_NOT_FOR_A_DISCOVERY = re.compile(
+    r"\._(erldist|loop|maintenance|monitor|planner|reconcile|report|rules)\."
+    r"|\._state\.(?!storage$|storage\.jobs$)"  # jobs.py only recognises a scheduled run
+    r"|\._drivers\.(base|table_driver|tasks|.+\.driver)$"
+)
 
 
-def _modules_loaded_by(*plugins):
-    program = f"import sys, {', '.join(f'{_PLUGINS}.{one}' for one in plugins)}; print(*sys.modules)"
+def _modules_loaded_by(*plugins: str, then: str = "") -> list[str]:
+    program = f"import sys, {', '.join(f'{_PLUGINS}.{one}' for one in plugins)}\n{then}\nprint(*sys.modules)"
     environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
     return subprocess.check_output([sys.executable, "-c", program], env=environment, text=True).split()
 
@@ -31,3 +47,15 @@ def test_plugins_load_no_strategy_driver_or_kubernetes_client_until_a_topology_n
 def test_module_task_loads_no_report():
     loaded = _modules_loaded_by("action.membership")
     assert [name for name in loaded if "._report." in name] == []
+
+
+@pytest.mark.parametrize("plugin", ["action.nodes_info", "lookup.nodes", "inventory.nodes"])
+def test_discovery_loads_no_driver_state_or_reconciler(plugin: str) -> None:
+    loaded = _modules_loaded_by(plugin, then=_DISCOVER)
+    assert f"{_PLUGINS}.module_utils._strategies.static" in loaded
+    assert list(filter(_NOT_FOR_A_DISCOVERY.search, loaded)) == []
+
+
+def test_membership_loads_no_loop_or_monitor_until_a_task_loops() -> None:
+    loaded = _modules_loaded_by("action.membership")
+    assert [name for name in loaded if re.search(r"\._loop\.(?!timing$)|\._monitor\.|\.loop_supervisor$", name)] == []
