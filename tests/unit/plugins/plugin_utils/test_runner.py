@@ -16,9 +16,9 @@ from typing import Any
 
 import pytest
 import yaml
+from ansible_collections.selfheal.cluster.plugins.module_utils._io import signals as interruption
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, CommandRequest
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import signals as interruption
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._hooks.role_options import HOOKS, RoleOptions
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._runner import runner
 
