@@ -12,36 +12,31 @@ from typing import Any
 
 from ansible.utils.display import Display
 
-from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._state.safeguards.maintenance import process_identity
 from ..modules.maintenance import COMMAND
 from ..plugin_utils._actions.module_action import ModuleAction
-from ..plugin_utils._inventory.machines import describe_machines, discovered_node_name
+from ..plugin_utils._inventory.machines import all_hosts, describe_machines, discovered_node_name
+from ..plugin_utils._inventory.source_options import TopologyError
 from ..plugin_utils._runner.interruption import is_interrupted
 from ..plugin_utils._topology.batch import hosts_in_step
-from ..plugin_utils._topology.topology_host import TopologyHost, find_topology
 
 
 class ActionModule(ModuleAction):
     module = "selfheal.cluster.maintenance"
     command = COMMAND
-    is_strict = False
+    is_shared_by_batch = False
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        if problem := self._check_for_separate_records(task_vars or {}):
-            return {"failed": True, "msg": problem}
         result = super().run(tmp, task_vars)
         if is_interrupted() and not result.get("failed"):  # the next task would stop the member
             return {**result, "failed": True, "msg": "the task was interrupted. It is safe to run the play again"}
         return result
 
-    def _check_for_separate_records(self, variables: Mapping[str, Any]) -> str | None:
-        """Warn if each server would keep its own record. Return an error if they could then stop together."""
+    def _check_for_separate_records(self, variables: Mapping[str, Any]) -> None:
+        """Warn if each server would keep its own record. Raise TopologyError if they could then stop together."""
         given, host = self._task.args, variables["inventory_hostname"]
-        is_own = given.get("topology") in (None, host, self._templar.template(variables.get("topology_name")))
-        runs_on_server = "strategy" in given or ("topology_strategy" in variables and is_own)
         if (
-            not runs_on_server
+            self._named
             or self._task.delegate_to not in (None, host)
             or self._connection.transport == "local"
             or host in variables["groups"].get("topologies", ())
@@ -49,24 +44,23 @@ class ActionModule(ModuleAction):
             or given.get("state") == "absent"
             or (len(variables["ansible_play_hosts_all"]) == 1 and given.get("node") != host)
         ):
-            return None
+            return
         cause = "maintenance keeps its record on each server, so a server does not see another's maintenance"
         remedy = "Add delegate_to: localhost to the tasks, or name a topology of a cluster file"
         if len(variables["ansible_play_batch"]) > 1 and hosts_in_step(self._task, variables, self._templar) is None:
-            return f"{cause}, and this play would stop several members at once. {remedy}"
+            raise TopologyError(f"{cause}, and this play would stop several members at once. {remedy}")
         Display().warning(f"{cause}, such as one that an earlier run has left. {remedy}")
-        return None
 
-    def _describe_play(self, variables: Mapping[str, Any]) -> dict[str, Any]:
-        """Return the module's arguments that come from the play: its process, its machines and its current batch."""
-        ansible, node, groups = parent_process(), str(self._task.args.get("node")), variables["groups"]
+    def _given_arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
+        """Add the arguments that come from the play: its process, its machines and its current batch."""
+        self._check_for_separate_records(variables)
+        ansible, node, known = parent_process(), str(self._task.args.get("node")), all_hosts(variables)
 
         def member_or_host(host: str) -> str:
-            own = variables["hostvars"].raw_get(host)
-            return discovered_node_name(host, own, groups.get("topologies", ())) or host
+            return discovered_node_name(variables["hostvars"].raw_get(host)) or host
 
-        is_host = node in groups["all"]
-        hosts = [host for host in variables["ansible_play_hosts_all"] if host in groups["all"]]
+        is_host = node in known
+        hosts = [host for host in variables["ansible_play_hosts_all"] if host in known]
         batch = hosts_in_step(self._task, variables, self._templar)
         return {
             "holder": process_identity((ansible and ansible.pid) or os.getpid()),
@@ -75,16 +69,3 @@ class ActionModule(ModuleAction):
             **self._task.args,
             **({"node": member_or_host(node)} if is_host else {}),
         }
-
-    def _find_named_topology(self, variables: Mapping[str, Any]) -> TopologyHost | None:
-        """Also return the host's own topology, because a play often delegates this task to a member's machine."""
-        return find_topology(self._task.args, variables, self._templar, self._loader, as_maintenance=True)
-
-    def _arguments_of_named(self, host: TopologyHost, variables: Mapping[str, Any]) -> dict[str, Any]:
-        return host.complete_arguments(self._describe_play(variables), TOPOLOGY_SPEC, merges_driver=False)
-
-    def _find_configuration_error(self, variables: Mapping[str, Any]) -> None:
-        """Ignore mistakes in the host's variables, which a task with its own strategy does not use."""
-
-    def _module_arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
-        return self._describe_play(variables)

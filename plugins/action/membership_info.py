@@ -18,6 +18,6 @@ class ActionModule(ModuleAction):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         variables, host = task_vars or {}, str(self._task.args.get("node"))
-        if host in variables["groups"]["all"] and (named := variables["hostvars"].raw_get(host).get(NAMED_VARIABLE)):
+        if host in variables["hostvars"] and (named := variables["hostvars"].raw_get(host).get(NAMED_VARIABLE)):
             self._task.args = {**self._task.args, "node": named["node"]}
         return super().run(tmp, task_vars)

@@ -6,13 +6,12 @@
 from __future__ import annotations
 
 import json
+import os
 from collections.abc import Mapping
-from traceback import format_tb
 from typing import Any
 
 from ansible.plugins import action
 from ansible.plugins.action import ActionBase
-from ansible.utils.display import Display
 
 from ..module_utils._io.awx_job import export_awx_launch
 from ..module_utils._model.errors import OptionError
@@ -21,8 +20,11 @@ from ..module_utils._private_api import hide_task_source
 from ..module_utils._results.findings import warnings_beside_report
 from ..modules import membership, membership_info
 from ..plugin_utils._actions.fleet import PlayRunner
+from ..plugin_utils._actions.named_task import NamedTask
+from ..plugin_utils._actions.role_in_other_play import place_role
 from ..plugin_utils._hooks.located_events import begin_hooks, end_hooks
 from ..plugin_utils._hooks.role_options import RoleOptions
+from ..plugin_utils._inventory.source_options import TopologyError
 from ..plugin_utils._report.check import Criteria
 from ..plugin_utils._report.host_outcomes import (
     custom_stats,
@@ -36,8 +38,7 @@ from ..plugin_utils._report.topology_result import parse_result
 from ..plugin_utils._report.trial import wants_artifact
 from ..plugin_utils._report.writing import FILES_SPEC
 from ..plugin_utils._task_files.options import next_step_from_options
-from ..plugin_utils._topology.arguments import arguments_from_host_variables
-from ..plugin_utils._topology.topology_host import describe_missing_strategy
+from ..plugin_utils._topology.find import find_topology_of_role
 
 _COMMANDS = {"converge": membership.COMMAND, "read": membership_info.COMMAND}
 _SPEC = {
@@ -88,9 +89,7 @@ class ActionModule(ActionBase):
     def _compute_next_step(self, data: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
         options = ["cluster_file", "driver_override", "extra_sources", "fail_on", "memory", "policy", "policy_override"]
         options += [] if data.get("inspect") else ["remove", "clear_holds", "make_current", "queue_events", "hook_id"]
-        arguments = arguments_from_host_variables(
-            variables["inventory_hostname"], variables, options, lambda name: self._templar.template(variables[name])
-        )
+        arguments = find_topology_of_role(variables, self._templar, self._loader).complete_arguments({}, options)
         given = {option: arguments[option] for option in options if arguments.get(option) not in (None, "", {})}
         if "memory" in arguments:
             given["memory"] = arguments["memory"]
@@ -98,9 +97,6 @@ class ActionModule(ActionBase):
         return {**step, **self._describe_change(step.get("result", {}))}
 
     def _run_step(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
-        def resolve_variable(name: str) -> Any:
-            return self._templar.template(variables.get(name))
-
         step = options["step"]
         if step in _COMMANDS:
             return self._run_all_topologies(options, variables)
@@ -111,34 +107,35 @@ class ActionModule(ActionBase):
             return {"ansible_stats": custom_stats([own] if own else [])}
         if step == "removals":
             return removals_for_approval(host_results(variables["ansible_play_hosts"], variables["hostvars"]))
-        if step in ("begin_hooks", "end_hooks"):
-            return self._track_hooks(options, variables)
-        needs_fork = variables.get("__playbook_step") != "test_event"
-        problem = describe_missing_strategy(variables, self._templar)
-        problem = problem or RoleOptions(variables, resolve_variable).describe_invalid_options(needs_fork)
-        return {"failed": True, "msg": problem} if problem else {}
-
-    def _track_hooks(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
-        if options["step"] == "end_hooks":
-            end_hooks(variables)
+        try:
+            topology = find_topology_of_role(variables, self._templar, self._loader)
+        except TopologyError as error:
+            return {"failed": True, "msg": str(error)}
+        if step == "check_options":
+            return self._check_options(NamedTask(self._task, variables, topology), options["data"])
+        if step == "end_hooks":
+            end_hooks(topology.variables)
             return {}
         identities = variables["converge_result"].get("identities")
         try:
-            return {"events": begin_hooks(options["data"], identities, variables, self._templar)}
+            return {"events": begin_hooks(options["data"], identities, topology.variables, topology.templar)}
         except OptionError as error:
-            return {"failed": True, "msg": f"topology {str(variables['inventory_hostname'])!r}: {error}"}
+            return {"failed": True, "msg": f"topology {topology.name!r}: {error}"}
+
+    def _check_options(self, named: NamedTask, entry: str | None) -> Mapping[str, Any]:
+        """Validate the role's options. In a play for other hosts, also return the ``place`` in which it continues."""
+        topology = named.topology
+        problem = topology.find_problem() if named.is_in_other_play else None
+        needs_fork = os.path.basename(entry or "") == "on_own_host.yml" and not named.is_in_other_play
+        if problem := problem or RoleOptions(topology.variables, topology.resolve).describe_invalid_options(needs_fork):
+            return {"failed": True, "msg": problem}
+        if not (entry and named.is_in_other_play):
+            return {}
+        return {"place": place_role(named, self._templar, entry, self._connection.transport == "local")}
 
     def _run_all_topologies(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
         fleet = PlayRunner(self._task, variables, self._templar, _COMMANDS[options["step"]])
-        try:
-            fleet.run(self._loader.get_basedir(), options["together"], options["node"])
-        except Exception as error:  # the error's text may contain a secret, but its frames show only source code
-            Display().warning(
-                f"Unexpected {type(error).__name__} while running all topologies in one process. "
-                "Each topology now runs as a separate Ansible task instead. Please report this bug. Traceback:\n"
-                + "".join(format_tb(error.__traceback__))
-            )
-            return {}
+        fleet.run(self._loader.get_basedir(), options["together"], options["node"])
         warnings = [
             warning
             for host, result in fleet.results.items()

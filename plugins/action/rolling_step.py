@@ -25,7 +25,7 @@ from ..module_utils._model.options import check_known_choice
 from ..module_utils._private_api import hide_task_source
 from ..module_utils._state.safeguards.maintenance import RUNNING, STOPPED
 from ..plugin_utils._inventory.escaping import escape_templates
-from ..plugin_utils._inventory.machines import find_discovered_hosts
+from ..plugin_utils._inventory.machines import all_hosts, find_discovered_hosts
 from ..plugin_utils._report.table import TableLine, wrap_text
 from ..plugin_utils._report.terminal import print_lines
 from ..plugin_utils._rolling.limit import check_limit
@@ -234,10 +234,10 @@ class ActionModule(ActionBase):
         check_known_choice("rolling_unit", self._resolve("rolling_unit") or "member", ("member", "machine"))
 
     def _plan_steps(self, info: Result, nodes: list[Result]) -> Result:
-        groups, skip = self._variables["groups"], resolve_list("rolling_skip", self._variables, self._templar)
+        skip = resolve_list("rolling_skip", self._variables, self._templar)
         machines = describe_user_hosts(self._variables, self._templar)
         named = find_discovered_hosts(self._topology_name, self._variables)
-        planner = RollingPlanner(self._topology_name, info, nodes, machines, set(groups["all"]), named)
+        planner = RollingPlanner(self._topology_name, info, nodes, machines, all_hosts(self._variables), named)
         by_machine, leader_first = self._resolve("rolling_unit") == "machine", self._is_leader_first()
         will_return = resolve_list("rolling_will_return", self._variables, self._templar)
         plan = {**planner.plan(skip, by_machine, leader_first, will_return), "skip": skip}

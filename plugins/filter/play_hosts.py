@@ -12,9 +12,9 @@ from ansible import constants as C
 from ansible import context
 from ansible.errors import AnsibleFilterError
 from ansible.module_utils.parsing.convert_bool import boolean
-from ansible.utils.display import Display
 from jinja2 import pass_context
 
+from ..plugin_utils._inventory.unlisted_hosts import unlisted_topologies_within_limit
 from ..plugin_utils._report.check import Criteria
 from ..plugin_utils._report.host_outcomes import failed_task_result, host_results
 
@@ -23,7 +23,8 @@ _CLUSTER_FILE_READERS = {"auto", "ansible.builtin.auto", "ansible.legacy.auto", 
 _INVENTORY_HINT = (
     "Pass a file that ends in .cluster.yml with -i, for example 'ansible-playbook -i app.cluster.yml "
     "selfheal.cluster.converge'. If you already passed one, see the errors above. "
-    "A file with topology_hosts: false is only an inventory."
+    "A file with topology_hosts: false is only an inventory. In AWX, give the file's inventory source the variable "
+    "SELFHEAL_CLUSTER_DISCOVER: false."
 )
 
 
@@ -31,16 +32,11 @@ _INVENTORY_HINT = (
 def play_hosts(variables: Any, play: str, allow: list[str] | None = None, needs_schedule: object = False) -> list[str]:
     """Return the host patterns for one play of the collection's playbooks. See play_hosts.yml."""
     topologies = list(variables.get("groups", {}).get("topologies", ()))
-    within_limit = set(variables.get("ansible_play_hosts_all", ()))
+    within_limit = {*variables.get("ansible_play_hosts_all", ()), *unlisted_topologies_within_limit()}
     if play == "run":
         sources, limit = variables.get("ansible_inventory_sources", ()), variables.get("ansible_limit")
         if problem := why_play_has_no_topologies(topologies, sources, limit, within_limit):
             raise AnsibleFilterError(problem)
-        for name in (name for name in topologies if name in variables["groups"]):
-            Display().warning(
-                f"topology {name!r}: a group has the same name, so your own plays for 'hosts: {name}' fail. Rename the "
-                "topology or the group. A renamed topology starts with a new state, without a pause"
-            )
     elif "hostvars" in variables:  # hostvars is missing before the first play, and in a syntax check
         results = host_results([name for name in topologies if name in within_limit], variables["hostvars"])
         criteria = None if allow is None else Criteria(allow, boolean(needs_schedule, strict=False))
@@ -49,7 +45,8 @@ def play_hosts(variables: Any, play: str, allow: list[str] | None = None, needs_
         changed_first = sorted(results, key=lambda one: not one.done)
         others = [one.topology for one in changed_first if not failed_task_result(one, criteria)]
         # Ansible ends the playbook when all hosts of a play fail, so a host that does not fail prints the report.
-        return [*others[:1], *failing] or ["topologies"]
+        # A group may have the name of a topology, so each is selected by its position.
+        return [f"topologies[{topologies.index(name)}]" for name in (*others[:1], *failing)] or ["topologies"]
     return ["topologies"]
 
 

@@ -14,6 +14,7 @@ from ansible.errors import AnsibleFilterError
 from ansible.utils.display import Display
 
 from ..plugin_utils._inventory.source_options import PluginError, strip_ansible_tags
+from ..plugin_utils._inventory.unlisted_hosts import take_part_in_patterns
 from ..plugin_utils._report.table import diagram_lines, summary_line
 from ..plugin_utils._report.topology_result import parse_result
 from ..plugin_utils._schedule import kubernetes_objects as objects
@@ -36,6 +37,12 @@ def failure_text(result: Mapping[str, Any], no_log: Any) -> str:
     if no_log:  # Ansible gives a rescue section the result without hiding anything
         return undefined or "a task with no_log failed"
     return text[: bare.start()] + undefined if bare else text or "a task failed"
+
+
+def checking_hosts(file: str) -> str:
+    """Return the file. Ansible calls this as it loads a play, which then fails if it is for a topology without host."""
+    take_part_in_patterns()
+    return file
 
 
 def result_text(result: Any, check_mode: bool = False) -> str | list[str]:
@@ -163,6 +170,7 @@ def _is_utf8(content: bytes) -> bool:
 
 
 _FUNCTIONS: tuple[Callable[..., Any], ...] = (
+    checking_hosts,
     failure_text,
     result_text,
     schedule_sources,

@@ -183,6 +183,7 @@ from ..module_utils._state.storage.jobs import SCHEDULE_VARIABLE
 from ..module_utils._strategies.common.programs import NESTED_PROBLEM, NESTED_VARIABLE
 from ..plugin_utils._inventory.cluster_file import (
     RESERVED_NAMES,
+    TOPOLOGIES,
     VARS_FROM,
     check_defined_in_one_file,
     check_filters,
@@ -200,6 +201,7 @@ from ..plugin_utils._inventory.group_variables import IS_READING_GROUPS
 from ..plugin_utils._inventory.layout import find_slips
 from ..plugin_utils._inventory.machines import DISCOVERED_VARIABLE
 from ..plugin_utils._inventory.named_hosts import NamedHosts
+from ..plugin_utils._inventory.placement import Placement
 from ..plugin_utils._inventory.pod_hosts import CONTAINER, CONTAINER_VARIABLE, describe_login, list_pod_hosts
 from ..plugin_utils._inventory.problems import InventoryProblems
 from ..plugin_utils._inventory.raw_text import is_cluster_file, parse_inventory_text
@@ -246,7 +248,9 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         if IS_READING_GROUPS.get():
             return
         if os.environ.get(NESTED_VARIABLE):
-            raise AnsibleParserError(f"{path}: {NESTED_PROBLEM}")
+            if os.path.abspath(path) in map(os.path.abspath, context.CLIARGS.get("inventory") or ()):
+                raise AnsibleParserError(f"{path}: {NESTED_PROBLEM}")
+            return  # it only lies in the directory that the source lists
         if os.environ.get(SCHEDULE_VARIABLE) and "ansible_remote_tmp" not in self.inventory.groups["all"].get_vars():
             self.inventory.set_variable("all", "ansible_remote_tmp", _LOCAL_TMP_OF_SCHEDULE)
         if os.environ.get(SCHEDULE_VARIABLE):
@@ -275,6 +279,9 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                 "hostnames",
             )
         keep_topologies(path, self.get_option("topologies"))
+        has_hosts = self.get_option("topology_hosts")
+        is_inventory = not has_hosts or self.get_option("pod_hosts") or bool(self.get_option("hostnames"))
+        self._placement = Placement(self.inventory, self.loader, path, has_hosts, is_inventory)
         topologies = self._add_topologies(path)
         if self.get_option("discover"):
             nodes_by_topology = self._fetch_nodes(topologies, path, cache)
@@ -302,9 +309,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         return None
 
     def _add_topologies(self, path: str) -> dict[str, Mapping[str, Any]]:
-        """Add a host for each topology, and return the options of the valid topologies."""
-        if self.get_option("topology_hosts"):
-            self.inventory.add_group("topologies")
+        """Add each topology, and return the options of the valid ones."""
+        self.inventory.add_group(TOPOLOGIES)
         groups: dict[str, str] = {}
         valid = {}
         for topology, options in self.get_option("topologies").items():
@@ -321,22 +327,17 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
 
     def _add_topology(self, path: str, topology: str, options: Any) -> bool:
         check_topology_name(topology)
-        if not self.get_option("topology_hosts"):
-            self._check_topology(path, topology, options)
-            return True
-        self._check_name_unused(topology)
-        host = self._add_host(topology, "topologies")
         try:
             self._check_topology(path, topology, options)
         except PluginError as error:
             problem = self._problems.format_with_location(error, topology)
-            self._problems.add_error(problem, reported_on_use=True)
-            _set_vars(host, invalid_topology_vars(problem))
+            self._problems.add_error(problem, reported_on_use=self.get_option("topology_hosts"))
+            self._placement.topologies[topology] = invalid_topology_vars(problem)
             return False
         variables = host_vars(path, topology, options, self.templar.is_template)
         if options.get(VARS_FROM):
             variables = deferred_host_vars(variables, options, self.templar.is_template)
-        _set_vars(host, variables)
+        self._placement.topologies[topology] = variables
         return True
 
     def _check_topology(self, path: str, topology: str, options: Any) -> None:
@@ -350,34 +351,6 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         files = _FILES_BY_INVENTORY.setdefault(self.inventory, {}).setdefault(topology, {})
         files.setdefault(os.path.realpath(path), path)
         return list(files.values())
-
-    def _check_name_unused(self, topology: str) -> None:
-        """Check that the topology's name is not already used in the inventory.
-
-        :raises PluginError: a group or another host has this name. A topology is added as a local host, so plays meant
-            for that group or host would run on the controller.
-        """
-        known = self.inventory.hosts.get(topology)
-        if known and any(group.name == "topologies" for group in known.get_groups()):
-            return
-        if topology in self.inventory.groups:
-            raise PluginError(
-                f"topology {topology!r}: a group has the same name, so a play for 'hosts: {topology}' would run on the"
-                " controller instead of on the group's hosts. Rename the topology or the group."
-            )
-        if known:
-            raise PluginError(
-                f"topology {topology!r}: another inventory has a host with the same name, and that host's tasks would "
-                "run on the controller. Rename the host or the topology. If the host is meant to represent this "
-                "topology, add it to the group 'topologies' instead."
-            )
-
-    def _add_host(self, name: str, group: str) -> Host:
-        """Add a host to the inventory and return the host object.
-
-        Set variables on the returned object: if they are set by name, a group with the same name gets them instead.
-        """
-        return self.inventory.hosts[self.inventory.add_host(name, group)]
 
     def _fetch_nodes(
         self, topologies: Mapping[str, Mapping[str, Any]], path: str, cache: bool
@@ -423,16 +396,16 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
 
     def _resolve_secrets(self, topology: str, options: Mapping[str, Any]) -> set[str]:
         """Return the topology's secrets from its file, from inventory variables, and from extra vars."""
-        entities: list[Any] = [self.inventory.groups["all"]]
-        if self.get_option("topology_hosts"):
-            entities += [self.inventory.groups["topologies"], self.inventory.hosts[topology]]
+        host = self.inventory.hosts.get(topology) or Host(topology)
+        entities: list[Any] = [self.inventory.groups["all"], self.inventory.groups[TOPOLOGIES], host]
         places = [*(context.CLIARGS.get("inventory") or ()), self._path]
         variables: dict[str, Any] = {}
         for entity in entities:
             variables.update(entity.get_vars())
             with suppress(AnsibleError):  # Ansible reports a broken file when it loads the variables itself
                 variables.update(get_vars_from_inventory_sources(self.loader, places, [entity], "all"))
-        self.templar.available_variables = variables = {**variables, **self._run_variables()}
+        variables = {**self._placement.topologies[topology], **variables, **self._run_variables()}
+        self.templar.available_variables = variables
         return resolve_secrets({**variables, **options}, self.templar.template)
 
     def _cache_key(self, path: str, topology: str, options: Mapping[str, Any]) -> str:
@@ -456,7 +429,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         return discovery_options_with_defaults({**options, **values})
 
     def _add_nodes(self, topology: str, nodes: list[dict[str, Any]]) -> None:
-        if (name := group_name(topology)) in self.inventory.hosts:
+        if (name := group_name(topology)) in (*self.inventory.hosts, *self._placement.topologies):
             raise PluginError(
                 f"topology {topology!r}: its group {name!r} has the same name as a host. "
                 "Rename the topology or the host."
@@ -496,7 +469,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         """
         name = host_name(topology, label)
         known = self.inventory.hosts.get(name)
-        if name in RESERVED_NAMES or name in self.inventory.groups or (known and known.vars.get("node_name") != node):
+        is_taken = name in RESERVED_NAMES or name in self.inventory.groups or name in self._placement.topologies
+        if is_taken or (known and known.vars.get("node_name") != node):
             other = known.vars.get("node_name") if known else None
             owner = f"node {other!r}" if other else "a group or another host"
             raise PluginError(
@@ -512,12 +486,12 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             label = f"{variables['node_attributes']['namespace']}.{variables['node_attributes']['pod_name']}"
             if CONTAINER_VARIABLE not in self.inventory.groups[group].get_vars():
                 self.inventory.set_variable(group, CONTAINER_VARIABLE, CONTAINER)
-        if connection or not self.get_option("topology_hosts"):
-            variables[DISCOVERED_VARIABLE] = True
+        variables[DISCOVERED_VARIABLE] = True
         if self._passes_filters(variables) and self._call_and_collect_errors(
             topology, self._check_host_name_unused, topology, label, variables["node_name"]
         ):
-            host = self._add_host(host_name(topology, label), group)
+            host = self.inventory.hosts[self.inventory.add_host(host_name(topology, label), group)]
+            self._placement.nodes += [] if connection else [host]
             _set_vars(host, {**variables, **connection})
             if variables["node_address"]:
                 host.set_variable("ansible_host", variables["node_address"])
@@ -534,7 +508,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                 raise AnsibleError(
                     f"hostnames: the nodes {chosen[name]['node_name']} and {node} both get the name {name!r}"
                 )
-            self._named_hosts.check_name(name, node, group)
+            self._named_hosts.check_name(name, node, group, _FILES_BY_INVENTORY[self.inventory])
         for name, variables in chosen.items():
             self._named_hosts.add(name, group, variables)
             self._construct(topology, name, variables)

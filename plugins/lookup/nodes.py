@@ -78,7 +78,7 @@ from ansible.utils.display import Display
 
 from ..module_utils._config.argument_spec import DISCOVERY_SPEC
 from ..module_utils._model.suggestions import unknown_options
-from ..module_utils._private_api import remove_kubernetes_key_files
+from ..module_utils._private_api import current_task, remove_kubernetes_key_files
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
 from ..plugin_utils._inventory.source_options import (
     PluginError,
@@ -88,7 +88,10 @@ from ..plugin_utils._inventory.source_options import (
     resolve_secrets,
     validate_source,
 )
-from ..plugin_utils._topology.topology_host import TopologyHost, find_topology
+from ..plugin_utils._topology.definition import TopologyDefinition
+from ..plugin_utils._topology.environment import environment_for_controller, refuse_other_cluster, using_environment
+from ..plugin_utils._topology.find import find_topology
+from ..plugin_utils._topology.in_process import connection_of
 
 
 class LookupModule(LookupBase):
@@ -111,8 +114,11 @@ class LookupModule(LookupBase):
         templar: Any = self._templar
         loader: Any = self._loader
         params = {key: value for key, value in params.items() if value is not None}
-        if params.keys() <= DISCOVERY_SPEC.keys() and (host := find_topology(params, variables, templar, loader)):
-            params, variables, templar = _options_of(host, params), host.variables, host.templar
+        environment: dict[str, str] = {}
+        if params.keys() <= DISCOVERY_SPEC.keys() and (found := find_topology(params, variables, templar, loader)):
+            params = _options_of(found, params)
+            environment = _environment_of(found, params, variables, templar)
+            variables, templar = found.variables, found.templar
         elif "hostvars" in variables and params.get("topology") in variables.get("groups", {}).get("topologies", ()):
             variables = variables["hostvars"][params["topology"]]
         topology = str(params.pop("topology", "default"))
@@ -120,19 +126,35 @@ class LookupModule(LookupBase):
         directory = str(templar.template(variables.get("topology_directory")) or loader.get_basedir())
         try:
             source = validate_source(topology, with_controller_paths(params, directory))
-            found = check_discovery(source, poll_source(source), lambda: resolve_secrets(variables, templar.template))
-            return export_nodes_and_warn(topology, found)
+            with using_environment(environment):
+                polled = poll_source(source)
+            checked = check_discovery(source, polled, lambda: resolve_secrets(variables, templar.template))
+            return export_nodes_and_warn(topology, checked)
         except PluginError as error:
             problem = str(error)
         raise AnsibleLookupError(problem)
 
 
-def _options_of(host: TopologyHost, given: Mapping[str, Any]) -> dict[str, Any]:
-    if problem := host.find_problem():
+def _options_of(topology: TopologyDefinition, given: Mapping[str, Any]) -> dict[str, Any]:
+    if problem := topology.find_problem():
         raise AnsibleLookupError(problem)
-    if not host.is_local:
+    if not topology.is_local:
         raise AnsibleLookupError(
-            f"topology {host.name!r}: its source is read over a remote connection, but a lookup runs on the "
-            f"controller. Use the module selfheal.cluster.nodes_info with delegate_to: {host.name}"
+            f"topology {topology.name!r}: its source is read over a remote connection, but a lookup runs on the "
+            f"controller. Use the module selfheal.cluster.nodes_info with delegate_to: {topology.name}"
         )
-    return host.complete_arguments(given, DISCOVERY_SPEC)
+    return topology.complete_arguments(given, DISCOVERY_SPEC)
+
+
+def _environment_of(
+    topology: TopologyDefinition, options: Mapping[str, Any], variables: Mapping[str, Any], templar: Any
+) -> dict[str, str]:
+    """Return the environment that a module's task would use in the same place."""
+    task = current_task()
+    if not task:
+        return {}
+    is_local = connection_of({"ansible_connection": task.connection, **variables}, templar) == "local"
+    is_on_controller = is_local or templar.template(task.delegate_to) in (topology.name, *C.LOCALHOST)
+    used, unused = environment_for_controller(task, variables, templar, is_on_controller)
+    refuse_other_cluster(topology.name, unused, options, topology.directory)
+    return used

@@ -1,25 +1,28 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lookup plugin that evaluates a topology's template with the variables of the group in ``vars_from``."""
+"""The lookup plugin that evaluates a topology's template with the variables of the topology, or of ``vars_from``."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: topology_value
-short_description: Internal - evaluate an option of a topology that has C(vars_from)
+short_description: Internal - evaluate an option or a variable of a topology
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:
   - The inventory plugin P(selfheal.cluster.nodes#inventory) replaces each template of such a topology with a call to
     this lookup, so that the inventory holds no variable of the group. The lookup may change in any release.
   - It reads the template from the cluster file of the current host.
+  - In a play for other hosts, the role P(selfheal.cluster.converge#role) reads its topology's variables with it.
 options:
   _terms:
     description: The name of the topology's option, and optionally a key within that option.
     type: list
     elements: str
-    required: true
+  variable:
+    description: Return this variable of the role's topology instead.
+    type: str
 """
 
 EXAMPLES = r"""
@@ -44,12 +47,15 @@ from ansible.plugins.lookup import LookupBase
 from ..plugin_utils._inventory.problems import InventoryProblems
 from ..plugin_utils._inventory.source_options import PluginError, TopologyError
 from ..plugin_utils._inventory.vars_from import TopologyTemplates, read_topology
+from ..plugin_utils._topology.find import find_topology_of_role
 
 
 class LookupModule(LookupBase):
     def run(self, terms: list[Any], variables: Any = None, **kwargs: Any) -> list[Any]:
         loader: Any = self._loader
         templar: Any = self._templar
+        if name := kwargs.get("variable"):
+            return [find_topology_of_role(variables, templar, loader).resolve(name)]
         topology, path = variables.get("inventory_hostname"), variables.get("topology_file")
         if not path:
             raise AnsibleLookupError("the current host is not a topology of a cluster file")

@@ -8,7 +8,7 @@ from __future__ import annotations
 import sys
 import tempfile
 from contextlib import contextmanager, suppress
-from typing import Any, Iterator
+from typing import Any, Callable, Iterator
 
 
 def module_verbosity(module: Any) -> int:
@@ -20,6 +20,64 @@ def inventory_host(hostvars: Any, name: str) -> Any:
     """Return Ansible's Host object for an inventory host, or None if ansible-core does not expose it."""
     inventory = getattr(hostvars, "_inventory", None)
     return inventory.get_host(name) if inventory else None
+
+
+def inventory_groups(hostvars: Any) -> dict[str, Any]:
+    """Return Ansible's Group objects by name, or none if ansible-core does not expose them."""
+    inventory = getattr(hostvars, "_inventory", None)
+    return inventory.groups if inventory else {}
+
+
+def intercept_host_patterns(manager_class: Any, select: Callable[..., list[Any]]) -> bool:
+    """Let a function choose the hosts for each list of patterns. Return False if this ansible-core does not allow it.
+
+    :param select: gets the inventory manager, the patterns, whether they are the ``--limit``, and Ansible's own
+        function from patterns to hosts.
+    """
+    evaluate: Any = getattr(manager_class, "_evaluate_patterns", None)
+
+    def intercept(manager: Any, patterns: list[str]) -> list[Any]:
+        is_limit = patterns is getattr(manager, "_subset", None)
+        return select(manager, patterns, is_limit, lambda others: evaluate(manager, others))
+
+    if evaluate and hasattr(manager_class(None, parse=False), "_subset"):
+        manager_class._evaluate_patterns = intercept
+    return getattr(manager_class, "_evaluate_patterns", None) is intercept
+
+
+@contextmanager
+def observe_variable_layers(observe: Callable[[Any], None]) -> Iterator[None]:
+    """Call a function with each dictionary of variables that Ansible lays over others during the block.
+
+    Ansible reports no layer that it replaces, but with ``hash_behaviour = merge`` it passes each to one function.
+    """
+    settings: Any = sys.modules["ansible.constants"]
+    functions: Any = sys.modules["ansible.utils.vars"]
+    behaviour, merge = settings.DEFAULT_HASH_BEHAVIOUR, functions.merge_hash
+
+    def combine(lower: Any, upper: Any, *options: Any, **named: Any) -> Any:
+        if options or named:  # the merge of nested dictionaries
+            return merge(lower, upper, *options, **named)
+        observe(upper)
+        return merge(lower, upper) if behaviour == "merge" else {**lower, **upper}
+
+    settings.DEFAULT_HASH_BEHAVIOUR, functions.merge_hash = "merge", combine
+    try:
+        yield
+    finally:
+        settings.DEFAULT_HASH_BEHAVIOUR, functions.merge_hash = behaviour, merge
+
+
+def task_and_parents(task: Any) -> Iterator[Any]:
+    """Yield a task, and then the blocks and includes around it, as far as ansible-core exposes them."""
+    while task:
+        yield task
+        task = getattr(task, "_parent", None)
+
+
+def unique_id(part: Any) -> str:
+    """Return what identifies a task or a play in all of Ansible's workers, or nothing if it is not exposed."""
+    return str(getattr(part, "_uuid", ""))
 
 
 def current_task() -> Any:

@@ -39,7 +39,7 @@ options:
     type: str
   data:
     description: For V(next). The options of the topology and the log of its steps so far. For V(begin_hooks),
-      the events.
+      the events. For V(check_options), the task file with which the role continues in a play for other hosts.
     type: raw
   allow:
     description: For V(check). The verdicts to accept in addition to V(whole).

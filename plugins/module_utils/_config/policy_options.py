@@ -131,6 +131,7 @@ def parse_policy_of_run(
                 "policy_override", describe_argument_errors(POLICY_SPEC, override, validated.error_messages)
             )
         changed = {key: validated.validated_parameters[key] for key, value in override.items() if value is not None}
+        changed["protect"] = [*(options.get("protect") or ()), *changed.get("protect", ())]
         merged = parse_policy({**options, **changed}, config, may_omit_live_members, keeps_table, extra_configs)
         policy = replace(merged, written_scopes=policy.written_scopes)  # the run keeps the topology's state
     check_protect_patterns(policy.protect)

@@ -42,15 +42,16 @@ from .._topology.arguments import (
     build_validated_request,
     short_secret_warnings,
 )
+from .._topology.definition import TopologyDefinition
 from .._topology.in_process import can_share_process
+from .._topology.layers import recording_layers
 from .._topology.run_variables import REMOVE, assign_names, parse_names, parse_survey_answer
-from .._topology.topology_host import TopologyHost
 
 _INVALID_VARIABLE_ERRORS = (AnsibleError, TypeError, ValueError)
 
 
 def _build_request(
-    host: TopologyHost, command: Command, added: Mapping[str, Any], check_mode: bool, directory: str
+    host: TopologyDefinition, command: Command, added: Mapping[str, Any], check_mode: bool, directory: str
 ) -> CommandRequest:
     """Build the module's request from the host's variables and any extra arguments.
 
@@ -94,7 +95,7 @@ class PlayRunner:
         self._command = command
         self._converges = "duration" in command.spec
         self._has_loops = False
-        self._hooks_to_test: list[tuple[TopologyHost, Hook]] = []
+        self._hooks_to_test: list[tuple[TopologyDefinition, Hook]] = []
         self._public_causes: dict[str, str] = {}
         self.results: dict[str, dict[str, Any]] = {}
         self.pending: dict[str, str] = {}
@@ -130,7 +131,7 @@ class PlayRunner:
 
     def _run_requests(
         self,
-        hosts: list[tuple[TopologyHost, RoleOptions]],
+        hosts: list[tuple[TopologyDefinition, RoleOptions]],
         requests: Mapping[str, CommandRequest],
         directory: str,
         events_file: str,
@@ -141,7 +142,7 @@ class PlayRunner:
                 for name, result in self.results.items():  # the final table may be hours away
                     report_failure(events_file, name, parse_result(name, result).failure, is_final=True)
             for host in (host for host, options in hosts if options.has_hooks):
-                if dispatcher := prepare_hooks_of_loop(self._task, host.variables, host.templar, events_file):
+                if dispatcher := prepare_hooks_of_loop(self._task, host, events_file):
                     dispatchers[host.name], dispatcher.has_failed_early = dispatcher, host.name not in requests
         files = [events_file, *(one.params["events_file"] for one in requests.values() if self._converges)]
         events = follow_event_files(files)
@@ -150,7 +151,7 @@ class PlayRunner:
             self.results[name]["on_event_ran"] = True
 
     def _build_requests(
-        self, hosts: list[TopologyHost], added: Mapping[str, Any], directory: str, events_file: str
+        self, hosts: list[TopologyDefinition], added: Mapping[str, Any], directory: str, events_file: str
     ) -> dict[str, CommandRequest]:
         """Return the request of each host, and mark the hosts with invalid variables as failed."""
         requests = {}
@@ -172,7 +173,7 @@ class PlayRunner:
                 self.pending.pop(host.name, None)
                 self._mark_host_failed(host, error)
 
-    def _check_vault_password(self, host: TopologyHost, request: CommandRequest) -> None:
+    def _check_vault_password(self, host: TopologyDefinition, request: CommandRequest) -> None:
         encrypted, loader = host.resolve(TRIAL_VARIABLE)["encrypted"], self._task.get_loader()
         try:
             check_vault_password(self.results[host.name], request.params, encrypted, loader)
@@ -180,11 +181,11 @@ class PlayRunner:
             self._mark_host_failed(host, error)
 
     def _assign_names_to_remove(
-        self, hosts: list[tuple[TopologyHost, RoleOptions]], directory: str
-    ) -> list[tuple[TopologyHost, RoleOptions]]:
+        self, hosts: list[tuple[TopologyDefinition, RoleOptions]], directory: str
+    ) -> list[tuple[TopologyDefinition, RoleOptions]]:
         """If ``converge_remove`` is one list for several topologies, find the topology of each name by a check run."""
 
-        def with_names(host: TopologyHost, names: Mapping[str, list[str]]) -> TopologyHost:
+        def with_names(host: TopologyDefinition, names: Mapping[str, list[str]]) -> TopologyDefinition:
             return replace(host, variables={**host.variables, REMOVE: names})
 
         try:
@@ -203,10 +204,10 @@ class PlayRunner:
             return []
         return [(with_names(host, by_host), options) for host, options in hosts]
 
-    def _select_hosts_for_shared_process(self, together: bool) -> list[tuple[TopologyHost, RoleOptions]]:
+    def _select_hosts_for_shared_process(self, together: bool) -> list[tuple[TopologyDefinition, RoleOptions]]:
         """Return the hosts whose topologies can run in one shared process. Mark the others as failed or pending."""
-        for_runner: list[tuple[TopologyHost, RoleOptions]] = []
-        for_role: list[tuple[TopologyHost, RoleOptions]] = []
+        for_runner: list[tuple[TopologyDefinition, RoleOptions]] = []
+        for_role: list[tuple[TopologyDefinition, RoleOptions]] = []
         for host in self._topology_hosts():
             try:
                 # Ansible checks the ``when`` of an import_playbook only for the first host of a run_once task.
@@ -238,24 +239,25 @@ class PlayRunner:
                 self.pending[host.name] = f"for_playbooks/{'converge_with_hooks' if self._converges else 'inspect'}"
         return for_runner
 
-    def _topology_hosts(self) -> Iterator[TopologyHost]:
+    def _topology_hosts(self) -> Iterator[TopologyDefinition]:
         hostvars, play = self._task_vars["hostvars"], self._task.get_play()
         play_variables = {name: value for name, value in self._task_vars.items() if name.startswith("ansible_play_")}
         # hostvars lacks the ``vars`` of an import_playbook.
         has_play_vars = any(not name.startswith("__playbook") for name in play.get_vars())
         for name in self._task_vars["ansible_play_hosts"]:
-            if not has_play_vars:
-                own = hostvars.raw_get(name)
-            elif host := inventory_host(hostvars, name):
-                own = self._task.get_variable_manager().get_vars(play=play, host=host, include_hostvars=False)
-            else:
-                self.pending[name] = "main" if self._converges else "read"
-                continue
+            with recording_layers(self._task) as layers:
+                if not has_play_vars:
+                    own = hostvars.raw_get(name)
+                elif host := inventory_host(hostvars, name):
+                    own = self._task.get_variable_manager().get_vars(play=play, host=host, include_hostvars=False)
+                else:
+                    self.pending[name] = "main" if self._converges else "read"
+                    continue
             variables = {**play_variables, **own, "hostvars": hostvars}
             templar = self._templar.copy_with_new_env(available_variables=variables)
-            yield TopologyHost(name, variables, templar, self._task.get_loader())
+            yield TopologyDefinition(name, variables, templar, self._task.get_loader(), layers)
 
-    def _mark_host_failed(self, host: TopologyHost, error: Exception) -> None:
+    def _mark_host_failed(self, host: TopologyDefinition, error: Exception) -> None:
         message = str(error) if isinstance(error, TopologyError) else add_topology_prefix(host.name, str(error))
         self.results[host.name] = {"failed": True, "msg": message}
         # Ansible's own errors may quote a secret, and more users can read Events than the log.

@@ -20,7 +20,6 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ...module_utils._config.argument_errors import describe_argument_errors
-from ...module_utils._config.topology import discovery_options_with_defaults
 from ...module_utils._config.values import total_loop_duration_seconds
 from ...module_utils._io.awx_job import export_awx_launch
 from ...module_utils._model.errors import add_topology_prefix
@@ -29,14 +28,17 @@ from ...module_utils._module import Command
 from ...module_utils._results.findings import REPORTED_VARIABLE, warnings_beside_report
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.source_options import TopologyError
-from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
 from .._runner.event_tail import follow_event_files, with_absolute_events_file
 from .._runner.interruption import is_interrupted, stop_module_on_interrupt
 from .._runner.runner import print_debug_log, run_topologies
-from .._topology.arguments import arguments_from_host_variables, build_validated_request, short_secret_warnings
+from .._topology.arguments import build_validated_request, short_secret_warnings
+from .._topology.batch import run_once_for_batch
+from .._topology.definition import TopologyDefinition
+from .._topology.environment import environment_for_controller, refuse_other_cluster, using_environment
+from .._topology.find import NAMED_IN_ROLE, OWN_TASK, ROLE, find_topology
 from .._topology.in_process import becomes_on_controller, can_run_in_process
-from .._topology.topology_host import ROLE, TopologyHost, describe_missing_strategy, find_topology
-from .named_task import NamedTask, warn_of_replaced_options
+from .._topology.module_defaults import with_module_defaults
+from .named_task import NamedTask
 
 if TYPE_CHECKING:
     from .._monitor.task_reporter import TaskReporter
@@ -50,8 +52,9 @@ class ModuleAction(ActionBase):
     command: Command
     is_interruptible = True
     needs_driver = True
-    is_strict = True
-    """Whether a task that names a topology must use the topology's state, machine and user, or be refused."""
+    is_shared_by_batch = True
+    """Whether one run serves all hosts of the play that give the same arguments."""
+    _topology: TopologyDefinition | None = None
     _reporter: TaskReporter | None = None
     _named: NamedTask | None = None
 
@@ -84,73 +87,69 @@ class ModuleAction(ActionBase):
 
     def _run_topology(self, variables: dict[str, Any]) -> dict[str, Any]:
         self._drop_become_meant_for_servers(variables)
-        named: NamedTask | None = None
-        problem: str | None
+        self._task.args = with_module_defaults(self._task, self._templar, self.module, self.command.spec)
         try:
-            host = self._find_named_topology(variables)
+            arguments = self._prepare_arguments(variables)
         except TopologyError as error:
             problem = describe_argument_errors(self.command.spec, self._task.args, ()) or str(error)
-        else:
-            target = self._task.delegate_to or variables.get("inventory_hostname")
-            named = self._named = NamedTask(self._task, self._templar, host, host.name != target) if host else None
-            problem = self._find_error_of_named(named) if named else self._find_configuration_error(variables)
-        if problem:
             if self._reporter:
                 self._reporter.record_invalid_option(problem)
             return {"failed": True, "msg": problem}
-        if named and self.is_strict and self._connection.become and not named.topology_becomes:
+        run = partial(self._run_and_report, arguments, variables)
+        if not (self._named and self._named.is_in_other_play and self.is_shared_by_batch):
+            return run()
+        return run_once_for_batch(self._task, variables, self._templar, [arguments, self._task.environment], run)
+
+    def _prepare_arguments(self, variables: dict[str, Any]) -> dict[str, Any]:
+        """Find the topology, decide where and how the task runs, and return the module's arguments.
+
+        :raises TopologyError: the topology is missing or invalid, or the task cannot run as the topology's runs do.
+        """
+        topology = self._topology = find_topology(self._task.args, variables, self._templar, self._loader)
+        named = self._named = (
+            NamedTask(self._task, variables, topology) if topology and topology.is_of_inventory else None
+        )
+        if topology and (problem := self._find_problem(topology)):
+            raise TopologyError(problem)
+        arguments = self._complete_arguments(variables)
+        directory = topology.directory if topology else self._loader.get_basedir()
+        if named and named.is_in_other_play:
+            self._drop_settings_of_servers(named, arguments)
+        if self._connection.transport == "local" or (named and named.is_elsewhere):
+            of_events = self._loader.get_basedir() if named and "events_file" in self._task.args else directory
+            arguments = with_absolute_events_file(with_controller_paths(arguments, directory), of_events)
+        return arguments
+
+    def _find_problem(self, topology: TopologyDefinition) -> str | None:
+        problem = None
+        if named := self._named:
+            problem = named.describe_other_state() if "memory" in self.command.spec else None
+            problem = problem or named.describe_obstacle(self.needs_driver, self._connection.transport == "local")
+        is_checked = named or OWN_TASK in topology.variables  # a machine's other variables may resemble ours
+        return (
+            add_topology_prefix(topology.name, problem) if problem else topology.find_problem() if is_checked else None
+        )
+
+    def _complete_arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
+        given = self._given_arguments(variables)
+        if not self._topology:
+            return given
+        return self._topology.complete_arguments(given, self.command.spec, are_defaults=OWN_TASK in variables)
+
+    def _given_arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
+        return dict(self._task.args)
+
+    def _drop_settings_of_servers(self, named: NamedTask, arguments: Mapping[str, Any]) -> None:
+        """Keep the ``become`` and the ``environment`` of the servers' play away from the topology."""
+        if self._connection.become and not named.topology_becomes:
             self._connection.become = None  # another user has another state
-        arguments = self._arguments_of_named(named.host, variables) if named else self._module_arguments(variables)
-        if self._connection.transport == "local":
-            directory = self._templar.template(variables.get("topology_directory")) or self._loader.get_basedir()
-            arguments = with_absolute_events_file(with_controller_paths(arguments, directory), directory)
-        for warning in short_secret_warnings(self.command.spec, arguments):
-            Display().warning(warning)
-        if self.is_interruptible and is_interrupted():
-            topology = arguments.get("topology") or "default"
-            return {"failed": True, "msg": f"topology {topology!r}: interrupted before the run started"}
-        with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as directory:
-            events: AbstractContextManager[Any] = nullcontext()
-            log_file = f"{directory}/events"
-            if "events_file" in self.command.spec and self._runs_on_controller and not self._task.no_log:
-                path = arguments["events_file"] = arguments.get("events_file") or log_file
-                events = follow_event_files([path, log_file], self._reporter.record_event if self._reporter else None)
-            heals = "duration" in self.command.spec
-            is_one_run = heals and not total_loop_duration_seconds(arguments.get("duration"))
-            with named.waiting_for_other_hosts() if named and is_one_run else nullcontext():
-                result = self._run_module(arguments, variables, events, log_file)
-        if result.get("failed_on") and "__playbook_step" not in variables:  # the playbooks' table has the findings
-            result["msg"] = ". ".join([result["msg"], *map(_describe_finding, result.get("findings", ())[:1])])
-        if named and heals and result.get("changed"):
-            named.warn_of_skipped_hooks()
-        if not self._task.no_log:
-            print_debug_log(result)
-        return result
-
-    def _find_named_topology(self, variables: Mapping[str, Any]) -> TopologyHost | None:
-        """Return the topology that the task names, unless the task's options or its host's variables define it."""
-        given = self._task.args
-        in_role = variables.get("ansible_role_name") == ROLE
-        if in_role and ("__converge_own_task" in variables or "topology_strategy" not in variables):
-            return None
-        host = find_topology(given, variables, self._templar, self._loader)
-        if host and host.name != variables["inventory_hostname"]:
-            return host
-        if host and not in_role:
-            warn_of_replaced_options(host, given)
-        return None
-
-    def _find_error_of_named(self, named: NamedTask) -> str | None:
-        problem = named.describe_obstacle(self.needs_driver)
-        if self.is_strict:
-            is_local = self._connection.transport == "local"
-            problem = named.describe_refused_keywords("memory" in self.command.spec, is_local) or problem
-        return add_topology_prefix(named.host.name, problem) if problem else named.host.find_problem()
-
-    def _arguments_of_named(self, host: TopologyHost, variables: Mapping[str, Any]) -> dict[str, Any]:
-        arguments = host.complete_arguments(self._task.args, self.command.spec)
-        is_of_topology = host.is_local and "events_file" not in self._task.args
-        return with_absolute_events_file(arguments, host.directory) if is_of_topology else arguments
+        if in_role := named.variables.get(NAMED_IN_ROLE):
+            is_on_controller = in_role["is_on_controller"]
+        else:
+            is_on_controller = self._connection.transport == "local" or self._task.delegate_to == named.topology.name
+        used, unused = environment_for_controller(self._task, named.variables, self._templar, is_on_controller)
+        refuse_other_cluster(named.topology.name, unused, arguments, named.topology.directory)
+        self._task.environment = [used] if used else []
 
     def _drop_become_meant_for_servers(self, variables: Mapping[str, Any]) -> None:
         host = str(self._task.delegate_to or variables.get("inventory_hostname"))
@@ -162,32 +161,52 @@ class ModuleAction(ActionBase):
         if not becomes_on_controller(host, variables, self._templar, self._task, bool(self._task.become)):
             self._connection.become = None
 
+    def _run_and_report(self, arguments: dict[str, Any], variables: dict[str, Any]) -> dict[str, Any]:
+        for warning in short_secret_warnings(self.command.spec, arguments):
+            Display().warning(warning)
+        if self.is_interruptible and is_interrupted():
+            topology = arguments.get("topology") or "default"
+            return {"failed": True, "msg": f"topology {topology!r}: interrupted before the run started"}
+        with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as directory:
+            events: AbstractContextManager[Any] = nullcontext()
+            log_file = f"{directory}/events"
+            if "events_file" in self.command.spec and self._runs_on_controller and not self._task.no_log:
+                path = arguments["events_file"] = arguments.get("events_file") or log_file
+                events = follow_event_files([path, log_file], self._reporter.record_event if self._reporter else None)
+            result = self._run_module(arguments, variables, events, log_file)
+        if result.get("failed_on") and "__playbook_step" not in variables:  # the playbooks' table has the findings
+            result["msg"] = ". ".join([result["msg"], *map(_describe_finding, result.get("findings", ())[:1])])
+        if self._named and "duration" in self.command.spec and result.get("changed") and OWN_TASK not in variables:
+            _warn_of_skipped_hooks(self._named.topology)
+        if not self._task.no_log:
+            print_debug_log(result)
+        return result
+
     def _run_module(
         self, arguments: dict[str, Any], variables: dict[str, Any], events: AbstractContextManager[Any], log_file: str
     ) -> dict[str, Any]:
-        if self._named and self._named.is_elsewhere:
-            try:
-                request = build_validated_request(arguments, self.command.spec, self._task.check_mode)
-            except (TypeError, ValueError, TopologyError) as error:
-                return {"failed": True, "msg": str(error)}
-            return run_topologies(self.command, {"": request}, self._loader.get_basedir(), events)[""]
-        is_reported = "__playbook_step" in variables and "__converge_own_task" in variables
+        is_elsewhere = bool(self._named and self._named.is_elsewhere)
+        is_reported = "__playbook_step" in variables and OWN_TASK in variables
         target = self._task.delegate_to
         target_variables = variables["ansible_delegated_vars"][target] if target else variables
-        is_in_process = can_run_in_process(self._task, target_variables, self._templar, self._runs_on_controller)
+        is_in_process = is_elsewhere or can_run_in_process(
+            self._task, target_variables, self._templar, self._runs_on_controller
+        )
         hook = None
-        if "__converge_own_task" in variables and total_loop_duration_seconds(arguments.get("duration") or 0):
+        if self._topology and OWN_TASK in variables and total_loop_duration_seconds(arguments.get("duration") or 0):
             from .._hooks.loops import prepare_hooks_of_loop  # most tasks are not loops
 
-            hook = prepare_hooks_of_loop(self._task, variables, self._templar, log_file, is_in_process)
+            hook = prepare_hooks_of_loop(self._task, self._topology, log_file, is_in_process)
         if is_in_process:
             try:
                 request = build_validated_request(arguments, self.command.spec, self._task.check_mode)
-            except (TypeError, ValueError, TopologyError):
-                pass  # the module reports invalid arguments in Ansible's usual words
+            except (TypeError, ValueError, TopologyError) as error:
+                if is_elsewhere:  # otherwise the module reports invalid arguments in Ansible's usual words
+                    return {"failed": True, "msg": str(error)}
             else:
                 directory, hooks = self._loader.get_basedir(), {"": hook} if hook else {}
-                result = run_topologies(self.command, {"": request}, directory, events, dispatchers=hooks)[""]
+                with using_environment(environment_for_controller(self._task, variables, self._templar, True)[0]):
+                    result = run_topologies(self.command, {"": request}, directory, events, dispatchers=hooks)[""]
                 result.update({"on_event_ran": True} if hook else {})
                 topology = request.mask_secrets(request.topology)
                 if is_reported and (warnings := warnings_beside_report(topology, result, result.pop("warnings", ()))):
@@ -201,54 +220,21 @@ class ModuleAction(ActionBase):
                 self.module, arguments, task_vars=variables, wrap_async=bool(self._task.async_val)
             )
 
-    def _find_configuration_error(self, variables: Mapping[str, Any]) -> str | None:
-        """Return the error message if the host's topology is invalid or has a misspelt variable, or else None.
-
-        The action plugin checks this itself, because a separate Ansible task would slow down every topology.
-        """
-        in_role = variables.get("ansible_role_name") == ROLE
-        if variables.get("topology_problem") and (in_role or not self._task.args.get("strategy")):
-            return str(variables["topology_problem"])
-        if in_role and not self._task.args.get("strategy") and "topology_strategy" not in variables:
-            return describe_missing_strategy(variables, self._templar)
-        if not in_role and "topologies" not in variables.get("group_names", ()):
-            return None
-        subject = f"topology {self._task.args.get('topology') or variables['inventory_hostname']!r}"
-        return check_variables(subject, variables, partial(self._templar.template, variables.get(OWN_VARIABLES_OPTION)))
-
-    def _module_arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
-        """Merge the task's arguments with the host's ``topology_*`` variables.
-
-        A task argument normally overrides the matching variable. In the role ``converge`` the variable wins, because
-        task arguments there are only the user's ``module_defaults``.
-        """
-        task_args = dict(self._task.args)
-
-        def options_from_host_variables(options: list[str]) -> dict[str, Any]:
-            host = variables.get("inventory_hostname", "")
-            return arguments_from_host_variables(
-                host, variables, options, lambda name: self._templar.template(variables[name])
-            )
-
-        if variables.get("ansible_role_name") == ROLE:
-            merged = {**task_args, **options_from_host_variables(list(self.command.spec))}
-            return {
-                **merged,
-                **discovery_options_with_defaults({**merged, **options_from_host_variables(["list_nodes_tasks"])}),
-            }
-        is_topology = "topology_strategy" in variables or "topologies" in variables.get("group_names", ())
-        if "strategy" in task_args or not is_topology:
-            return task_args
-        return {
-            **options_from_host_variables([option for option in self.command.spec if option not in task_args]),
-            **task_args,
-        }
-
     @property
     def _runs_on_controller(self) -> bool:
         """Whether the module's work is done on the controller, as the current user."""
         is_local = self._connection.transport == "local" and self._connection.become is None
         return bool(self._named and self._named.is_elsewhere) or (is_local and not self._task.async_val)
+
+
+def _warn_of_skipped_hooks(topology: TopologyDefinition) -> None:
+    from .._hooks.located_events import HOOKS  # most tasks change nothing
+
+    if hooks := " and ".join(hook for hook in HOOKS.values() if f"topology_{hook}" in topology.variables):
+        Display().warning(
+            f"topology {topology.name!r}: a module does not run {hooks}. To run hooks, use the role {ROLE} with "
+            f"topology_name: {topology.name}"
+        )
 
 
 def _describe_finding(finding: Mapping[str, Any]) -> str:

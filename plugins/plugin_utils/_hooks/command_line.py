@@ -18,8 +18,10 @@ from ansible.parsing.vault import VaultHelper
 from ansible.template import is_trusted_as_template
 
 from ...module_utils._private_api import inventory_host
+from .._inventory.cluster_file import ADD_HOST
 from .._inventory.vault import share_vault_passwords
 from .._monitor.health_files import DIRECTORY_VARIABLE
+from .._topology.find import is_reference
 from .hook import Hook
 
 _OPTIONS = {
@@ -53,9 +55,11 @@ def why_no_second_playbook(task: Any, variables: Mapping[str, Any]) -> str:
     is_piped = any(file and not os.path.isfile(file) for file in files)
     if is_piped or context.CLIARGS.get("ask_pass") or context.CLIARGS.get("become_ask_pass"):
         return "a password was typed or piped in. Use --become-password-file or --connection-password-file with a file"
-    if not variables.get("inventory_file") and variables["inventory_hostname"] in variables["groups"]["all"]:
-        return "a task has added the topology's host. Put the host into an inventory"
     name = variables["inventory_hostname"]
+    if name not in variables["hostvars"]:
+        return f"the topology has no host. {ADD_HOST}"
+    if not variables.get("inventory_file") and name in variables["groups"]["all"]:
+        return "a task has added the topology's host. Put the host into an inventory"
     if task.delegate_to not in (None, name) and variables["hostvars"][name].get("ansible_connection") != "local":
         return "the role is delegated. Run it in a play on localhost"
     return ""
@@ -130,7 +134,7 @@ def _find_variables_of_play(task: Any, variables: Mapping[str, Any]) -> dict[str
     return {
         key: value
         for key, value in in_play.items()
-        if not (key in _SET_BY_ANSIBLE or key.startswith(_NOT_OF_PLAY))
+        if not (key in _SET_BY_ANSIBLE or key.startswith(_NOT_OF_PLAY) or is_reference(key, value))
         and (key not in of_host or _differs(value, of_host[key]))
     }
 

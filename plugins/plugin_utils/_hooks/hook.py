@@ -13,7 +13,6 @@ from typing import Any, NamedTuple
 
 from ansible import constants as C
 from ansible.errors import AnsibleError
-from ansible.template import Templar
 
 from ...module_utils._config.topology import discovery_options_with_defaults
 from ...module_utils._model.findings import Code
@@ -21,9 +20,9 @@ from ...module_utils._model.nodes import COMPLETE
 from ...module_utils._reconcile.event_delivery import QUEUE_SPEC
 from ...module_utils._state.events.backlog import new_event
 from ...module_utils._state.storage.jobs import detect_run_context
-from .._inventory.source_options import TopologyError
 from .._runner.interruption import is_interrupted
-from .._topology.arguments import arguments_from_host_variables, build_validated_request
+from .._topology.arguments import build_validated_request
+from .._topology.definition import TopologyDefinition
 
 _SECONDS_IN_SCHEDULED_RUN = 45.0
 """The time after which a scheduled run starts no further hook, because the next run's joins would have to wait."""
@@ -51,20 +50,18 @@ def build_test_event(result: Mapping[str, Any]) -> Mapping[str, Any]:
     return {**event, "members": list(addresses), "addresses": addresses}
 
 
-def find_queue_arguments(variables: Mapping[str, Any], templar: Templar, given: Mapping[str, Any]) -> dict[str, Any]:
+def find_queue_arguments(topology: TopologyDefinition, given: Mapping[str, Any]) -> dict[str, Any]:
     """Return the module arguments that locate the topology's state, or nothing if they are invalid.
 
     A secret that cannot be read must not keep the hook from reporting that runs fail.
 
     :param given: the task's arguments, such as ``module_defaults``.
     """
-    defaults = {option: given[option] for option in QUEUE_SPEC.keys() & given.keys()}
     for options in (QUEUE_SPEC.keys(), QUEUE_SPEC.keys() - {"driver_config"}):
-        with suppress(AnsibleError, TopologyError, TypeError, ValueError):
-            found = defaults | arguments_from_host_variables(
-                variables["inventory_hostname"], variables, options, lambda name: templar.template(variables[name])
-            )
-            task_file = variables.get("topology_list_nodes_tasks")
+        with suppress(AnsibleError, TypeError, ValueError):
+            defaults = {option: given[option] for option in options & given.keys()}
+            found = topology.complete_arguments(defaults, options, are_defaults=True)
+            task_file = topology.variables.get("topology_list_nodes_tasks")
             found |= discovery_options_with_defaults({**found, "list_nodes_tasks": task_file})
             build_validated_request(found, QUEUE_SPEC, False)
             return found

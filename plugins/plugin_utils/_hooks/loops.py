@@ -5,16 +5,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Any
-
-from ansible.template import Templar
 
 from ...module_utils._reconcile.event_delivery import QUEUE_SPEC
 from .._inventory.cluster_file import describe_late_hooks
 from .._inventory.controller_paths import with_controller_paths
 from .._report.terminal import print_warning
 from .._topology.arguments import build_validated_request
+from .._topology.definition import TopologyDefinition
 from .command_line import CommandLine, why_no_second_playbook
 from .dispatcher import Dispatcher
 from .hook import find_queue_arguments
@@ -27,10 +25,11 @@ _AS_MODULE = (
 
 
 def prepare_hooks_of_loop(
-    task: Any, variables: Mapping[str, Any], templar: Templar, log_file: str, is_in_process: bool = True
+    task: Any, topology: TopologyDefinition, log_file: str, is_in_process: bool = True
 ) -> Dispatcher | None:
     """Warn of the hooks that run only when the loop ends. Return the dispatcher if ``on_event`` can run at once."""
-    options = RoleOptions(variables, lambda name: templar.template(variables[name]))
+    variables = topology.variables
+    options = RoleOptions(variables, topology.resolve)
     subject = f"topology {str(variables['inventory_hostname'])!r}"
     if task.check_mode:
         return None
@@ -40,8 +39,7 @@ def prepare_hooks_of_loop(
     obstacle = why_no_second_playbook(task, variables) if is_in_process else _AS_MODULE
     if hook and obstacle:
         print_warning(f"{subject}: the hook on_event runs only when this loop ends, because {obstacle}")
-    if not hook or obstacle or not (arguments := find_queue_arguments(variables, templar, task.args)):
+    if not hook or obstacle or not (arguments := find_queue_arguments(topology, task.args)):
         return None
-    directory = templar.template(variables.get("topology_directory")) or task.get_loader().get_basedir()
-    request = build_validated_request(with_controller_paths(arguments, directory), QUEUE_SPEC, False)
+    request = build_validated_request(with_controller_paths(arguments, topology.directory), QUEUE_SPEC, False)
     return Dispatcher(hook, CommandLine(task, variables), request, log_file)

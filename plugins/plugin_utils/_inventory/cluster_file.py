@@ -74,18 +74,25 @@ _CONFLICTING_BOOLEANS = ("fence", "mesh_only")
 _TEMPLATE = re.compile(r"\{[{%#]")
 _TOPOLOGY_NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*")
 OWN_INTERPRETER = "{{ ansible_playbook_python }}"
-OWN_CONNECTION = (
-    "{{ ['local'] | select('selfheal.cluster.usable_connection') | first if ansible_version is mapping "
-    "and [ansible_version.major, ansible_version.minor] >= [2, 19] "
-    "and 'selfheal.cluster.usable_connection' is test else 'local' }}"
-)
-"""AWX also gives an imported inventory to projects that lack this test, and to older releases of Ansible."""
 _LOCAL_CONNECTION: dict[str, Any] = {
-    "ansible_connection": trust_as_template(OWN_CONNECTION),
+    "ansible_connection": "local",
     "ansible_python_interpreter": trust_as_template(OWN_INTERPRETER),
 }
 _FAILING_TEMPLATE = "{{ undef(hint=topology_problem) }}"
-RESERVED_NAMES = ("all", "ungrouped", "topologies", "localhost", "127.0.0.1", "::1")
+TOPOLOGIES = "topologies"
+"""The group of the topologies' hosts."""
+ADD_HOST = (
+    "Remove topology_hosts: false from the cluster file, or in AWX give the file's inventory source the variable "
+    "SELFHEAL_CLUSTER_DISCOVER: false"
+)
+NODE_GROUP_PREFIX = "cluster_"
+DEFINITION_GROUP_PREFIX, DEFINITION = "selfheal_topology_", "__topology"
+"""A topology that has no host is stored in this variable of an empty group, with its ``name`` and ``variables``."""
+MERGED_VARIABLES = ("topology_policy", "topology_driver_config")
+"""The dictionaries whose keys may be set in several places."""
+FILE_LAYER = "__topology_of_file"
+"""Keeps the cluster file's values of those variables, if an inventory or an export replaces them."""
+RESERVED_NAMES = ("all", "ungrouped", TOPOLOGIES, "localhost", "127.0.0.1", "::1")
 """Names that are reserved in an inventory and cannot be used for a topology."""
 
 
@@ -255,9 +262,6 @@ def host_vars(
     set_options = {key: value for key, value in hidden.items() if value is not None and key != VARS_FROM}
     path = os.path.abspath(path)
     variables = {**_LOCAL_CONNECTION, "topology_directory": os.path.dirname(path), "topology_file": path}
-    policy = options.get("policy")
-    if is_template(policy) or (isinstance(policy, Mapping) and policy.keys() & {"protect", "prune"}):
-        variables["topology_file_policy"] = policy  # to notice when topology_policy is replaced
     return {**variables, **{f"topology_{key}": value for key, value in set_options.items()}}
 
 
@@ -271,22 +275,28 @@ def host_name(topology: str, node: str) -> str:
 
 def group_name(topology: str) -> str:
     """Return the name of the inventory group that has a topology's nodes."""
-    return str(to_safe_group_name(f"cluster_{topology}"))
+    return str(to_safe_group_name(NODE_GROUP_PREFIX + topology))
 
 
-def load_vars_files(loader: Any, path: str, entities: Sequence[Any]) -> dict[str, Any]:
-    """Load the ``host_vars`` and ``group_vars`` files of hosts and groups, which need not be in the inventory.
+def definition_group_name(topology: str) -> str:
+    return str(to_safe_group_name(DEFINITION_GROUP_PREFIX + topology))
 
-    :param path: the inventory file. The directories of the other inventories and of the playbooks are searched too.
-    """
+
+def project_directories(path: str) -> list[str]:
+    """Return the directories of a cluster file, of the other inventories and of the playbooks."""
     cli_args = context.CLIARGS
     named = cli_args.get("args") or ()
     playbooks = [one for one in ([named] if isinstance(named, str) else named) if os.path.isfile(one)]
     places = [path, *(cli_args.get("inventory") or ()), *playbooks, *filter(None, [cli_args.get("basedir")])]
+    return [one if os.path.isdir(one) else os.path.dirname(one) for one in map(os.path.abspath, places)]
+
+
+def load_vars_files(loader: Any, path: str, entities: Sequence[Any]) -> dict[str, Any]:
+    """Load the project's ``host_vars`` and ``group_vars`` of hosts and groups, which need not be in the inventory."""
     plugin = vars_loader.get("ansible.builtin.host_group_vars")
     loaded: dict[str, Any] = {}
-    for place in map(os.path.abspath, places):
-        loaded.update(plugin.get_vars(loader, place if os.path.isdir(place) else os.path.dirname(place), entities))
+    for directory in project_directories(path):
+        loaded.update(plugin.get_vars(loader, directory, entities))
     return loaded
 
 

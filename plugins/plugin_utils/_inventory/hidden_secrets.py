@@ -48,12 +48,12 @@ def _hide_secret_of_source(sources: list[Any], index: int, key: str) -> list[Any
     return [{**one, "config": {**one["config"], key: hidden}} if n == index else one for n, one in enumerate(sources)]
 
 
-def with_secrets_read(variable: str, variables: Mapping[str, Any], loader: Any) -> Any:
-    """Return a host's variable with its hidden secrets read, so that Ansible need not compile their templates.
+def with_secrets_read(variable: str, value: Any, variables: Mapping[str, Any], loader: Any) -> Any:
+    """Return a variable's value with its hidden secrets read, so that Ansible need not compile their templates.
 
     If the file cannot be read, the templates stay, and Ansible reports the cause.
     """
-    value, path, option = variables.get(variable), variables.get("topology_file"), variable.removeprefix("topology_")
+    path, option = variables.get("topology_file"), variable.removeprefix("topology_")
     if not (isinstance(value, dict) and isinstance(path, str) and os.path.isabs(path)):
         return value
     keys = [key for key, one in value.items() if isinstance(one, str) and one == _template(option, key)]

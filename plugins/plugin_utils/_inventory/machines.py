@@ -12,7 +12,7 @@ from typing import Any
 from ansible.errors import AnsibleError
 from ansible.template import Templar
 
-from .cluster_file import group_name, host_name
+from .cluster_file import TOPOLOGIES, group_name
 
 ADDRESS_VARIABLES = (
     "ip",
@@ -35,9 +35,9 @@ ADDRESS_VARIABLES = (
 Other variables are not searched, because they may name another host, as ``primary_ip`` would.
 """
 DISCOVERED_VARIABLE = "__node_is_discovered"
-"""Marks a discovered host whose name does not show that, such as a pod. It may have the address of a machine."""
+"""Marks a host that only stands for a discovered node. It may have the address of a machine."""
 NAMED_VARIABLE = "__node_is_named"
-"""Marks a host that the option ``hostnames`` has named, and which may therefore be one of the user's machines too.
+"""Marks a node's host that may be one of the user's machines too, because it matches or ``hostnames`` has named it.
 
 The value has the keys ``node``, ``address`` and ``is_shared``, which says whether another inventory has the host.
 """
@@ -50,26 +50,35 @@ def describe_machines(hosts: Iterable[str], variables: Mapping[str, Any], templa
 
     Topologies and discovered nodes are left out, because they are not the user's machines.
     """
-    topologies, machines = variables["groups"].get("topologies", ()), {}
+    topologies, machines = variables["groups"].get(TOPOLOGIES, ()), {}
     for host in hosts:
         own = variables["hostvars"].raw_get(host)
-        if host in topologies or DISCOVERED_VARIABLE in own or discovered_node_name(host, own, topologies):
-            continue
-        resolver = templar.copy_with_new_env(available_variables={**own, "hostvars": variables["hostvars"]})
-        address = next(_texts(own, ("ansible_ssh_host", "ansible_host"), resolver), host)
-        names = (*_texts(own, ADDRESS_VARIABLES, resolver), *_texts(own.get("ansible_facts", {}), _FACTS, resolver))
-        names += tuple(filter(None, [own.get(NAMED_VARIABLE, {}).get("address")]))
-        ports = (f":{port}" for port in _texts(own, _PORT_VARIABLES, resolver))
-        machines[str(host)] = list(dict.fromkeys((str(address), *names, *ports)))
+        if not (host in topologies or discovered_node_name(own)):
+            machines[str(host)] = describe_machine(host, {**own, "hostvars": variables["hostvars"]}, templar)
     return machines
 
 
-def discovered_node_name(host: str, variables: Mapping[str, Any], topologies: Iterable[str]) -> str | None:
+def describe_machine(host: str, variables: Mapping[str, Any], templar: Templar) -> list[str]:
+    """Return one entry of ``describe_machines``, given the host's own variables."""
+    resolver = templar.copy_with_new_env(available_variables=dict(variables))
+    address = next(_texts(variables, ("ansible_ssh_host", "ansible_host"), resolver), host)
+    facts = variables.get("ansible_facts", {})
+    names = (*_texts(variables, ADDRESS_VARIABLES, resolver), *_texts(facts, _FACTS, resolver))
+    names += tuple(filter(None, [variables.get(NAMED_VARIABLE, {}).get("address")]))
+    ports = (f":{port}" for port in _texts(variables, _PORT_VARIABLES, resolver))
+    return list(dict.fromkeys((str(address), *names, *ports)))
+
+
+def all_hosts(variables: Mapping[str, Any]) -> set[str]:
+    """Return the names of the inventory's hosts, including those that the group ``all`` leaves out."""
+    return {host for hosts in variables["groups"].values() for host in hosts}
+
+
+def discovered_node_name(variables: Mapping[str, Any]) -> str | None:
     """Return the name of the node for which the inventory plugin created a host, or None for any other host."""
     if named := variables.get(NAMED_VARIABLE):
         return None if named["is_shared"] else str(named["node"])
-    node = variables.get("node_name")
-    return str(node) if isinstance(node, str) and any(host == host_name(one, node) for one in topologies) else None
+    return str(variables["node_name"]) if DISCOVERED_VARIABLE in variables else None
 
 
 def find_discovered_hosts(topology: str, variables: Mapping[str, Any]) -> dict[str, str]:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from contextlib import suppress
 from functools import cached_property
 from typing import Any
@@ -49,13 +49,13 @@ class NamedHosts:
             IS_READING_GROUPS.reset(token)
         return manager
 
-    def check_name(self, name: str, node: str, group: str) -> None:
+    def check_name(self, name: str, node: str, group: str, topologies: Collection[str]) -> None:
         """Raise AnsibleError if the name is invalid, or belongs to something other than one of the user's machines."""
         known = self._inventory.hosts[name].vars if name in self._inventory.hosts else {}
         other = known.get(NAMED_VARIABLE, {}).get("node")
         if other and not (other == node and name in self._inventory.groups[group].host_names):  # a file read twice
             raise AnsibleError(f"hostnames: the nodes {other} and {node} both get the name {name!r}")
-        is_taken = name in (*RESERVED_NAMES, *self._inventory.groups, *self._later.groups) or "topology_file" in known
+        is_taken = name in (*RESERVED_NAMES, *self._inventory.groups, *self._later.groups, *topologies)
         if is_taken or not _HOST_NAME.fullmatch(name):
             cause = "is reserved, or is the name of a group or a topology" if is_taken else "is not a host name"
             raise AnsibleError(f"hostnames: the node {node} gets the name {name!r}, which {cause}")

@@ -26,7 +26,7 @@ TOPOLOGY = frozenset(
     {
         *(f"topology_{key}" for key in TOPOLOGY_KEYS if key != VARS_FROM),
         # Set by the inventory, or by the user for a host without an inventory of topologies.
-        *("topology_directory", "topology_file", "topology_file_policy", "topology_name", "topology_problem"),
+        *("topology_directory", "topology_file", "topology_name", "topology_problem"),
     }
 )
 

@@ -62,8 +62,6 @@ def deferred_host_vars(
     for keys in _find_templates(options, is_template):
         name, call = f"topology_{keys[0]}", trust_as_template(_LOOKUP % ", ".join(f"'{key}'" for key in keys))
         deferred[name] = {**deferred[name], keys[1]: call} if keys[1:] else call
-    if "topology_file_policy" in deferred:
-        deferred["topology_file_policy"] = deferred["topology_policy"]
     return deferred
 
 

@@ -26,7 +26,6 @@ from .run_variables import (
     ALSO_FAIL_ON,
     DEFAULT_MEMORY,
     RUN_VARIABLES,
-    describe_dropped_safeguards,
     names_to_remove,
     parse_survey_answer,
 )
@@ -80,19 +79,7 @@ def arguments_from_host_variables(
     arguments.update({option: parse_survey_answer(arguments[option]) for option in RUN_VARIABLES.keys() & arguments})
     if "remove" in arguments:
         arguments["remove"] = names_to_remove(host, variables, arguments["remove"])
-    if "policy" in arguments and "topology_file_policy" in variables:
-        warn_of_dropped_safeguards(
-            f"topology {host!r}: topology_policy replaces the whole policy of the cluster file",
-            RUN_VARIABLES["policy_override"],
-            lambda: (resolve("topology_file_policy"), arguments["policy"]),
-        )
     return arguments
-
-
-def warn_of_dropped_safeguards(cause: str, remedy: str, read_policies: Callable[[], tuple[Any, Any]]) -> None:
-    """Warn if the second policy lacks a safeguard of the first. ``remedy`` is the option that would keep it."""
-    if dropped := " and ".join(describe_dropped_safeguards(read_policies)):
-        Display().warning(f"{cause}, so this run drops {dropped}. To change only some keys, use {remedy}")
 
 
 def build_validated_request(arguments: Mapping[str, Any], spec: Mapping[str, Any], check_mode: bool) -> CommandRequest:

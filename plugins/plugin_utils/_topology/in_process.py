@@ -20,7 +20,7 @@ from ansible.template import Templar
 from ansible.vars.plugins import get_vars_from_inventory_sources, get_vars_from_path
 
 from ...module_utils._private_api import inventory_host
-from .._inventory.cluster_file import OWN_CONNECTION, OWN_INTERPRETER
+from .._inventory.cluster_file import OWN_INTERPRETER
 
 _VARIABLE = "ansible_become"
 
@@ -59,9 +59,9 @@ def is_equivalent_interpreter(interpreter: str) -> bool:
 
 
 def connection_of(variables: Mapping[str, Any], templar: Templar) -> str:
-    """Return the name of a host's connection, without compiling the inventory's default for each topology."""
+    """Return the short name of a host's connection plugin."""
     value = variables.get("ansible_connection", C.config.get_config_value("DEFAULT_TRANSPORT"))
-    return "local" if value == OWN_CONNECTION else str(templar.template(value))
+    return str(templar.template(value)).removeprefix("ansible.builtin.")
 
 
 def can_share_process(host: str, variables: Mapping[str, Any], templar: Templar, task: Any) -> bool:

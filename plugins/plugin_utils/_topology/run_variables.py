@@ -6,13 +6,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
 
 import yaml
 from ansible.errors import AnsibleError
-from ansible.module_utils.common.validation import check_type_bool, check_type_dict, check_type_list
+from ansible.module_utils.common.validation import check_type_list
 
 from ...module_utils._config.values import split_list_items
 from ...module_utils._model.names import abbreviate_names
@@ -85,22 +85,3 @@ def parse_survey_answer(value: Any) -> Any:
 def parse_names(value: Any) -> list[str]:
     """Return the names in a list or in a comma-separated text."""
     return split_list_items(map(str, check_type_list(value)), at_blanks=False)
-
-
-def describe_dropped_safeguards(read_policies: Callable[[], tuple[Any, Any]]) -> Iterator[str]:
-    """Yield each safeguard that a topology's policy has and its replacement lacks.
-
-    :param read_policies: returns these two policies.
-    """
-    with suppress(AnsibleError, TypeError):  # validation reports an invalid policy
-        written, used = (check_type_dict(one or {}) for one in read_policies())
-        before, after = (
-            split_list_items(map(str, check_type_list(one.get("protect") or []))) for one in (written, used)
-        )
-        if dropped := [pattern for pattern in before if pattern not in after]:
-            yield f"protect: {', '.join(dropped)}"
-        prunes_before, prunes_now = (
-            one.get("prune") is None or check_type_bool(one["prune"]) for one in (written, used)
-        )
-        if prunes_now and not prunes_before:
-            yield "prune: false"

@@ -278,6 +278,11 @@ class Jobs:
     def _inventory_script(self, root: Path, hosts: list[str], shared: Mapping[str, Any]) -> Path:
         """Write the inventory script that AWX passes to Ansible for one slice's hosts."""
         data: dict[str, Any] = {"all": {"hosts": [], "children": [], "vars": shared}, "_meta": {"hostvars": {}}}
+        # AWX keeps a group that has variables, also if it has no host.
+        data |= {
+            name: {"hosts": [], "vars": own} for name, own in self._group_variables.items() if own and name != "all"
+        }
+        data["all"]["children"] = sorted(data.keys() - {"all", "_meta"})
         for name in hosts:
             variables = {key: value for key, value in self._hosts[name].items() if key not in ("_source", "_groups")}
             data["_meta"]["hostvars"][name] = {**variables, "remote_tower_enabled": "true", "remote_tower_id": 1}

@@ -7,20 +7,17 @@ from __future__ import annotations
 
 import json
 import sys
-from functools import partial
-from pathlib import Path
 from typing import Any
 
 import pytest
 
 from tests.harness.ansible.command import Ansible, Run
-from tests.harness.ansible.inventories import static, write
-from tests.harness.erlang.beam import beams, is_whole, static_mesh
+from tests.harness.ansible.inventories import static, without_unsafe_marks, write
+from tests.harness.erlang.beam import COOKIE, beams, is_whole, static_mesh
 
 HOSTS = f"[web]\nweb[1:2] ansible_connection=local ansible_python_interpreter={sys.executable}"
 SHOW = {"debug": {"msg": "{{ inventory_hostname }}"}}
 ROLE = {"roles": ["selfheal.cluster.converge"], "tasks": []}
-MIXED = "write hosts: all:!topologies"
 FAILS_FOR_B = {"strict": True, "groups": {"partial": "true"}, "compose": {"x": "{'a': 1}[node_address]"}}
 ORDERS = pytest.mark.parametrize("order", [1, -1], ids=["cluster file first", "own inventory first"])
 
@@ -39,63 +36,163 @@ def ran_on(run: Run) -> list[str]:
     return sorted({line["host"] for line in run.ok().results})
 
 
-def test_play_for_a_group_with_the_name_of_a_topology_fails(ansible: Ansible) -> None:
-    touch = {"raw": f"touch {ansible.home}/ran"}
-    run = play(ansible, sources(ansible, {"web": static()}), "web", tasks=[touch])
-    assert (run.code, (ansible.home / "ran").exists()) == (2, False)
-    assert "'web' is the name of both a group and a topology" in run.text
+def selected(ansible: Ansible, flags: list[str], patterns: list[str], *more: str) -> list[list[str]]:
+    """Return the hosts on which a play for each pattern runs."""
+    plays = [
+        {"hosts": one, "gather_facts": False, "tasks": [{**SHOW, "name": f"n{n}"}]} for n, one in enumerate(patterns)
+    ]
+    run = ansible.playbook(plays, *flags, *more, ANSIBLE_HOST_PATTERN_MISMATCH="error").ok()
+    assert "[WARNING]" not in run.output
+    return [sorted(one["host"] for one in run.results if one["task"] == f"n{n}") for n in range(len(patterns))]
+
+
+@ORDERS
+def test_play_gets_a_topology_or_a_foreign_node_only_by_asking_for_it(ansible: Ansible, order: int) -> None:
+    hosts = "[web]\nweb1 ansible_host=127.0.8.1\nweb2 ansible_host=127.0.9.2 ip=127.0.8.2\n[cache]\ncache1 ip=127.0.9.9"
+    topologies = {"chat": static("chat@127.0.8.1", "chat@127.0.8.2", "chat@127.0.8.3"), "shop": static()}
+    machines, foreign = ["cache1", "web1", "web2"], "chat.chat@127.0.8.3"
+    expected = {
+        **dict.fromkeys(("all", "*", "~.*", "all:!topologies"), machines),
+        **dict.fromkeys(("cac*", "!web"), ["cache1"]),
+        **dict.fromkeys(("chat", "topologies:!shop", "topologies:&ch*", "topologies[0]"), ["chat"]),
+        **dict.fromkeys(("cluster_chat", "cluster_*"), [foreign, "web1", "web2"]),
+        "topologies": ["chat", "shop"],
+        "web1:sh*:to*": ["web1"],
+        "web:shop": ["shop", "web1", "web2"],
+        "all[-1]": ["cache1"],
+        foreign: [foreign],
+    }
+    flags = sources(ansible, topologies, hosts, order)
+    assert dict(zip(expected, selected(ansible, flags, list(expected)))) == expected
+    assert ran_on(ansible.run("ansible", "all", *flags, "-m", "debug")) == machines
+    assert ansible.run("ansible", "all", *flags, "--list-hosts").stdout.split()[2:] == ["web1", "web2", "cache1"]
+    seen = play(ansible, flags, "web1", tasks=[{"debug": {"msg": "{{ [hostvars | sort, groups.all | sort] }}"}}])
+    assert seen.ok().results[0]["result"]["msg"] == [machines] * 2
 
 
 @pytest.mark.long
-def test_each_way_to_select_that_group_runs_on_it_or_fails(ansible: Ansible) -> None:
-    run = partial(play, ansible, flags := sources(ansible, {"web": static(), "chat": static()}))
-    for failed in (
-        run(["localhost", "web"]),
-        run("{{ target }}", "-e", "target=web"),
-        run("all", "--limit", "web"),
-        run("web", roles=["selfheal.cluster.converge"], pre_tasks=[SHOW]),
-        ansible.run("ansible", "web", *flags, "-m", "ping"),
-    ):
-        assert (failed.code, "both a group and a topology" in failed.text) == (2, True), failed.output
-    assert ran_on(run("all:!topologies")) == ["web1", "web2"]
-    assert ran_on(play(ansible, sources(ansible, {"web": static()}, order=-1), "web")) == ["web1", "web2"]
+def test_limit_selects_topologies_without_putting_them_into_all(ansible: Ansible) -> None:
+    flags = sources(ansible, {"chat": static(), "shop": static()})
+    (ansible.home / "retry").write_text("shop\n")
+    for limit, expected in {
+        "chat": [[], ["chat"]],
+        "ch*": [[], ["chat"]],
+        "@retry": [[], ["shop"]],
+        "web1,chat": [["web1"], ["chat"]],
+        "!chat": [["web1", "web2"], ["shop"]],
+        "all": [["web1", "web2"], ["chat", "shop"]],
+        "web": [["web1", "web2"], []],
+    }.items():
+        assert selected(ansible, flags, ["all", "topologies"], "--limit", limit) == expected, limit
+    alone = ["-i", str(write(ansible.home, {"chat": static("chat@127.0.8.1")}))]
+    assert selected(ansible, alone, ["all", "chat"]) == [["chat.chat@127.0.8.1"], ["chat"]]
+    alone = ["-i", str(write(ansible.home, {"chat": static()}, discover=False))]
+    assert selected(ansible, alone, ["all", "chat"]) == [[], ["chat"]]
 
 
 @pytest.mark.long
-def test_topology_with_the_name_of_a_group_is_still_healed(ansible: Ansible) -> None:
+@ORDERS
+def test_group_with_the_name_of_a_topology_keeps_its_plays_and_both_are_healed(ansible: Ansible, order: int) -> None:
     with beams(2) as nodes:
         (ansible.home / "hook.yml").write_text(json.dumps([{"raw": f"touch {ansible.home}/ran"}]))
-        flags = sources(ansible, {"web": static_mesh(nodes, on_join="hook.yml")}, discover=False)
+        topologies = {"web": static_mesh(nodes, on_join="hook.yml"), "broken": static_mesh(nodes, max_rounds=0)}
+        flags = sources(ansible, topologies, order=order, discover=False)
+        both = selected(ansible, flags, ["web", "all", "topologies"], "--limit", "web")
+        assert both == [["web1", "web2"], ["web1", "web2"], ["web"]]
+
         run = ansible.playbook([{"import_playbook": "selfheal.cluster.converge"}], *flags, "--limit", "web").ok()
-        assert (is_whole(nodes), (ansible.home / "ran").exists()) == (True, True)
-        assert run.text.count("topology 'web': a group has the same name") == 1
-        tasks = [{"selfheal.cluster.membership": {}}, {"meta": "reset_connection"}, SHOW]
-        assert ran_on(play(ansible, flags, "topologies", "--limit", "web", tasks=tasks)) == ["web"]
-        assert ran_on(play(ansible, flags, "all", "--limit", "web", **ROLE, gather_facts=True)) == ["web"]
-        assert ran_on(play(ansible, flags, "web", **ROLE)) == ["web"]
-        play(ansible, flags, "web1", tasks=[{"ping": {}, "delegate_to": "web"}]).ok()
+        assert (is_whole(nodes), (ansible.home / "ran").exists(), "WARNING" in run.output) == (True, True, False)
+        assert "web1" not in run.output
+        tasks = [{"selfheal.cluster.membership": {"topology": "web"}, **way} for way in ({}, {"delegate_to": "web"})]
+        healed = play(ansible, flags, "web", "--limit", "web1", tasks=tasks).ok()
+        assert [one["result"]["verdict"] for one in healed.results] == ["whole"] * 2
+
+        # A play of the kind that the manual shows for a topology's host names no topology here.
+        assert "topology_name or topology_strategy is required" in play(ansible, flags, "web", **ROLE).text
+        (ansible.home / "group_vars").mkdir()
+        (ansible.home / "group_vars/web.yml").write_text("topology_policy: {prune: false}")
+        refused = ansible.playbook("selfheal.cluster.converge", *flags, "--limit", "web")
+        assert (refused.code, "topology_policy: is set for the host web1" in refused.text) == (2, True)
+
+
+@ORDERS
+def test_node_on_a_machine_changes_none_of_its_variables(ansible: Ansible, order: int) -> None:
+    hosts = "[web]\nweb1:2200 ansible_host=127.0.8.1\nweb2 ansible_host=127.0.8.2\n[web:vars]\nnode_state=mine"
+    topologies = {"chat": static("chat@127.0.8.1", "chat@127.0.8.2"), "shop": static("shop@127.0.8.2")}
+    more = {"compose": {"ansible_user": "'me'"}, "keyed_groups": [{"key": "node_state", "prefix": "is"}]}
+    flags = sources(ansible, topologies, hosts, order, **more)
+    (ansible.home / "roles/exporter/defaults").mkdir(parents=True)
+    (ansible.home / "roles/exporter/defaults/main.yml").write_text("node_port: 9100")
+    data = json.loads(ansible.run("ansible-inventory", "--list", *flags).ok().stdout)
+    assert [data[group]["hosts"] for group in ("cluster_chat", "is_ready", "cluster_shop")] == [
+        ["web1", "web2"]
+    ] * 2 + [["web2"]]
+    one, two = (without_unsafe_marks(data["_meta"]["hostvars"][host]) for host in ("web1", "web2"))
+    assert [one.get(key) for key in ("ansible_port", "ansible_user", "node_port", "node_state")] == [
+        2200,
+        None,
+        None,
+        "mine",
+    ]
+    assert (one["node_name"], two.get("node_name"), two["node_address"]) == ("chat@127.0.8.1", None, "127.0.8.2")
 
 
 @pytest.mark.long
-def test_play_with_topologies_and_machines_warns_once(ansible: Ansible) -> None:
-    flags = sources(ansible, {"chat": static(), "shop": static()})
-    run = play(ansible, flags, "all", tasks=[SHOW, {"ping": {}}])
-    assert (ran_on(run), run.text.count(MIXED)) == (["chat", "shop", "web1", "web2"], 1)
-    for quiet in (
-        play(ansible, flags, "topologies:localhost"),
-        play(ansible, flags, "all", "--limit", "topologies"),
-        play(ansible, flags, "web", tasks=[{"ping": {}, "delegate_to": "chat"}]),
-        play(ansible, flags, "all:!topologies", tasks=[{"debug": {"var": "hostvars.chat.ansible_connection"}}]),
-    ):
-        assert "[WARNING]" not in quiet.ok().output
+def test_task_needs_no_host_for_its_topology(ansible: Ansible) -> None:
+    """Each way to pass the cluster file must keep the topology's secret, group_vars and host_vars."""
+    with beams(2) as nodes:
+        place = ansible.home / "inventory"
+        files = {
+            "hosts": "[web]\n"
+            + "".join(f"web{n} ansible_host={one.address} ansible_port=1\n" for n, one in enumerate(nodes)),
+            "group_vars/topologies.yml": f"topology_driver_config: {{port: {nodes[0].port}}}",
+            "host_vars/chat.yml": "topology_driver_config: {timeout: 20}",
+        }
+        for name, text in files.items():
+            (place / name).parent.mkdir(parents=True, exist_ok=True)
+            (place / name).write_text(text)
+        config = {"sources": ["."], "hosts": "web", "node_basename": "app"}
+        chat = {"chat": {"strategy": "inventory", "config": config, "driver_config": {"cookie": COOKIE}}}
+        tasks = [
+            {"selfheal.cluster.membership": {"topology": "chat", "fail_on": ["not_whole"]}},
+            {"debug": {"msg": "{{ query('selfheal.cluster.nodes', 'chat') }}"}},
+            {"import_role": {"name": ROLE["roles"][0]}, "vars": {"topology_name": "chat"}},
+        ]
+
+        def heal(*flags: str) -> None:
+            nodes[1].restart()
+            nodes[1].wait_ready()
+            run = play(ansible, list(flags), "all", "--limit", "web1", tasks=tasks)
+            assert (ran_on(run), is_whole(nodes, steady=False), "WARNING" in run.output) == (["web1"], True, False)
+
+        for options in ({"topology_hosts": False}, {}):
+            write(place, chat, **options)
+            heal("-i", "inventory")
+
+        exported = ansible.run("ansible-inventory", "--list", "--export", "-i", "inventory").ok().stdout
+        assert (sorted(json.loads(exported)["_meta"]["hostvars"]), COOKIE in exported) == (["web0", "web1"], False)
+        script = ansible.home / "imported"
+        script.write_text(f"#!/bin/sh\ncat <<'END'\n{exported}\nEND\n")
+        script.chmod(0o755)
+        heal("-i", "imported")
+        for skipped, advice in (
+            (play(ansible, ["-i", "imported"], "chat", **ROLE), "give the role topology_name"),
+            (ansible.playbook("selfheal.cluster.converge", "-i", "imported"), "SELFHEAL_CLUSTER_DISCOVER: false"),
+        ):
+            assert (skipped.code > 0, advice in skipped.text) == (True, True), skipped.output
 
 
 @pytest.mark.long
-def test_imported_inventory_works_in_a_project_without_the_collection(ansible: Ansible, tmp_path: Path) -> None:
-    listed = ansible.run("ansible-inventory", "--list", "--yaml", *sources(ansible, {"chat": static()})).ok()
-    (tmp_path / "imported.yml").write_text(listed.stdout)
-    ansible.environment["ANSIBLE_COLLECTIONS_PATH"], ansible.forks = str(tmp_path), False
-    assert ran_on(play(ansible, ["-i", "imported.yml"], "all", tasks=[{"ping": {}}])) == ["chat", "web1", "web2"]
+def test_export_has_the_nodes_and_the_topologies_only_on_request(ansible: Ansible) -> None:
+    def export(environment: dict[str, str], **options: Any) -> tuple[list[str], bool]:
+        file = write(ansible.home, {"chat": static("chat@127.0.8.1")}, **options)
+        run = ansible.run("ansible-inventory", "--list", "--export", "-i", str(file), **environment).ok()
+        return list(json.loads(run.stdout)["_meta"]["hostvars"]), "topology_hosts: false" in run.text
+
+    assert export({}) == ([], True)
+    assert export({}, topology_hosts=False) == (["chat.chat@127.0.8.1"], False)
+    assert export({}, discover=False) == ([], False)
+    assert export({"SELFHEAL_CLUSTER_DISCOVER": "false"}) == (["chat"], False)
 
 
 @ORDERS

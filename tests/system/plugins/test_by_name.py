@@ -10,7 +10,6 @@ import sys
 from typing import Any
 
 import pytest
-import yaml
 
 from tests.harness.ansible.command import Ansible, Run
 from tests.harness.ansible.inventories import static, write
@@ -18,6 +17,7 @@ from tests.harness.erlang.beam import COOKIE, beams, is_whole, join, static_mesh
 from tests.harness.messages import mentions
 
 MEMBERSHIP, NODES = "selfheal.cluster.membership", "selfheal.cluster.nodes_info"
+GROUP = "group/selfheal.cluster.cluster"
 SCOPE = {"scope": ["app@*"], "confirmation_interval": 0.1}
 LISTS = {"chat": static("chat@h"), "shop": static("shop@h")}
 
@@ -65,23 +65,53 @@ def test_ten_hosts_cause_one_change(ansible: Ansible, options: dict[str, Any]) -
 
 
 @pytest.mark.long
-def test_policy_of_a_task_keeps_protect_or_warns(ansible: Ansible) -> None:
+def test_ten_hosts_cause_one_pause_and_each_repetition_runs_again(ansible: Ansible) -> None:
+    pause, resume = ({"selfheal.cluster.membership_pause": {"topology": "chat", "for": time}} for time in ("1h", "0"))
+    run = play(ansible, LISTS, pause, resume, pause, servers=10).ok()
+    assert [sum(one["changed"] for one in results(run)[first : first + 10]) for first in (0, 10, 20)] == [1, 1, 1]
+    assert [bool(one["paused"]) for one in results(run)] == [True] * 10 + [False] * 10 + [True] * 10
+
+    notify = [{"debug": {}, "changed_when": f"inventory_hostname == 'web{n}'", "notify": "pause"} for n in (1, 2)]
+    tasks = [notify[0], {"meta": "flush_handlers"}, resume, notify[1]]
+    assert results(play(ansible, LISTS, *tasks, servers=2, handlers=[{"name": "pause", **pause}]).ok())[-1]["changed"]
+
+
+@pytest.mark.long
+def test_policy_of_a_task_keeps_protect(ansible: Ansible) -> None:
     with beams(3) as nodes:
         join(nodes)
         chat = {"chat": static_mesh(nodes[:2], policy={**SCOPE, "protect": [nodes[2].name]}, on_leave="hook.yml")}
         task = {MEMBERSHIP: {"topology": "chat", "policy": {**SCOPE, "scope": None, "protect": ["10.0.0.1"]}}}
         override = {MEMBERSHIP: {"topology": "chat", "policy_override": {"protect": []}}}
-        assert [one["changed"] for one in results(play(ansible, chat, task, override).ok())] == [False, False]
+        for hosts in ("web", "chat"):
+            assert [one["changed"] for one in results(play(ansible, chat, task, override, hosts=hosts).ok())] == [
+                False
+            ] * 2
         assert is_whole(nodes)
-
-        task = {MEMBERSHIP: {"policy": SCOPE}}
-        run = play(ansible, chat, task, hosts="chat", flags=("--check",)).ok()
-        assert f"this run drops protect: {nodes[2].name}" in run.text
 
         chat["chat"]["policy"] = SCOPE
         run = play(ansible, chat, {MEMBERSHIP: {"topology": "chat", "remove": [nodes[2].name]}}, servers=2).ok()
         assert sorted(one["changed"] for one in results(run)) == [False, True]
         assert "a module does not run on_leave" in run.text
+
+
+@pytest.mark.long
+def test_defaults_of_the_action_group_work_with_each_of_its_modules(ansible: Ansible) -> None:
+    with beams(2) as nodes:
+        chat = {"chat": static_mesh(nodes, driver_config={"port": nodes[0].port})}
+        defaults = {"topology": "chat", "driver_config": {"cookie": COOKIE}, "fail_on": ["split"], "for": "0"}
+        tasks = [
+            {NODES: {}},
+            {MEMBERSHIP: {"driver_config": {"timeout": 20}}},
+            *({f"selfheal.cluster.{module}": {}} for module in ("membership_info", "membership_pause")),
+            {"selfheal.cluster.maintenance": {"node": nodes[0].name}},
+            {"import_role": {"name": "selfheal.cluster.converge"}, "vars": {"topology_name": "chat"}},
+        ]
+        run = play(ansible, chat, *tasks, module_defaults={GROUP: defaults}, flags=("-vvv",)).ok()
+        assert (is_whole(nodes), COOKIE in run.output) == (True, False)
+
+    assert "polcy" in play(ansible, LISTS, {NODES: {"topology": "chat"}}, module_defaults={GROUP: {"polcy": {}}}).text
+    assert play(ansible, LISTS, {NODES: {"topology": "chat", "policy": {}}}).code, "only a default is left out"
 
 
 @pytest.mark.long
@@ -103,11 +133,10 @@ def test_each_place_selects_the_right_list(ansible: Ansible) -> None:
         {NODES: {"topology": "chat"}, "vars": {f"topology_{key}": one for key, one in static("own@h").items()}},
     ]
     assert [names(one) for one in results(play(ansible, LISTS, *own, hosts="localhost").ok())] == [["own@h"]] * 2
-    for task in own:
-        assert "UNREACHABLE" in play(ansible, LISTS, task).output, "the task keeps its machine"
+    assert "UNREACHABLE" in play(ansible, LISTS, own[0]).output, "the task keeps its machine"
 
-    run = play(ansible, LISTS, {NODES: {"topology": "chta"}}, hosts="shop").ok()
-    assert "no topology 'chta', so this task works on 'shop'" in run.text
+    run = play(ansible, LISTS, {NODES: {"topology": "chta"}}, hosts="shop")
+    assert (run.code, "topology 'chta': the inventory has no such topology" in run.text) == (2, True)
 
 
 @pytest.mark.long
@@ -181,13 +210,13 @@ def test_task_that_cannot_run_as_the_topology_does_is_refused(ansible: Ansible) 
     refused = {
         "Add delegate_to: shop to this task": {MEMBERSHIP: {"topology": "shop"}},
         "nodes_info with delegate_to: shop": {"debug": {"msg": "{{ query('selfheal.cluster.nodes', 'shop') }}"}},
-        "Write delegate_to: chat": {MEMBERSHIP: {"topology": "chat"}, "delegate_to": "web1"},
-        "with async, add delegate_to: chat": {MEMBERSHIP: {"topology": "chat"}, "async": 60},
+        "cannot be delegated to web1": {MEMBERSHIP: {"topology": "chat"}, "delegate_to": "web1"},
+        "async needs the topology's host. Add delegate_to: chat": {MEMBERSHIP: {"topology": "chat"}, "async": 60},
         "config: cannot be set": {MEMBERSHIP: {"topology": "chat", "config": {"nodes": ["a@h"]}}},
         "policy.scope: cannot be set": {MEMBERSHIP: {"topology": "chat", "policy": {"scope": ["*"]}}},
         "policy.scope: cannot be set in": {MEMBERSHIP: "topology=chat policy=scope=*"},
         "memory: cannot be set": {MEMBERSHIP: {"topology": "chat", "memory": "none"}},
-        "with STAGE in its environment, add delegate_to": {NODES: {"topology": "chat"}, "environment": {"STAGE": "a"}},
+        "memory: cannot be set in a": {"selfheal.cluster.maintenance": {"topology": "chat", "node": "a", "memory": ""}},
         "did you mean topology?": {"selfheal.cluster.maintenance": {"topolgy": "chat", "node": "a"}},
         "no such topology. The inventory has": {"selfheal.cluster.state_copy": {"topology": "chta", "src": "x"}},
         "did you mean max_rounds?": {MEMBERSHIP: {"topology": "chat", "max_round": 1}},
@@ -201,16 +230,3 @@ def test_task_that_cannot_run_as_the_topology_does_is_refused(ansible: Ansible) 
     for expected, result in zip(refused, results(run)[: len(refused)], strict=True):
         assert expected in result["msg"]
     assert "fatal: [web1 -> shop]: UNREACHABLE" in run.output
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("entry", ["main", "status"])
-def test_role_in_a_play_for_servers_shows_the_play_that_works(ansible: Ansible, entry: str) -> None:
-    with beams(2) as nodes:
-        role = {"import_role": {"name": "selfheal.cluster.converge", "tasks_from": entry}}
-        run = play(ansible, {"chat": static_mesh(nodes)}, role, vars={"topology_name": "chat"})
-        assert (run.code, nodes[0].peers()) == (2, set())
-        second = yaml.safe_load(results(run)[-1]["msg"].partition("Add a second play:")[2])
-        assert second[0]["hosts"] == "chat"
-        ansible.playbook(second, "-i", "hosts", "-i", "app.cluster.yml").ok()
-        assert is_whole(nodes)

@@ -16,7 +16,7 @@ NESTED_VARIABLE = "SELFHEAL_CLUSTER_IN_DISCOVERY"
 """Set in the program's environment, so that a cluster file that the program reads does not start the program again."""
 NESTED_PROBLEM = (
     "a cluster file cannot be a source of nodes, because reading it would start the discovery again. Remove it from "
-    "config.sources, or move it out of the directory that is listed there"
+    "config.sources"
 )
 
 

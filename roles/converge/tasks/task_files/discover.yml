@@ -12,11 +12,10 @@
 
 - name: Discover the desired nodes
   selfheal.cluster.nodes_info:
-    topology: "{{ __converge_name }}"
-    strategy: "{{ topology_strategy }}"
-    config: "{{ topology_config | default(omit) }}"
     attempt: "{{ __converge_next.attempt }}"
   register: __converge_listing
+  vars:
+    __converge_own_task: true
   # The reconciler decides what a failed discovery means. During a confirmation it cancels only the prune.
   failed_when: false
 

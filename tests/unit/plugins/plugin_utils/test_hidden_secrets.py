@@ -28,7 +28,7 @@ def variables_of(path, topology, cookies):
 @pytest.mark.parametrize("cookie", ["second-cookie", "{{ 7 * 7 }}", " 007 ", 1234567])
 def test_topology_gets_its_own_secret_as_it_is_written(tmp_path, cookie):
     variables = variables_of(tmp_path / "app.cluster.yml", "web", {"chat": "first-cookie", "web": cookie})
-    read = with_secrets_read(VARIABLE, variables, DataLoader())
+    read = with_secrets_read(VARIABLE, variables[VARIABLE], variables, DataLoader())
     assert read == {"cookie": cookie, "port": 7}
     assert not is_trusted_as_template(read["cookie"])
     assert str(cookie) not in str(variables[VARIABLE])
@@ -37,7 +37,9 @@ def test_topology_gets_its_own_secret_as_it_is_written(tmp_path, cookie):
 def test_variable_that_replaces_the_secret_is_kept(tmp_path):
     variables = variables_of(tmp_path / "app.cluster.yml", "chat", {"chat": "first-cookie"})
     variables[VARIABLE] = {"cookie": "{{ from_host_vars }}"}
-    assert with_secrets_read(VARIABLE, variables, DataLoader()) == {"cookie": "{{ from_host_vars }}"}
+    assert with_secrets_read(VARIABLE, variables[VARIABLE], variables, DataLoader()) == {
+        "cookie": "{{ from_host_vars }}"
+    }
 
 
 @pytest.mark.parametrize("text", [None, "", "topologies: {}", "topologies: {chat: {driver_config: {}}}", "a: [b"])
@@ -47,4 +49,4 @@ def test_template_stays_if_the_file_no_longer_has_the_secret(tmp_path, text):
     path.unlink()
     if text is not None:
         path.write_text(text)
-    assert with_secrets_read(VARIABLE, variables, DataLoader()) is variables[VARIABLE]
+    assert with_secrets_read(VARIABLE, variables[VARIABLE], variables, DataLoader()) is variables[VARIABLE]

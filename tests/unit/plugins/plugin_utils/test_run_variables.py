@@ -8,7 +8,6 @@ from __future__ import annotations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._topology.run_variables import (
     assign_names,
-    describe_dropped_safeguards,
     names_to_remove,
     parse_survey_answer,
 )
@@ -40,11 +39,3 @@ def test_name_that_two_topologies_know_is_not_assigned():
 )
 def test_text_from_a_survey_is_parsed(text, parsed):
     assert parse_survey_answer(text) == parsed
-
-
-@pytest.mark.parametrize(
-    ("used", "dropped"),
-    [({"max_prune": 3}, ["protect: a, b", "prune: false"]), ({"protect": "b", "prune": "no"}, ["protect: a"])],
-)
-def test_safeguards_that_a_replaced_policy_drops_are_named(used, dropped):
-    assert list(describe_dropped_safeguards(lambda: ({"protect": ["a", "b"], "prune": False}, used))) == dropped

@@ -1,0 +1,122 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decides which part of the keyword ``environment`` applies to a topology's work on the controller."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager, suppress
+from contextvars import ContextVar
+from pathlib import Path
+from typing import Any
+
+from ansible.errors import AnsibleError
+from ansible.template import Templar
+
+from ...module_utils._config.sources import written_sources
+from ...module_utils._model.errors import add_topology_prefix
+from .._inventory.source_options import TopologyError
+from .find import NAMED_IN_ROLE
+
+_OF_STATE = ("SELFHEAL_CLUSTER_MEMORY",)
+_OF_KUBERNETES = ("KUBECONFIG", "K8S_AUTH_", "KUBERNETES_SERVICE_")
+_OF_PROGRAMS = (
+    *_OF_KUBERNETES,
+    *("ARM_", "AWS_", "AZURE_", "CLOUDSDK_", "CONSUL_", "DOCKER_", "ETCDCTL_", "GCP_", "HCLOUD_", "NOMAD_", "OS_CLOUD"),
+    *("OS_AUTH_", "PATRONI", "SERF_"),
+)
+"""The variables with which common clients choose their server or account."""
+_MAX_SCRIPT_BYTES = 1 << 20
+_IS_EVALUATING = ContextVar("is_evaluating_environment", default=False)
+
+
+def environment_for_controller(
+    task: Any, variables: Mapping[str, Any], templar: Templar, is_on_controller: bool
+) -> tuple[dict[str, str], dict[str, str]]:
+    """Return the variables that apply, and those that are meant for the servers.
+
+    :param is_on_controller: whether Ansible would run the task on the controller, or on the topology's host.
+    """
+    if not task or _IS_EVALUATING.get():  # the keyword may call our lookup
+        return {}, {}
+    whole = _evaluate(task.environment, templar)
+    if is_on_controller:
+        return whole, {}
+    if NAMED_IN_ROLE in variables:
+        own = dict(whole.items() - _evaluate(task.get_play().environment, templar).items())
+    else:
+        written = task.get_ds() or {}
+        own = _evaluate(written.get("environment"), templar)
+    return own, {name: value for name, value in whole.items() if name not in own}
+
+
+def refuse_other_cluster(topology: str, unused: Mapping[str, str], options: Mapping[str, Any], directory: str) -> None:
+    """Raise TopologyError if a variable that does not apply would have selected another cluster or state."""
+    differing = [name for name, value in unused.items() if os.environ.get(name) != value]
+    if names := " and ".join(name for name in differing if _is_selecting(name, options, directory)):
+        problem = (
+            f"the environment of this play's servers sets {names}, which could select another cluster, but the task "
+            "runs on the controller. Nothing was changed. Set the controller's value in the task's own environment"
+        )
+        raise TopologyError(add_topology_prefix(topology, problem))
+
+
+@contextmanager
+def using_environment(values: Mapping[str, str]) -> Iterator[None]:
+    """Set environment variables of this process during the block."""
+    before = {name: os.environ[name] for name in values.keys() & os.environ.keys()}
+    os.environ.update(values)
+    try:
+        yield
+    finally:
+        for name in values:
+            os.environ.pop(name, None)
+        os.environ.update(before)
+
+
+def _evaluate(keyword: Any, templar: Templar) -> dict[str, str]:
+    values = {}
+    token = _IS_EVALUATING.set(True)
+    try:
+        for entry in keyword if isinstance(keyword, list) else [keyword]:
+            with suppress(AnsibleError, AttributeError):  # Ansible itself reports an invalid entry
+                for name, value in (entry if isinstance(entry, Mapping) else templar.template(entry)).items():
+                    with suppress(AnsibleError):
+                        values[str(name)] = str(templar.template(value))
+    finally:
+        _IS_EVALUATING.reset(token)
+    return values
+
+
+def _is_selecting(name: str, options: Mapping[str, Any], directory: str) -> bool:
+    sources = [one for one in written_sources(options).values() if isinstance(one.get("config") or {}, Mapping)]
+    memory = options.get("memory")
+    uses_default_api = str(memory).startswith("kubernetes:") or any(
+        one.get("strategy") == "kubernetes" and not (one.get("config") or {}).keys() & {"kubeconfig", "host"}
+        for one in sources
+    )
+    if name.startswith((*(_OF_STATE if memory is None else ()), *(_OF_KUBERNETES if uses_default_api else ()))):
+        return True
+    programs = [one.get("config") for one in sources if one.get("strategy") in ("command", "inventory")]
+    programs += [options] if options.get("driver") in ("exec", "external") else []
+    if not programs or name in ("PATH", "HOME", "LANG"):
+        return False
+    return name.startswith(_OF_PROGRAMS) or any(
+        re.search(rf"\b{re.escape(name)}\b", text) for text in _texts(programs, directory)
+    )
+
+
+def _texts(value: Any, directory: str) -> Iterator[str]:
+    """Yield each text in the options of a program, and the content of each script or file that they name."""
+    if isinstance(value, (Mapping, list)):
+        for one in value.values() if isinstance(value, Mapping) else value:
+            yield from _texts(one, directory)
+    elif isinstance(value, str):
+        yield value
+        for path in (Path(directory, word) for word in value.split()):
+            with suppress(OSError, ValueError):
+                if path.is_file() and path.stat().st_size < _MAX_SCRIPT_BYTES:
+                    yield path.read_text("utf-8", "replace")

@@ -1,0 +1,81 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tests the role ``converge`` in a play for the cluster's servers, which cannot be reached here."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from tests.harness.erlang.beam import COOKIE, beams, is_whole
+
+ROLE = {"role": "selfheal.cluster.converge", "topology_name": "chat"}
+SHOW = {"name": "afterwards", "debug": {"msg": "{{ converge_result.verdict }}"}}
+
+
+def play(hooked, *flags, roles=(ROLE,), **keywords):
+    hooked.write("hosts", "[web]\nweb[1:3] ansible_connection=ssh ansible_ssh_executable=/bin/false")
+    plays = [{"hosts": "web", "gather_facts": False, "roles": roles, "tasks": [SHOW], **keywords}]
+    return hooked.run("-i", "hosts", *flags, playbook=plays)
+
+
+def afterwards(run):
+    return {line["host"]: line["result"]["msg"] for line in run.results if line["task"] == "afterwards"}
+
+
+def runs(run):
+    return sum(line["action"] == "selfheal.cluster.membership" for line in run.results)
+
+
+def test_role_heals_once_on_the_controller_and_its_hooks_see_the_variables_of_the_topology(hooked):
+    hooked.write("join.yml", [{"shell": f"echo {{{{ word }}}} {{{{ converge_event.node }}}} >> {hooked.home}/joined"}])
+    hooked.write("group_vars/topologies.yml", {"word": "right"})
+    hooked.write("group_vars/web.yml", {"word": "wrong", "webhook_url": "http://127.0.0.1:1/"})
+    with beams(2) as nodes:
+        hooked.define(nodes, on_join="join.yml")
+        hooked.define(nodes[:1], "shop")
+        play(hooked, "--check").ok()
+        assert not nodes[0].peers()
+        run = play(hooked, "-vvv", "--limit", "web", become=True, become_exe="/bin/false", become_user="nobody").ok()
+        assert (is_whole(nodes), runs(run), COOKIE in run.output, "[WARNING]" in run.output) == (True, 1, False, False)
+        assert afterwards(run) == dict.fromkeys(("web1", "web2", "web3"), "whole")
+        assert (hooked.home / "joined").read_text().split() == ["right", nodes[1].name]
+        assert {one["topology"] for one in hooked.receiver.events} == {"chat"}
+        assert "changed: " not in play(hooked).ok().stdout
+
+
+@pytest.mark.long
+def test_role_runs_once_for_each_batch_and_for_any_host_that_wants_it(hooked):
+    with beams(2) as nodes:
+        hooked.define(nodes, on_event=None)
+        assert runs(play(hooked, roles=[{**ROLE, "when": "inventory_hostname != 'web1'"}], tasks=[]).ok()) == 1
+        assert is_whole(nodes)
+        assert runs(play(hooked, serial=2).ok()) == 2
+        assert len(afterwards(play(hooked, strategy="free").ok())) == 3
+        status = {"import_role": {"name": ROLE["role"], "tasks_from": "status"}, "vars": {"topology_name": "chat"}}
+        assert set(afterwards(play(hooked, roles=[], tasks=[status, SHOW]).ok()).values()) == {"whole"}
+
+
+@pytest.mark.long
+def test_failure_of_the_role_or_of_its_hook_stops_all_hosts(hooked):
+    hooked.write("join.yml", [{"fail": {"msg": "the hook is broken"}}])
+    with beams(2) as nodes:
+        hooked.define(nodes, on_join="join.yml", on_event=None)
+        run = play(hooked)
+        assert (run.code, afterwards(run), "the hook is broken" in run.text) == (2, {}, True)
+        nodes[1].kill()
+        run = play(hooked, roles=[{**ROLE, "topology_fail_on": ["not_whole"]}])
+        assert (run.code, afterwards(run)) == (2, {})
+    assert "'chta': the inventory has no such topology" in play(hooked, roles=[{**ROLE, "topology_name": "chta"}]).text
+
+
+@pytest.mark.long
+def test_loop_in_a_play_for_servers_delivers_its_events_at_once(hooked):
+    with beams(2) as nodes:
+        hooked.define(nodes)
+        hooked.write("hosts", "web1 ansible_connection=ssh ansible_ssh_executable=/bin/false")
+        hooked.write("own.yml", json.dumps([{"hosts": "web1", "gather_facts": False, "roles": [ROLE]}]))
+        with hooked.loop("-i", "hosts", playbook="own.yml"):
+            hooked.receiver.wait_for("joined", nodes[1].name)
