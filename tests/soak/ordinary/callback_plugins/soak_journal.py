@@ -21,6 +21,7 @@ class CallbackModule(CallbackBase):
     def v2_playbook_on_start(self, playbook):
         if "selfheal.cluster.converge" not in context.CLIARGS["args"]:
             return
+        from ansible_collections.selfheal.cluster.plugins.module_utils._loop import loop
         from ansible_collections.selfheal.cluster.plugins.module_utils._loop.loop_observer import current_observer
         from ansible_collections.selfheal.cluster.plugins.modules import membership
 
@@ -28,11 +29,11 @@ class CallbackModule(CallbackBase):
         from tests.soak.ordinary.recorder import Recorder
 
         recorder = Recorder(Journal(Path(os.environ["TEST_SOAK_JOURNAL"])))
-        run_loop, converge = membership.run_loop, membership.converge
+        run_loop, converge = loop.run_loop, membership.converge
 
         def run_observed_loop(*arguments):
             current_observer.set(recorder)
             return run_loop(*arguments)
 
-        membership.run_loop = run_observed_loop
+        loop.run_loop = run_observed_loop
         membership.converge = lambda *arguments: recorder.record_run(lambda: converge(*arguments))
