@@ -25,7 +25,8 @@ attributes:
     ACTION_GROUP = r"""
 attributes:
   action_group:
-    description: Use C(group/selfheal.cluster.cluster) in C(module_defaults) to set defaults for this module.
+    description: Use C(group/selfheal.cluster.cluster) in C(module_defaults) to set defaults for this module. Each
+      module takes those of the group's defaults for which it has an option.
     support: full
     membership:
       - selfheal.cluster.cluster

@@ -14,10 +14,11 @@ topology:
   - Without O(strategy), the task finds this topology in a cluster file that is given with C(-i) (see
     P(selfheal.cluster.nodes#inventory)). It then runs on the controller with the topology's options, secrets and state,
     whichever host the play is for. For a topology behind a bastion, set C(delegate_to) to the topology's name.
+  - The hosts of a batch that give the same options share one run. Only the first reports a change.
   - Such a task's O(policy) and O(driver_config) change single keys, and O(policy.protect) is added to. Its other
     options replace the topology's. It cannot change O(config), O(driver), O(extra_sources), O(memory) or
     O(policy.scope), which select the state. The topology's templates see the play's variables, but not its host's.
-  - In M(selfheal.cluster.maintenance), O(driver_config) replaces the topology's, and O(config) is accepted.
+  - The task's own C(environment) applies, and so does that of a play for the controller.
   - A task with its own O(strategy) keeps its options, and runs on its own host.
   - A task without a name keeps no state unless it sets O(memory), so it never makes a delayed removal
     (O(policy.absent_for)). For example, a running node that has left DNS stays. Set a name to change that.

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The inventory plugin that creates a host for each topology in a file, and for each node that it discovers."""
+"""The inventory plugin that adds the topologies in a file, and a host for each node that it discovers."""
 
 from __future__ import annotations
 
@@ -14,16 +14,15 @@ author:
 description:
   - Reads a cluster file, such as C(app.cluster.yml), which defines your topologies (clusters) once. Pass it with C(-i).
     The collection's playbooks then heal these topologies, and its modules and lookup find them by name.
-  - Each discovered node becomes a host in the group C(cluster_<topology>), with the variables C(node_name),
-    C(node_address), C(node_port) (the cluster's port, or none), C(node_state) and C(node_attributes). Unless you set
-    O(hostnames), the host is named C(<topology>.<node name>), and C(ansible_host) is the node's address.
-  - Each topology becomes a host in the group C(topologies), for the role P(selfheal.cluster.converge#role). B(Tasks for
-    this host run on the controller.) For a play on all machines, use the pattern C(all:!topologies). A play that has
-    both machines and topologies gets a warning.
-  - Do not name a topology like one of your groups. If the group is read first, the topology gets no host and is
-    reported as an error. Otherwise Ansible takes the name to mean the topology. A task of such a play then fails,
-    unless it is delegated or sets its own C(ansible_connection), and a C(--limit) may match no host. The collection's
-    playbooks still work, with a warning.
+  - The file changes nothing for your other plays, in any order of the inventories. It may lie in your inventory's
+    directory, and a topology may have the name of your servers' group.
+  - Each discovered node is a host in the group C(cluster_<topology>), with the variables C(node_name),
+    C(node_address), C(node_port) (the cluster's port, or none), C(node_state) and C(node_attributes).
+  - A node that matches one of your machines by name or address is that host, with its own variables and connection.
+    Any other node is named C(<topology>.<node name>), and C(ansible_host) is its address. It is in the group C(all)
+    only if you have no other hosts, or with O(hostnames), O(pod_hosts=true) or O(topology_hosts=false).
+  - Each topology also has a host in the group C(topologies), whose tasks run on the controller. A play gets it only by
+    naming it or that group, and never through C(all) or a wildcard.
 extends_documentation_fragment:
   - ansible.builtin.constructed
   - ansible.builtin.inventory_cache
@@ -84,8 +83,8 @@ options:
     default: false
   topology_hosts:
     description:
-      - Whether each topology is a host. Set V(false) in a file that is only an inventory, so that a play for all hosts
-        does not run on the controller too. The collection's playbooks cannot use such a file.
+      - Whether each topology has a host, which the collection's playbooks need. Set V(false) in a file that is only an
+        inventory. Tasks and the role still find its topologies by name.
       - With V(false) and O(pod_hosts=true), C(config.namespace) may be V(*) for all namespaces.
     type: bool
     version_added: 1.1.0
@@ -106,7 +105,9 @@ notes:
   - In default host names, colons (as in IPv6 addresses) become dashes and brackets are dropped, because they have a
     special meaning in host patterns. Files in C(host_vars) apply under either spelling, and the one with dashes wins. A
     node is skipped and reported as an error if its default name is already in use.
-  - A topology cannot have the name of a host from an earlier inventory, unless that host is in the group C(topologies).
+  - A topology cannot have the name of another inventory's host, unless that host is in the group C(topologies).
+  - C(ansible-inventory --export), with which AWX imports, stores each topology in an empty group instead of a host, and
+    leaves out the nodes that are not in C(all). With E(SELFHEAL_CLUSTER_DISCOVER=false), it has the topologies' hosts.
   - If a condition in O(filters) raises an error for one node, or O(strict=true) finds an error in one node, no node of
     that topology becomes a host. A O(keyed_groups) key that is a number or a boolean is converted to text.
   - It is an error if two files define the same topology, if a key is set twice with different values, or if an option

@@ -33,9 +33,6 @@ options:
         as O(config.nameservers), starts with a different server for each attempt.
     type: int
     default: 0
-notes:
-  - This module has no driver and no policy. If a play uses it, keep C(driver_config), C(policy) and similar options out
-    of the C(module_defaults) of the group, and set them in a cluster file or for each module.
 seealso:
   - module: selfheal.cluster.membership_info
   - plugin: selfheal.cluster.nodes

@@ -75,7 +75,7 @@ _TEMPLATE = re.compile(r"\{[{%#]")
 _TOPOLOGY_NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*")
 OWN_INTERPRETER = "{{ ansible_playbook_python }}"
 _LOCAL_CONNECTION: dict[str, Any] = {
-    "ansible_connection": "local",
+    "ansible_connection": trust_as_template("local"),
     "ansible_python_interpreter": trust_as_template(OWN_INTERPRETER),
 }
 _FAILING_TEMPLATE = "{{ undef(hint=topology_problem) }}"

@@ -11,13 +11,22 @@ argument_specs:
     description:
       - Connects missing nodes to a cluster and prunes members that no longer belong. Most variables are options of
         M(selfheal.cluster.membership) with the prefix C(topology_). That module documents their values and defaults.
-      - The inventory plugin P(selfheal.cluster.nodes#inventory) sets these variables on the hosts of the group C(topologies). On any other
-        host set them yourself.
+      - In a play for any hosts, give the name of a cluster file's topology in O(topology_name). The role and its hooks
+        then run once for each batch, on the controller. A play for the group C(topologies) needs no name.
+      - Without a cluster file (P(selfheal.cluster.nodes#inventory)), set O(topology_strategy) and the other variables
+        yourself. The role then runs on the play's host.
       - The role sets the variable C(converge_result) to the result of the module, even if the role fails.
       - Hooks are your own task files that run when a node joins or leaves, or the verdict changes. Task files can also
         replace the driver. See the guides to R(hooks,ansible_collections.selfheal.cluster.docsite.hooks) and
         R(task files,ansible_collections.selfheal.cluster.docsite.role).
     examples: |
+      - name: Heal the topology chat after a deploy, and wait for the nodes of these servers
+        hosts: web
+        roles:
+          - role: selfheal.cluster.converge
+            topology_name: chat
+            topology_wait_timeout: 2m
+
       - name: Heal the topologies of a cluster file, which is given with -i
         hosts: topologies
         gather_facts: false
@@ -26,14 +35,14 @@ argument_specs:
     options: &options
       topology_name:
         description:
-          - The name of the topology. The default is the name of the host.
+          - The name of the topology. With O(topology_strategy), the default is the name of the host.
           - The name selects the stored state. Use the name that your schedule uses for this cluster, or the role does
             not see a pause, and does not wait for the schedule's lock. It warns if a paused topology has the same nodes.
         type: str
       topology_strategy:
         description:
           - The source that lists the nodes that should be in the cluster, such as V(dns) or V(kubernetes).
-          - Required. A cluster file sets it on the topology's host, so write the play for that host.
+          - It is required unless the topology is in a cluster file.
         type: str
       topology_config:
         description: The options of the strategy.
@@ -62,7 +71,8 @@ argument_specs:
         type: list
         elements: raw
       topology_policy:
-        description: The limits on what a run may change, such as C(max_prune) and C(protect).
+        description: The limits on what a run may change, such as C(max_prune) and C(protect). Its keys are merged from all
+          places that set them, as are those of O(topology_driver_config).
         type: dict
       topology_max_rounds:
         description: The maximum number of rounds in one run. A round reads the cluster, plans, and applies the plan.
@@ -72,6 +82,11 @@ argument_specs:
           O(selfheal.cluster.membership#module:fail_on).
         type: list
         elements: str
+      topology_wait_timeout:
+        description: How long to wait until the nodes of the play's current hosts are connected. See
+          O(selfheal.cluster.membership#module:wait_timeout).
+        type: str
+        version_added: 2.0.0
       topology_full:
         description: Whether C(converge_result) includes every member's view in a cluster of more than 50 members.
         type: bool

@@ -42,6 +42,7 @@ def test_each_topology_and_each_node_becomes_an_inventory_host(ansible: Ansible,
         "topology_file": str(file),
     }
     assert hostvars["my-app.b@host"] == {
+        "__node_is_discovered": True,
         "ansible_host": "127.0.0.2",
         "node_name": "b@host",
         "node_address": "127.0.0.2",

@@ -150,21 +150,20 @@ def test_reserved_or_invalid_topology_name_affects_no_other_inventory_host(
     assert "ansible_connection" not in hostvars["chat.a@h"]
 
 
-def test_topology_cannot_have_the_name_of_a_group(ansible: Ansible, tmp_path: Path) -> None:
+def test_group_of_nodes_cannot_have_the_name_of_a_topology(ansible: Ansible, tmp_path: Path) -> None:
     write(tmp_path, {"chat": static("a@h"), "web": static("b@h"), "cluster_web": static("c@h")}, "m.cluster.yml")
     (tmp_path / "a.yml").write_text("chat: {hosts: {h1: {}, h2: {}}}")
     run, data = list_inventory(ansible, tmp_path)
-    assert "topology 'chat': a group has the same name" in run.text
     assert "topology 'web': its group 'cluster_web' has the same name as a host" in run.text
     assert data["chat"]["hosts"] == ["h1", "h2"]
-    assert set(data["_meta"]["hostvars"]) == {"web", "cluster_web", "cluster_web.c@h"}
+    assert set(data["_meta"]["hostvars"]) == {"chat", "chat.a@h", "web", "cluster_web", "cluster_web.c@h"}
 
 
 def test_group_named_like_a_topology_does_not_inherit_its_variables(ansible: Ansible, tmp_path: Path) -> None:
     write(tmp_path, {"chat": static("a@h", driver_config={"cookie": SECRET})}, "m.cluster.yml")
     (tmp_path / "z.yml").write_text("chat: {hosts: {h1: {}, h2: {}}}")
     run, data = list_inventory(ansible, tmp_path)
-    assert "Found both group and host with same name: chat" in run.text
+    assert "Found both group and host" not in run.text
     assert data["chat"]["hosts"] == ["h1", "h2"]
     assert set(data["_meta"]["hostvars"]) == {"chat", "chat.a@h"}
     assert evaluate(ansible, tmp_path, "topologies", "topology_driver_config.cookie") == SECRET
@@ -176,7 +175,7 @@ def test_topology_named_like_a_host_of_another_inventory_is_rejected(ansible: An
     run, data = list_inventory(ansible, tmp_path)
     assert "topology 'chat': another inventory has a host" in run.text
     assert data["topologies"]["hosts"] == ["web"]
-    assert set(data["_meta"]["hostvars"]) == {"web"}
+    assert set(data["_meta"]["hostvars"]) == {"web", "chat.a@h"}
 
 
 def test_node_with_a_clashing_host_name_is_skipped(ansible: Ansible, tmp_path: Path) -> None:

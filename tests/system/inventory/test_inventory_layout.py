@@ -126,7 +126,9 @@ class Reader:
         self.errors.clear()
         plugin, inventory, loader = _Plugin(), InventoryData(), DataLoader()
         plugin.parse(inventory, loader, str(self.file))
-        names = [name for name, host in inventory.hosts.items() if "topology_problem" not in host.vars]
+        inventory.reconcile_inventory()
+        hosts = inventory.groups["topologies"].hosts if "topologies" in inventory.groups else ()
+        names = [host.name for host in hosts if "topology_problem" not in host.vars]
         topologies = parse_inventory_text(text)["topologies"] if names else {}
         return {
             name: {"filters": plugin.get_option("filters"), **topologies[name]}
@@ -146,7 +148,8 @@ class _Plugin(InventoryModule):
             raise AnsibleError("the file is for another plugin")
 
     def get_option(self, option: str, hostvars: Any = None) -> Any:
-        return {"filters": [], "hostnames": [], "topology_hosts": True, **self._document, "discover": False}[option]
+        defaults = {"filters": [], "hostnames": [], "pod_hosts": False, "topology_hosts": True}
+        return {**defaults, **self._document, "discover": False}[option]
 
 
 def _is_accepted(name: str, options: dict[str, Any]) -> bool:

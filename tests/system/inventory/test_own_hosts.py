@@ -48,7 +48,7 @@ def selected(ansible: Ansible, flags: list[str], patterns: list[str], *more: str
 
 @ORDERS
 def test_play_gets_a_topology_or_a_foreign_node_only_by_asking_for_it(ansible: Ansible, order: int) -> None:
-    hosts = "[web]\nweb1 ansible_host=127.0.8.1\nweb2 ansible_host=127.0.9.2 ip=127.0.8.2\n[cache]\ncache1 ip=127.0.9.9"
+    hosts = "[web]\nweb1 ansible_host=127.0.8.1\nweb2 ansible_host=127.0.9.2 ip=127.0.8.2\n[cache]\ncache1 ansible_host=127.0.9.9"
     topologies = {"chat": static("chat@127.0.8.1", "chat@127.0.8.2", "chat@127.0.8.3"), "shop": static()}
     machines, foreign = ["cache1", "web1", "web2"], "chat.chat@127.0.8.3"
     expected = {
