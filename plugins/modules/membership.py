@@ -15,6 +15,8 @@ author:
 description:
   - Heals a cluster. It reads the nodes that should be in the cluster from a source, such as Kubernetes or DNS, connects
     the missing nodes, prunes (removes) the members that the source does not list, and checks the result.
+  - Most plays need only five keys of the result. They are RV(verdict), RV(missing), RV(extra), RV(members) and
+    RV(findings).
   - If a cluster file defines the topology, give only its name in O(topology). Otherwise also set O(strategy) and
     O(config) for the source, and O(driver) and O(driver_config) for the cluster. The examples show both.
   - A failed or doubtful discovery never removes a member. A member is pruned only after a complete, confirmed
@@ -213,6 +215,103 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+verdict:
+  description:
+    - The state of the topology in one word. It is the first of the following values that applies.
+    - V(discovery_failed) - the source cannot be read.
+    - V(no_node_answers) - none of the queried nodes responded.
+    - V(empty) - the source lists no nodes.
+    - V(partitioned) - the members of one cluster disagree about its membership.
+    - V(no_quorum) - too few voters can reach each other.
+    - V(split) - the ready nodes are in more than one island.
+    - V(changing) - a membership change is still in progress, or running members that have left the source are waiting
+      for O(policy.absent_for).
+    - V(not_whole) - an action is outstanding or was refused, a ready node is unreachable, the discovery is partial,
+      or an unready node has stayed outside a member list for 10 minutes.
+    - V(whole) - the cluster is healthy and matches the source.
+    - It is V(none) if the run ended before it read the cluster.
+  returned: always
+  type: str
+  sample: whole
+missing:
+  description:
+    - The listed nodes that are not connected members after the run. Terminating nodes are left out.
+    - A connected member of a mesh responds, and is linked with all listed nodes in the largest island. A connected
+      member of a table runs, and needs no further step, such as a promotion.
+    - It is empty if the discovery failed. In check mode, it describes the cluster before the predicted changes.
+  returned: always
+  type: list
+  elements: str
+  version_added: 2.0.0
+  sample: [chat@10.0.0.3]
+extra:
+  description:
+    - The members in O(policy.scope) that the source does not list after the run, such as a retired node that waits for
+      O(policy.absent_for). Protected members are included.
+    - It is empty unless RV(status) is V(complete).
+  returned: always
+  type: list
+  elements: str
+  version_added: 2.0.0
+  sample: [chat@10.0.0.4]
+members:
+  description: The names of all nodes that responded, and of all nodes that those list as peers.
+  returned: always
+  type: list
+  elements: str
+  sample: [chat@10.0.0.1, chat@10.0.0.2]
+findings:
+  description:
+    - The problems that the run found, as data. Nodes that have the same problem share one entry.
+    - Test the code and the nodes. The wording of the other keys may change in any release.
+    - The R(troubleshooting guide,ansible_collections.selfheal.cluster.docsite.troubleshooting) explains each code.
+  returned: always
+  type: list
+  elements: dict
+  contains:
+    code:
+      description: The kind of problem. For a refused step, it is the reason in RV(refused).
+      type: str
+      sample: login_failed
+    nodes:
+      description: The nodes that have the problem. Empty if it concerns the whole topology.
+      type: list
+      elements: str
+      sample: [chat@10.0.0.9]
+    observer:
+      description: The member that saw the problem or made the step, or null for the host that runs the module.
+      type: str
+      sample: chat@10.0.0.1
+    action:
+      description: V(connect) or V(prune) if the finding is about a step, or else null.
+      type: str
+      sample: connect
+    operation:
+      description: The operation on the member table of a step that did not finish, such as V(promote), or else null.
+      type: str
+      sample: promote
+    evidence:
+      description: What was observed.
+      type: list
+      elements: str
+      sample: ["cookie rejected by chat@10.0.0.9 (10.0.0.9:4370)"]
+    cause:
+      description: What is wrong. Empty if the code and the evidence say it all.
+      type: str
+      sample: the node's certificate is not valid yet
+    remedy:
+      description: What to do. Empty if nothing is known, or if the cause includes the advice.
+      type: str
+      sample: check that driver_config.cookie or cookie_file matches the node's cookie. If other nodes accept it,
+        correct the cookie on the node
+    fatal:
+      description: Whether the run failed with this finding. The task's error message then has it, and no warning does.
+      type: bool
+      sample: false
+    message:
+      description: The finding in one line, as in the module's warnings.
+      type: str
+      sample: "chat@10.0.0.9 could not be queried: cookie rejected by chat@10.0.0.9 (10.0.0.9:4370)"
 debug_log:
   description: The last 5,000 lines of the debug log, which shows what was discovered, what each member reported, each
     decision with its reason, and each call with its duration. Secrets are masked.
@@ -246,12 +345,6 @@ not_ready:
   type: list
   elements: str
   sample: [chat@10.0.0.3]
-members:
-  description: The names of all nodes that responded, and of all nodes that those list as peers.
-  returned: always
-  type: list
-  elements: str
-  sample: [chat@10.0.0.1, chat@10.0.0.2]
 views:
   description: The peers that each member lists, keyed by member name. With more than 50 members, only the views that do
     not list all other members are returned, unless O(full=true).
@@ -312,76 +405,6 @@ unreachable_nodes:
   type: dict
   sample:
     chat@10.0.0.9: "cannot connect to epmd for chat@10.0.0.9 on 10.0.0.9:4369: Connection refused"
-findings:
-  description:
-    - The problems that the run found, as data. Nodes that have the same problem share one entry.
-    - Test the code and the nodes. The wording of the other keys may change in any release.
-    - The R(troubleshooting guide,ansible_collections.selfheal.cluster.docsite.troubleshooting) explains each code.
-  returned: always
-  type: list
-  elements: dict
-  contains:
-    code:
-      description: The kind of problem. For a refused step, it is the reason in RV(refused).
-      type: str
-      sample: login_failed
-    nodes:
-      description: The nodes that have the problem. Empty if it concerns the whole topology.
-      type: list
-      elements: str
-      sample: [chat@10.0.0.9]
-    observer:
-      description: The member that saw the problem or made the step, or null for the host that runs the module.
-      type: str
-      sample: chat@10.0.0.1
-    action:
-      description: V(connect) or V(prune) if the finding is about a step, or else null.
-      type: str
-      sample: connect
-    operation:
-      description: The operation on the member table of a step that did not finish, such as V(promote), or else null.
-      type: str
-      sample: promote
-    evidence:
-      description: What was observed.
-      type: list
-      elements: str
-      sample: ["cookie rejected by chat@10.0.0.9 (10.0.0.9:4370)"]
-    cause:
-      description: What is wrong. Empty if the code and the evidence say it all.
-      type: str
-      sample: the node's certificate is not valid yet
-    remedy:
-      description: What to do. Empty if nothing is known, or if the cause includes the advice.
-      type: str
-      sample: check that driver_config.cookie or cookie_file matches the node's cookie. If other nodes accept it,
-        correct the cookie on the node
-    fatal:
-      description: Whether the run failed with this finding. The task's error message then has it, and no warning does.
-      type: bool
-      sample: false
-    message:
-      description: The finding in one line, as in the module's warnings.
-      type: str
-      sample: "chat@10.0.0.9 could not be queried: cookie rejected by chat@10.0.0.9 (10.0.0.9:4370)"
-verdict:
-  description:
-    - The state of the topology in one word. It is the first of the following values that applies.
-    - V(discovery_failed) - the source cannot be read.
-    - V(no_node_answers) - none of the queried nodes responded.
-    - V(empty) - the source lists no nodes.
-    - V(partitioned) - the members of one cluster disagree about its membership.
-    - V(no_quorum) - too few voters can reach each other.
-    - V(split) - the ready nodes are in more than one island.
-    - V(changing) - a membership change is still in progress, or running members that have left the source are waiting
-      for O(policy.absent_for).
-    - V(not_whole) - an action is outstanding or was refused, a ready node is unreachable, the discovery is partial,
-      or an unready node has stayed outside a member list for 10 minutes.
-    - V(whole) - the cluster is healthy and matches the source.
-    - It is V(none) if the run ended before it read the cluster.
-  returned: always
-  type: str
-  sample: whole
 verdict_reasons:
   description: Every value of RV(verdict) that applies, in the order given there.
   returned: always

@@ -16,6 +16,8 @@ description:
   - Reports a cluster's health without changing it. Give the name in O(topology), or the same options as to
     M(selfheal.cluster.membership). RV(verdict) is the health in one word, RV(plan) has the changes that would heal the
     cluster, and RV(ok_to_stop) says which members may restart.
+  - Most plays need only five keys of the result. They are RV(verdict), RV(missing), RV(extra), RV(members) and
+    RV(findings).
   - It does not wait for confirming discoveries. A prune that M(selfheal.cluster.membership) would first confirm is
     reported with the reason C(unconfirmed).
 extends_documentation_fragment:
@@ -51,7 +53,7 @@ options:
     default: false
 notes:
   - The result also has these keys of M(selfheal.cluster.membership) - C(debug_log), C(desired), C(failed_on),
-    C(islands), C(keeps_table), C(members), C(memory), C(not_ready), C(overrides), C(picture), C(reasons),
+    C(islands), C(keeps_table), C(memory), C(not_ready), C(overrides), C(picture), C(reasons),
     C(refusal_causes), C(refused), C(removable), C(status), C(table), C(time), C(timings), C(unreachable_nodes),
     C(verdict_reasons) and C(views).
 seealso:
@@ -86,15 +88,32 @@ verdict:
   description: See RV(selfheal.cluster.membership#module:verdict).
   returned: always
   type: str
-converged:
-  description: See RV(selfheal.cluster.membership#module:converged).
+missing:
+  description: The listed nodes that are not connected members. See RV(selfheal.cluster.membership#module:missing).
   returned: always
-  type: bool
+  type: list
+  elements: str
+  version_added: 2.0.0
+extra:
+  description: The members that the source does not list. See RV(selfheal.cluster.membership#module:extra).
+  returned: always
+  type: list
+  elements: str
+  version_added: 2.0.0
+members:
+  description: See RV(selfheal.cluster.membership#module:members).
+  returned: always
+  type: list
+  elements: str
 findings:
   description: See RV(selfheal.cluster.membership#module:findings).
   returned: always
   type: list
   elements: dict
+converged:
+  description: See RV(selfheal.cluster.membership#module:converged).
+  returned: always
+  type: bool
 changes:
   description: The last 20 changes of the past 30 days by runs that share the state directory (O(memory)), oldest first.
   returned: always

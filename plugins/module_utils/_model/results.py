@@ -247,6 +247,8 @@ class CommonModuleResultKeys(TypedDict):
     desired: List[str]
     not_ready: List[str]
     members: List[str]
+    missing: List[str]
+    extra: List[str]
     views: Dict[str, List[str]]
     islands: List[List[str]]
     refused: List[RefusalResult]

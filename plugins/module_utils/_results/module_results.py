@@ -28,6 +28,7 @@ from .._model.results import (
     VerdictEvent,
 )
 from .._rules.stopping import StopDecision
+from .connected import find_extra, find_missing
 from .events import utc_now
 from .findings import (
     finding_to_result,
@@ -128,6 +129,8 @@ def _build_common_result(record: RunRecord, plan: Plan) -> CommonModuleResultKey
         "desired": sorted(discovery.names),
         "not_ready": [action.node for action in plan.actions_of_kind(KEEP) if action.reason == Reason.NOT_READY],
         "members": list(record.members),
+        "missing": find_missing(record),
+        "extra": find_extra(record),
         "views": _peer_lists_by_member(record),
         "islands": [list(island) for island in record.islands],
         "refused": [
