@@ -101,7 +101,10 @@ options:
       - For these members, the delays, O(policy.max_prune), O(policy.prune=false) and several other checks do not apply.
         R(The policy guide,ansible_collections.selfheal.cluster.docsite.policy) lists them. A complete discovery must
         still omit each member.
-      - The task fails if a named member stays, or if a name is neither a member nor in the history of removals.
+      - The task fails if a named member stays. A node that has already stopped or left needs no change.
+      - A name that neither the cluster, the source nor the stored state shows is returned in RV(unknown_names). It fails
+        the task before any change if the cluster has a member table, or another unlisted member that the name could
+        mean. Otherwise it causes a warning.
       - Cannot be combined with O(duration).
     type: list
     elements: str
@@ -751,7 +754,7 @@ identities:
       type: dict
       sample: {}
 unknown_names:
-  description: The names in O(remove) that match neither a member nor an earlier removal.
+  description: The names in O(remove) that match no member, former member or listed node.
   returned: always
   type: list
   elements: str

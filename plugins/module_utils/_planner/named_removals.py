@@ -79,4 +79,4 @@ def describe_bad_name(given: str, members: list[str], observation: Observation) 
     if len(members) > 1:
         keys = ", ".join(map(observation.member_key, members))
         return f"{given!r} matches {len(members)} members. Name one of: {keys}"
-    return None if members else f"{given!r} is not a member, and the history does not show that it was removed"
+    return None if members else f"{given!r} is not a member, and neither the source nor the history shows that name"

@@ -9,9 +9,12 @@ from dataclasses import replace
 from typing import Optional, Sequence
 
 from .._model.errors import RoundAborted
+from .._model.findings import Code, Finding
+from .._model.nodes import Discovery
 from .._model.observation import Observation
 from .._model.policy import Policy
 from .._planner.named_removals import describe_bad_name, explain_kept_members, find_members
+from .._planner.prune import prune_candidates
 from .._results.record import RunRecord
 from .._state.topology_state import TopologyState
 
@@ -22,10 +25,12 @@ class NamedMembers:
         self._state = state
         self._names_by_id: Optional[dict[str, str]] = None
 
-    def resolve_names(self, policy: Policy, observation: Observation, record: RunRecord) -> Policy:
+    def resolve_names(
+        self, policy: Policy, discovery: Discovery, observation: Observation, record: RunRecord
+    ) -> Policy:
         """Replace the names in the policy by IDs, once, so that a replacement is not taken for the member.
 
-        :raises RoundAborted: a name matches several members, or none that is or was in the cluster.
+        :raises RoundAborted: a name matches several members, or is unknown and may be a member's misspelt name.
         """
         if self._names_by_id is not None:
             return replace(policy, remove=tuple(self._names_by_id))
@@ -33,12 +38,18 @@ class NamedMembers:
             return policy
         known = self._state.table.source_names_by_member_id
         found = {given: find_members(given, observation, known) for given in self._given}
-        removed = frozenset() if all(found.values()) else self._state.run_log.removed_members()
-        found = {given: members for given, members in found.items() if members or given not in removed}
-        record.extras.unknown_names = [given for given, members in found.items() if not members]
+        if absent := [given for given, members in found.items() if not members]:
+            ever_seen = discovery.names | self._state.run_log.read_known_names()
+            unknown = record.extras.unknown_names = [given for given in absent if given not in ever_seen]
+            others = set(prune_candidates(discovery, observation, policy)).difference(*found.values())
+            may_be_misspelt = unknown if others or observation.member_table else ()
+            found = {given: members for given, members in found.items() if members or given in may_be_misspelt}
         problems = [describe_bad_name(given, members, observation) for given, members in found.items()]
         if any(problems):
             raise RoundAborted(f"remove: {'; '.join(filter(None, problems))}. Nothing was changed")
+        for given in record.extras.unknown_names:
+            cause = f"remove: {describe_bad_name(given, [], observation)}"
+            record.add_finding(Finding(cause, Code.OPTION_IGNORED, "Check the spelling, unless the node has stopped"))
         self._state.evictions.approve(one for (one,) in found.values())
         self._names_by_id = {observation.member_key(one): one for (one,) in found.values()}
         return replace(policy, remove=tuple(self._names_by_id))

@@ -88,7 +88,7 @@ class ResultExtras:
 
     ``removable``: the refused members that a person may name for removal.
     ``overrides``: the variables that override the other refusals for one run.
-    ``unknown_names``: the names in the option ``remove`` that match no present or former member.
+    ``unknown_names``: the names in the option ``remove`` that match no member, former member or listed node.
     """
 
     state_summary: Optional[StateSummary] = None

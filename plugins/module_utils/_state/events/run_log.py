@@ -71,12 +71,12 @@ class RunLog:
         """Whether the log has a change from a release that stores a roster."""
         return any("by" in one and one.get("node") for one in self._read_changes())
 
-    def removed_members(self) -> frozenset[str]:
-        """Return the names and IDs of the members that earlier runs have removed."""
-        removals = [change for change in self._read_changes() if change.get("event") in _REMOVAL_EVENTS]
-        return frozenset(self._store.state.left).union(
-            str(change[key]) for change in removals for key in ("node", "id", "listed_as") if change.get(key)
-        )
+    def read_known_names(self) -> frozenset[str]:
+        """Return the names and IDs of all present and former members that the state or the log shows."""
+        state = self._store.state
+        logged = (str(one[key]) for one in self._read_changes() for key in ("node", "id", "listed_as") if one.get(key))
+        stored = (state.left, state.members, state.roster or (), state.processes, state.known, state.known.values())
+        return frozenset(logged).union(*stored)
 
     def _read_changes(self) -> Iterator[Mapping[str, Any]]:
         backend = self._store.backend

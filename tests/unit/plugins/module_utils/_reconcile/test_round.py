@@ -345,7 +345,7 @@ def test_run_by_hand_warns_that_the_schedule_has_an_older_list(tmp_path):
 def test_named_member_that_is_already_removed_is_no_error_but_an_unknown_name_is(tmp_path):
     mesh = Mesh([*FOUR, X])
     Scene(tmp_path, mesh).converge(FOUR)
-    scene = Scene(tmp_path, mesh, {"remove": [D, X, "typo"]})
+    scene = Scene(tmp_path, mesh, {"remove": [X, "typo"]})
     with pytest.raises(RoundAborted, match="typo"):
         scene.converge(THREE)
     assert scene.record.extras.unknown_names == ["typo"]
