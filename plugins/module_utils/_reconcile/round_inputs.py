@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 from collections import Counter
 from dataclasses import dataclass, field, replace
 from typing import Awaitable, Callable, NamedTuple, Optional, Sequence
@@ -13,6 +14,7 @@ from .._drivers.base import Driver
 from .._model.errors import RoundAborted
 from .._model.findings import NO_ANSWER_CODES
 from .._model.harm import BrokenPath
+from .._model.names import is_basename_pattern
 from .._model.nodes import FAILED, Discovery, Node
 from .._model.observation import Observation
 from .._model.options import Topology
@@ -21,11 +23,11 @@ from .._model.policy import Policy
 from .._model.reasons import Reason
 from .._planner.plan import plan
 from .._planner.prune import is_protected
-from .._results.address_advice import with_address_advice
+from .._results.address_advice import with_address_advice, with_port_forward_advice
 from .._results.record import RunRecord
 from .._rules.base import Rules
 from .._state.topology_state import TopologyState
-from .._strategies.registry import has_cross_check
+from .._strategies.registry import get_declared_options, has_cross_check
 from .debug_log import log_discovery, log_duration, log_observation
 from .executor import PlanExecutor
 from .gates import read_gates
@@ -180,6 +182,8 @@ class RoundInputs:
             self._last.nodes, observation = (), Observation({})
         self._last.record_observation(observation)
         observation = with_address_advice(observation, discovery.nodes)
+        if observation.unreachable and _could_forward_ports(self._context.topology):
+            observation = with_port_forward_advice(observation, bool(os.environ.get("KUBERNETES_SERVICE_HOST")))
         log_observation(observation)
         if observation.member_table:
             self._state.table.record_member_names(observation.member_table, discovery.names)
@@ -243,6 +247,15 @@ class RoundInputs:
         self._last.record_observation(observation)
         log_observation(observation)
         return observation
+
+
+def _could_forward_ports(topology: Topology) -> bool:
+    """Return True if the topology connects to its nodes directly, and could use the transport ``port_forward``."""
+    return topology.driver_config.get("transport") == "direct" and all(
+        get_declared_options(one.strategy).uses_kubernetes_api
+        and not is_basename_pattern(one.config.get("node_basename"))
+        for one in topology.source.parts
+    )
 
 
 def has_cluster_settled(draft: Plan) -> bool:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Explains the nodes that do not answer because the source has given the wrong kind of address."""
+"""Explains the nodes that do not answer because their addresses are of the wrong kind, or out of reach."""
 
 from __future__ import annotations
 
@@ -16,10 +16,28 @@ _NOT_AT_THIS_ADDRESS = (
     *(Code.UNREACHABLE, Code.NAME_NOT_RESOLVED, Code.NO_ROUTE),
     *(Code.CONNECT_TIMEOUT, Code.PORT_CLOSED, Code.NOT_RUNNING),
 )
+_NO_DIRECT_ACCESS = "the nodes run, but this host cannot reach the ports of pods"
 
 
 def with_address_advice(observation: Observation, nodes: Sequence[Node]) -> Observation:
     return _blame_cluster_ips(_suggest_address_variable(observation, nodes), nodes)
+
+
+def with_port_forward_advice(observation: Observation, is_in_pod: bool) -> Observation:
+    """Suggest the transport ``port_forward`` if no pod has responded directly.
+
+    :param is_in_pod: whether the run is in a pod, where a closed port shows that the network works and the node is down.
+    """
+    if observation.peer_lists:
+        return observation
+    obstacle = "a NetworkPolicy or another network keeps this pod from the nodes" if is_in_pod else _NO_DIRECT_ACCESS
+    advice = f"If {obstacle}, set driver_config.transport: port_forward"
+    advised = {
+        name: replace(why, remedy=". ".join(filter(None, (why.remedy, advice))))
+        for name, why in observation.unreachable.items()
+        if why.code in _NOT_AT_THIS_ADDRESS and why.code != Code.NOT_RUNNING and not (is_in_pod and why.is_down)
+    }
+    return replace(observation, unreachable={**observation.unreachable, **advised})
 
 
 def _blame_cluster_ips(observation: Observation, nodes: Sequence[Node]) -> Observation:
