@@ -5,6 +5,9 @@
 
 from __future__ import annotations
 
+from contextlib import AbstractContextManager, nullcontext
+from typing import Any
+
 from ..modules.membership import COMMAND
 from ..plugin_utils._actions.module_action import ModuleAction
 
@@ -12,3 +15,18 @@ from ..plugin_utils._actions.module_action import ModuleAction
 class ActionModule(ModuleAction):
     module = "selfheal.cluster.membership"
     command = COMMAND
+
+    def _run_module(
+        self, arguments: dict[str, Any], variables: dict[str, Any], events: AbstractContextManager[Any], log_file: str
+    ) -> dict[str, Any]:
+        run = super()._run_module
+        if arguments.get("wait_timeout") is None:
+            return run(arguments, variables, events, log_file)
+        from ..plugin_utils._actions.waiting import run_until_connected  # most tasks do not wait
+
+        unused_events = iter([events])  # the context manager can be entered only once
+
+        def run_once(given: dict[str, Any]) -> dict[str, Any]:
+            return run(given, variables, next(unused_events, nullcontext()), log_file)
+
+        return run_until_connected(run_once, arguments, self._task, variables, self._templar)

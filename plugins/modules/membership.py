@@ -21,7 +21,8 @@ description:
     O(config) for the source, and O(driver) and O(driver_config) for the cluster. The examples show both.
   - A failed or doubtful discovery never removes a member. A member is pruned only after a complete, confirmed
     discovery, and only within the limits of O(policy).
-  - The task can succeed although the cluster stays unhealthy. Test RV(verdict), or set O(fail_on).
+  - The task can succeed although the cluster stays unhealthy. After a restart, set O(wait_timeout), so that the play
+    continues only when the restarted nodes are back. To require a healthy cluster, set O(fail_on).
 requirements:
   - The Python library dnspython for the DNS strategies, or kubernetes for the Kubernetes API, on the host that runs the
     module. That is the controller if the task names a topology, or has C(delegate_to=localhost).
@@ -56,7 +57,7 @@ options:
         such as a rejected credential, a missing permission or a missing namespace. An outage of the Kubernetes API does
         not match.
       - Check mode heals nothing, so it tests the verdict before the predicted changes.
-      - The task always fails if the discovery fails or no node responds.
+      - Without O(wait_timeout), the task always fails if the discovery fails or no node responds.
     type: list
     elements: str
     default: []
@@ -102,12 +103,32 @@ options:
         R(The policy guide,ansible_collections.selfheal.cluster.docsite.policy) lists them. A complete discovery must
         still omit each member.
       - The task fails if a named member stays. A node that has already stopped or left needs no change.
-      - A name that neither the cluster, the source nor the stored state shows is returned in RV(unknown_names). It fails
-        the task before any change if the cluster has a member table, or another unlisted member that the name could
-        mean. Otherwise it causes a warning.
+      - A name that neither the cluster, the source nor the stored state shows is returned in RV(unknown_names). It
+        fails the task before any change if the cluster has a member table, or another unlisted member that the name
+        could mean. Otherwise it causes a warning.
       - Cannot be combined with O(duration).
     type: list
     elements: str
+  wait_timeout:
+    description:
+      - How long to wait until the nodes of the play's current hosts are connected members, such as V(5m). The task
+        repeats its run about once a second, and fails with the nodes and the cause when the time is over. By default
+        there is a single run.
+      - A node of a mesh is connected if it responds and is linked with every other listed node that responds. A member
+        of a table is connected if it runs and needs no further step.
+      - The current hosts are those of the C(serial) batch, or only the task's own host with the strategy C(free). If no
+        host of the play is a node, as with C(localhost), the task waits for every listed node, and for at least one.
+      - A host is a node if its name or address matches a listed node or a member, or if it is in the topology's group
+        C(cluster_NAME). A source such as DNS may omit a node while it starts, so the members of the last run, and those
+        that left in the last hour, count too. If a host has listed nodes, only those are awaited.
+      - Any other host may be a new node that such a source does not list yet. The task gives the source 15 seconds, and
+        then continues without that host.
+      - A failed discovery is retried, as is a run in which no node responds. The task does not wait for removals, or
+        for the nodes in O(remove). The time that it waits does not count towards O(policy.absent_for).
+      - O(fail_on) tests only the last run. Check mode does not wait, and warns instead of failing.
+      - Cannot be combined with O(duration) or C(async).
+    type: str
+    version_added: 2.0.0
   duration:
     description:
       - How long to keep running as a loop after the first run, such as V(1h). The loop starts a run every O(interval)
@@ -173,10 +194,10 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Heal the topology chat, which a cluster file defines
+- name: Heal the topology chat, which a cluster file defines, and wait until the nodes of the current hosts are in it
   selfheal.cluster.membership:
     topology: chat
-  run_once: true
+    wait_timeout: 5m
 
 - name: Heal a cluster of Kubernetes pods without a cluster file, and fail unless it is whole
   selfheal.cluster.membership:
@@ -768,6 +789,7 @@ rounds:
 
 from contextlib import nullcontext
 from dataclasses import replace
+from functools import partial
 
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._config.topology import parse_topology
@@ -778,6 +800,7 @@ from ..module_utils._model.errors import OptionError, RoundError
 from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, CommandRequest, run_as_module
 from ..module_utils._reconcile.runs import converge, run_with_fail_on_check
+from ..module_utils._reconcile.wait_status import REPEATED, WAIT_STATUS, WaitReporter, parse_wait_timeout
 from ..module_utils._results.events_file import EventsFile
 from ..module_utils._state.topology_state import open_state
 
@@ -793,6 +816,8 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
     topology = replace(topology, warnings=topology.warnings + timing.warnings)
     if timing.duration and params["remove"] is not None:
         raise OptionError("remove", "cannot be combined with duration, because it approves the removals of one run")
+    if params["wait_timeout"] not in (None, REPEATED):
+        parse_wait_timeout(params)
     lock_timeout = parse_duration("lock_timeout", params["lock_timeout"])
     state = open_state(
         topology,
@@ -813,7 +838,11 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
     with state.schedule.recording_failure(), announcing_failure:  # for example, a cookie file is missing
         events = EventsFile(topology.name, params["events_file"], request.mask_secrets)
         if request.check_mode or not timing.duration:
-            return converge(topology, request.check_mode, params["max_rounds"], params["full"], state, events.append)
+            run = partial(converge, topology, request.check_mode, params["max_rounds"], params["full"], state)
+            if params["wait_timeout"] is None:
+                return run(events.append)
+            reporter = WaitReporter(topology, state, params["wait_timeout"] == REPEATED)
+            return run(events.append, lambda record: {WAIT_STATUS: reporter.describe(record)})
         try:
             looped = run_loop(topology, params["max_rounds"], params["full"], timing, events.append, state)
         except RoundError as error:
@@ -838,6 +867,7 @@ COMMAND = Command(
         "policy_override": {"type": "dict"},
         "queue_events": {"type": "bool"},
         "remove": {"type": "list", "elements": "str"},
+        "wait_timeout": {"type": "str"},
         "duration": {"type": "str", "default": "0"},
         "interval": {"type": "str", "default": "30"},
         "watch": {"type": "str", "default": "auto"},

@@ -331,6 +331,34 @@ class Identities(TypedDict):
     removed: Dict[str, NodeIdentity]
 
 
+class AwaitedNode(NodeIdentity):
+    """A node for which a task may wait.
+
+    ``cause``: why the node is not a connected member. It is empty if the node is one.
+    ``is_listed``: whether the source lists the node, and not as terminating.
+    ``is_retired``: whether the node is not expected back, because a written list omits it or a person has removed it.
+    ``is_named``: whether the run's option ``remove`` names the node.
+    """
+
+    has_address: bool
+    cause: str
+    is_listed: bool
+    is_retired: bool
+    is_named: bool
+
+
+class WaitStatus(TypedDict):
+    """What a run with ``wait_timeout`` returns to the action plugin.
+
+    ``may_lag``: whether the source may list a node later without an edit.
+    ``may_clear``: whether a failure of the run is due to the source or to unresponsive nodes.
+    """
+
+    nodes: Dict[str, AwaitedNode]
+    may_lag: bool
+    may_clear: bool
+
+
 class MembershipResult(CommonModuleResultKeys):
     """The result of ``membership``."""
 

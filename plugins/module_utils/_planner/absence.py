@@ -118,10 +118,12 @@ class AbsenceCounter:
         self._may_be_empty = may_be_empty
         self.polls = polls or PollHistory()
 
-    def record_poll(self, discovery: Discovery, now: float) -> None:
+    def record_poll(self, discovery: Discovery, now: float, counts_time: bool = True) -> None:
         """Add a discovery to the poll history, unless it is incomplete, possibly cached or unexpectedly empty.
 
         ``now`` must never decrease between calls.
+
+        :param counts_time: whether the time since the last poll counts towards the absences.
         """
         polls = self.polls
         if discovery.status != COMPLETE or not (discovery.nodes or self._may_be_empty):
@@ -138,7 +140,7 @@ class AbsenceCounter:
         if polls.nodes_in_last_poll and discovery.names and polls.nodes_in_last_poll.isdisjoint(discovery.names):
             # Two lists with no node in common may belong to two clusters whose topologies have the same name.
             self.polls = polls = PollHistory(sampled_until=polls.sampled_until, proof=polls.proof)
-        if polls.last is not None:
+        if polls.last is not None and counts_time:
             polls.counted += seconds_counted_as_absent(now - polls.last, self._period)
         polls.last, polls.answers = now, discovery.answers
         for name in polls.nodes_in_last_poll - discovery.names:

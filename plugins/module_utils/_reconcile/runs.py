@@ -86,10 +86,12 @@ def converge(
     full: bool = False,
     state: Optional[TopologyState] = None,
     emit: Optional[Emit] = None,
+    more_keys: Callable[[RunRecord], Mapping[str, Any]] = lambda _record: {},
 ) -> ModuleResult:
     """Run rounds until the membership is correct, nothing more can be done, or ``max_rounds`` is reached.
 
     :param emit: receives an event when the run has been waiting for a long time.
+    :param more_keys: returns further keys for the result, also if the run fails.
     :returns: the result of ``membership``.
     :raises OptionError: ``max_rounds`` is less than 1.
     :raises RoundError: discovery failed, no desired node answered, the run was interrupted, or a node is unreachable
@@ -103,7 +105,7 @@ def converge(
         topology,
         record,
         lambda reconciler: reconciler.converge(check_mode, max_rounds),
-        lambda: ModuleResult(membership_result(record), record.warnings),
+        lambda: ModuleResult({**membership_result(record), **more_keys(record)}, record.warnings),
         state,
     )
 

@@ -26,7 +26,7 @@ def with_address_advice(observation: Observation, nodes: Sequence[Node]) -> Obse
 def with_port_forward_advice(observation: Observation, is_in_pod: bool) -> Observation:
     """Suggest the transport ``port_forward`` if no pod has responded directly.
 
-    :param is_in_pod: whether the run is in a pod, where a closed port shows that the network works and the node is down.
+    :param is_in_pod: whether the run is in a pod, where a closed port shows only that the node is down.
     """
     if observation.peer_lists:
         return observation

@@ -14,7 +14,7 @@ from .._model.errors import RoundAborted
 from .._model.findings import Code, Finding, findings_with_code
 from .._model.harm import Hold
 from .._model.names import abbreviate_names
-from .._model.nodes import Discovery
+from .._model.nodes import FAILED, Discovery
 from .._model.observation import Observation, without_other_applications
 from .._model.outcomes import Done, Failed, Outcome, Pending, was_performed
 from .._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
@@ -312,6 +312,12 @@ class RunRecord:
     @property
     def changed(self) -> bool:
         return bool(self.changes.connected or self.changes.pruned or self.changes.is_partial)
+
+    @property
+    def may_failure_clear(self) -> bool:
+        """Whether the run lacks only an answer from the source or from nodes, and has done no harm."""
+        lacks_answer = self._is_unreachable_node_fatal or not self.observation.peer_lists
+        return bool(self.discovery and (self.discovery.status == FAILED or lacks_answer) and not self.harm)
 
     @property
     def abort_message_suffix(self) -> str:

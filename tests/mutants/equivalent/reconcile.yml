@@ -186,11 +186,6 @@
   mutated: 'if waited >= MAX_FRESH_ANSWER_WAIT:'
   reason: Timing only. It differs only at the very instant of the limit.
 - file: _reconcile/named_members.py
-  function: NamedMembers.resolve_names
-  original: removed = frozenset() if all(found.values()) else self._state.run_log.removed_members()
-  mutated: removed = frozenset() if False else self._state.run_log.removed_members()
-  reason: Removed members matter only for a name without a match. The condition saves reading the history.
-- file: _reconcile/named_members.py
   function: NamedMembers.fail_if_one_stays
   original: 'if self._names_by_id and record.discovery and plan:'
   mutated: 'if self._names_by_id and True and plan:'

@@ -90,6 +90,7 @@ class EventLog:
     ``has_hook``: whether this run's topology has the hook ``on_event``, or None if that is not known.
     ``hook_id``: a digest of that hook.
     ``is_temporary``: whether the state ends with this run's container.
+    ``reports_trouble``: whether this run stores failures and symptoms. It stores recoveries in any case.
     ``mask_secrets``: is applied to each event before it is stored.
 
     :param owner: identifies this run's copy of the project.
@@ -100,6 +101,7 @@ class EventLog:
         self.has_hook: Optional[bool] = None
         self.hook_id = ""
         self.is_temporary = False
+        self.reports_trouble = True
         self.mask_secrets: Callable[[Any], Any] = lambda value: value
         self._store, self._log, self._owner, self._warn = store, log, owner, warn
         self._unsaved: deque[Event] = deque(maxlen=MAX_EVENTS)
@@ -151,6 +153,8 @@ class EventLog:
         :param limit: the seconds after which such a failure is trouble.
         :param nodes: the nodes that have caused it. Its trouble lasts until they have all recovered.
         """
+        if failure and not self.reports_trouble:
+            return
         is_announced = any(key.startswith(_FAILURE) for key in self._store.state.announced)
         if failure and not self._is_failing:
             self._unsaved.append(self.build_event(RUN_FAILED, None, failure, True))
@@ -213,7 +217,8 @@ class EventLog:
     def _complete_checkup(self, checkup: Checkup) -> Checkup:
         """Add the outcome of the run and of the hook, and mask the secrets."""
         outcome, self._outcome = self._outcome, Checkup()
-        symptoms, healthy = {**checkup.symptoms, **outcome.symptoms}, checkup.healthy | outcome.healthy
+        symptoms = {**checkup.symptoms, **outcome.symptoms} if self.reports_trouble else {}
+        healthy = checkup.healthy | outcome.healthy
         if find_failed_event(self._store.state, self._store.clock().wall):
             symptoms[HOOK] = Symptom(_HOOK_FAILS)
         else:

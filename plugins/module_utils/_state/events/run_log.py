@@ -16,7 +16,7 @@ from typing import AbstractSet, Any, Iterable, Iterator, Mapping, Optional, Sequ
 
 from ..._model.reasons import Verdict
 from ..._model.results import PastChange, PastEvent, RunEvent
-from ..._model.roster import PERSON, SCHEDULE
+from ..._model.roster import LEFT, PERSON, SCHEDULE
 from ..storage.clock import format_utc, iso_time
 from ..storage.records import LastVerdict
 from ..storage.schema import State
@@ -77,6 +77,16 @@ class RunLog:
         logged = (str(one[key]) for one in self._read_changes() for key in ("node", "id", "listed_as") if one.get(key))
         stored = (state.left, state.members, state.roster or (), state.processes, state.known, state.known.values())
         return frozenset(logged).union(*stored)
+
+    def read_departures(self, seconds: float) -> dict[str, bool]:
+        """Return the nodes that have left within that time, each with whether a run by a person has removed it."""
+        oldest = iso_time(self._store.clock().wall - seconds)
+        return {
+            str(one["node"]): one["event"] != LEFT and one.get("by") == PERSON
+            for one in self._read_changes()
+            if one.get("event") in (LEFT, *_REMOVAL_EVENTS) and one.get("node")
+            if str(one.get("time") or one.get("at")) >= oldest
+        }
 
     def _read_changes(self) -> Iterator[Mapping[str, Any]]:
         backend = self._store.backend

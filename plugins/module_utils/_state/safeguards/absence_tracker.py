@@ -35,6 +35,7 @@ class AbsenceTracker:
     """Records each poll of the discovery source in the stored state, to measure how long members have been missing.
 
     ``caches`` uses TTLs to detect DNS answers that came from a cache.
+    ``counts_time``: whether this run's polls bring a removal closer.
 
     :param why_temporary: why the state will not last until the next run, if that is known.
     """
@@ -53,6 +54,7 @@ class AbsenceTracker:
         self._why_temporary = why_temporary
         self._source = hash_topology_on_any_controller(topology)
         self.caches = CachedDnsAnswerDetector()
+        self.counts_time = True
         self._store = store
         self._policy = topology.policy
         self._may_sample = any(one.samples for one in get_capabilities(topology.source))
@@ -118,7 +120,7 @@ class AbsenceTracker:
         self.caches.record_answers(state.longest.values())
         state.longest = dict(self.caches.longest)
         absences = self._absence_counter(state)
-        absences.record_poll(discovery, now)
+        absences.record_poll(discovery, now, self.counts_time)
         state.polls = absences.polls
         return state.polls.last == now and not absences.build_absence_evidence(now).samples
 

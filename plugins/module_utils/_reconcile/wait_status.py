@@ -1,0 +1,91 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The module's part of ``wait_timeout``: it describes each known node. The action plugin repeats the run."""
+
+from __future__ import annotations
+
+from typing import Any, Mapping, Optional
+
+from .._config.values import parse_duration
+from .._model.errors import OptionError
+from .._model.machines import identify_members
+from .._model.nodes import COMPLETE, FAILED, TERMINATING, Discovery, Node
+from .._model.options import Topology
+from .._model.results import AwaitedNode, WaitStatus
+from .._planner.named_removals import find_members
+from .._results.connected import explain_unconnected, find_mesh_peers
+from .._results.record import RunRecord
+from .._state.topology_state import TopologyState
+
+WAIT_STATUS = "_wait_status"
+"""The result key that the action plugin removes."""
+REPEATED = "repeated"
+"""The value of ``wait_timeout`` in each run of a task but the first. The action plugin refuses it from a user."""
+_FORMER_FOR = 3600.0
+"""Seconds for which a member that has left may only be restarting. Its host may later get another purpose."""
+
+
+def parse_wait_timeout(params: Mapping[str, Any]) -> float:
+    """Return the option ``wait_timeout`` in seconds.
+
+    :raises OptionError: the value is not a duration, or the task is a loop.
+    """
+    if parse_duration("duration", params.get("duration") or 0):
+        raise OptionError("wait_timeout", "cannot be combined with duration, because a loop runs for its whole time")
+    return parse_duration("wait_timeout", params["wait_timeout"])
+
+
+class WaitReporter:
+    """Describes the nodes after a run. Create it before the run, which replaces the stored members.
+
+    :param is_repeated: whether the task has run before. Such a run hastens no removal and raises no alarm.
+    """
+
+    def __init__(self, topology: Topology, state: TopologyState, is_repeated: bool) -> None:
+        state.absence.counts_time = state.events.reports_trouble = not is_repeated
+        self._named, self._state = topology.policy.remove or (), state
+        stored = state.store.state
+        self._addresses: dict[str, Optional[str]] = {
+            **{name: one.address for name, one in stored.processes.items()},
+            **{name: one.address or None for name, one in (stored.roster or {}).items()},
+        }
+
+    def describe(self, record: RunRecord) -> WaitStatus:
+        discovery, observation = record.discovery or Discovery.complete(()), record.observation
+        departures, may_lag = self._state.run_log.read_departures(_FORMER_FOR), self._state.copies.may_lag
+        members = record.plan.managed & observation.members if record.plan else frozenset()
+        names = sorted(discovery.names.union(members, self._addresses, departures, record.changes.pruned_in))
+        former = (Node(name, address) for name, address in self._addresses.items() if address and name not in members)
+        identities = identify_members(names, [*former, *discovery.nodes], observation)
+        for name, before in record.changes.pruned_in.items():
+            if name not in discovery.names:
+                identities.update(identify_members([name], (), before))
+        listed = {node.name for node in discovery.nodes if node.state != TERMINATING}
+        causes, named = explain_unconnected(record, names, find_mesh_peers(record)), self._find_named(record)
+        for name in causes.keys() - discovery.names:
+            causes[name] = f"the source does not list it, and {causes[name]}"
+        if discovery.status == FAILED:
+            causes = dict.fromkeys(names, "the source could not be read")
+        is_final_list = discovery.status == COMPLETE and not may_lag
+        nodes: dict[str, AwaitedNode] = {
+            name: {
+                "names": list(one.names),
+                "hosts": list(one.hosts),
+                "has_address": one.has_address,
+                "cause": causes.get(name, ""),
+                "is_listed": name in listed,
+                "is_retired": name not in listed and (is_final_list or departures.get(name, False)),
+                "is_named": name in named,
+            }
+            for name, one in identities.items()
+        }
+        return {"nodes": nodes, "may_lag": may_lag, "may_clear": record.may_failure_clear}
+
+    def _find_named(self, record: RunRecord) -> set[str]:
+        """Return each name that the nodes in the option ``remove`` have had."""
+        known, named = self._state.table.source_names_by_member_id, set(self._named)
+        for observation in (record.observation, *record.changes.pruned_in.values()):
+            for member in (one for given in self._named for one in find_members(given, observation, known)):
+                named.update((*observation.member_aliases(member), observation.name_in_source(member, known)))
+        return named

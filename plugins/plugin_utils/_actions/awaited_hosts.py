@@ -1,0 +1,99 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Finds the nodes that a task with ``wait_timeout`` waits for, by matching the known nodes to the play's hosts."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping
+from typing import Any, NamedTuple
+
+from ansible import constants as C
+from ansible.template import Templar
+
+from ...module_utils._model.machines import Identity
+from ...module_utils._model.results import AwaitedNode
+from ...module_utils._reconcile.machines import find_machines
+from .._inventory.cluster_file import group_name
+from .._inventory.machines import describe_machines, discovered_node_name
+from .._topology.batch import hosts_in_step
+
+_NOT_LISTED = "the source does not list it"
+
+
+class Outstanding(NamedTuple):
+    """What a task still waits for.
+
+    ``causes``: why each awaited node is not a connected member, by the names of the node and its host.
+    ``unknown_hosts``: the current machines that nothing shows to be nodes.
+    ``has_nodes``: whether any host of the play is a node.
+    """
+
+    causes: dict[str, str]
+    unknown_hosts: list[str]
+    has_nodes: bool
+
+
+class AwaitedHosts:
+    """The hosts of a play, and their nodes. ``has_later_batch``: whether other hosts run the task after these."""
+
+    def __init__(self, topology: str, task: Any, variables: Mapping[str, Any], templar: Templar) -> None:
+        groups, own = variables["groups"], variables["inventory_hostname"]
+        is_in_step = hosts_in_step(task, variables, templar) is not None
+        self._current: list[str] = list(variables["ansible_play_batch"]) if is_in_step else [own]
+        everyone = list(variables["ansible_play_hosts_all"])
+        self.has_later_batch = is_in_step and any(host not in self._current for host in everyone[everyone.index(own) :])
+        self._group = set(groups.get(group_name(topology), ())).intersection(everyone)
+        machines = describe_machines(set(groups["all"]).intersection(everyone), variables, templar)
+        self._machines = {host: names for host, names in machines.items() if not _is_controller(host, names)}
+        self._discovered = {}
+        for host in self._group - self._machines.keys():
+            values = variables["hostvars"].raw_get(host)
+            name = discovered_node_name(host, values, groups.get("topologies", ())) or values.get("node_name")
+            self._discovered[host] = str(name or host)
+        self._matches: dict[tuple[str, Identity], tuple[str, ...]] = {}
+
+    def find_outstanding(self, nodes: Mapping[str, AwaitedNode]) -> Outstanding:
+        by_host = self._match(nodes)
+        unknown = [host for host in self._current if host in self._machines and host not in by_host]
+        listed = {name for name, node in nodes.items() if node["is_listed"]}
+        if not by_host:
+            return Outstanding({name: nodes[name]["cause"] for name in listed if nodes[name]["cause"]}, unknown, False)
+        causes = {}
+        for host in filter(by_host.__contains__, self._current):
+            if not by_host[host]:
+                causes[f"the node of {host}"] = _NOT_LISTED
+            awaited = by_host[host] & listed or self._select_unlisted(host, by_host[host], nodes)
+            for name in awaited:
+                if nodes[name]["cause"]:
+                    causes[name if host in (name, *self._discovered) else f"{name} on {host}"] = nodes[name]["cause"]
+        return Outstanding(causes, unknown, True)
+
+    def _select_unlisted(self, host: str, names: set[str], nodes: Mapping[str, AwaitedNode]) -> set[str]:
+        """Return the nodes to await on a host without a listed node. One connected node may have replaced the rest."""
+        if any(nodes[name]["is_named"] or not nodes[name]["cause"] for name in names):
+            return set()
+        return {name for name in names if host in self._group or not nodes[name]["is_retired"]}
+
+    def _match(self, nodes: Mapping[str, AwaitedNode]) -> dict[str, set[str]]:
+        """Return the known nodes of each host that is a node. Each node's host names are looked up only once."""
+        identities = {
+            name: Identity(one["hosts"][0], tuple(one["names"]), tuple(one["hosts"][1:]), "", one["has_address"])
+            for name, one in nodes.items()
+        }
+        new = {name: one for name, one in identities.items() if (name, one) not in self._matches}
+        if new and self._machines:
+            found = asyncio.run(find_machines(new, self._machines)).hosts
+            self._matches.update({(name, one): found[name] for name, one in new.items()})
+        by_host: dict[str, set[str]] = {host: set() for host in self._group}
+        for name, one in identities.items():
+            discovered = (host for host, node in self._discovered.items() if node == name or host in one.names)
+            for host in (*self._matches.get((name, one), ()), *discovered):
+                by_host.setdefault(host, set()).add(name)
+        return by_host
+
+
+def _is_controller(host: str, names: list[str]) -> bool:
+    """Return True for the inventory's ``localhost``, which stands for the controller even if a node runs there."""
+    return host == "localhost" and names[0] in C.LOCALHOST

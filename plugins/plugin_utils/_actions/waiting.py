@@ -1,0 +1,201 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The option ``wait_timeout`` of ``membership``: repeats the run until the play's nodes are connected members."""
+
+from __future__ import annotations
+
+import math
+import os
+import time
+from collections import Counter, defaultdict
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from ansible.module_utils.common.validation import check_type_list
+from ansible.template import Templar
+
+from ...module_utils._config.topology import parse_fail_on
+from ...module_utils._io.text import make_printable
+from ...module_utils._model.errors import OptionError, add_topology_prefix
+from ...module_utils._model.findings import Code
+from ...module_utils._model.names import abbreviate_names
+from ...module_utils._model.nodes import FAILED
+from ...module_utils._model.results import AwaitedNode, WaitStatus
+from ...module_utils._reconcile.runs import match_fail_on
+from ...module_utils._reconcile.wait_status import REPEATED, WAIT_STATUS, parse_wait_timeout
+from ...module_utils._results.identities import merge_identities
+from ...module_utils._results.record import MAX_ENTRIES
+from .._runner.event_tail import print_to_stderr
+from .._runner.interruption import is_interrupted
+from .awaited_hosts import AwaitedHosts, Outstanding
+
+Result = dict[str, Any]
+
+_PAUSE, _LONGEST_PAUSE = 1.0, 30.0
+_REPORT_INTERVAL = 15.0
+_NEW_NODE_GRACE = 15.0
+"""Seconds in which a source may begin to list a host. A host that is not a node, such as a proxy, costs this time."""
+_LATER_HOSTS = "wait_timeout is over, and the play continues only because its later hosts may be the nodes"
+_PASSING_EVENTS = ("connect_failed", "connect_refused", "prune_refused")
+"""The events that describe the end of one run, and that the next run repeats if they still apply."""
+_LASTING_CODES = (Code.LOSS_ACCEPTED, Code.NODE_REJOINED, Code.OPTION_IGNORED, Code.STATE_RESET, Code.EVENTS_DROPPED)
+"""The findings that stay true although later runs do not repeat them."""
+
+
+def run_until_connected(
+    run: Callable[[dict[str, Any]], Result],
+    arguments: dict[str, Any],
+    task: Any,
+    variables: Mapping[str, Any],
+    templar: Templar,
+) -> Result:
+    """Call ``run`` with the module's arguments until the wait is over, and return the sum of its results."""
+    topology = str(arguments.get("topology") or "default")
+    try:
+        timeout = parse_wait_timeout(arguments)
+        if task.async_val:
+            raise OptionError("wait_timeout", "cannot be combined with async, because the controller does the waiting")
+    except OptionError as error:
+        return {"failed": True, "msg": add_topology_prefix(topology, str(error))}
+    return _Wait(topology, timeout, task, AwaitedHosts(topology, task, variables, templar)).repeat(run, arguments)
+
+
+class _Wait:
+    def __init__(self, topology: str, timeout: float, task: Any, hosts: AwaitedHosts) -> None:
+        self._topology, self._timeout, self._task, self._hosts = topology, timeout, task, hosts
+        self._began, self._parent = time.monotonic(), os.getppid()
+        self._nodes: dict[str, AwaitedNode] = {}
+        self._connects: Counter[str] = Counter()
+        self._reported, self._reported_at = "", -math.inf
+
+    @property
+    def _elapsed(self) -> float:
+        return time.monotonic() - self._began
+
+    def repeat(self, run: Callable[[dict[str, Any]], Result], arguments: dict[str, Any]) -> Result:
+        total: Result = {}
+        while True:
+            result = run(dict(arguments))
+            status: WaitStatus | None = result.pop(WAIT_STATUS, None)
+            total = _add_results(total, result)
+            is_aborted = bool(result.get("failed") and not result.get("failed_on"))
+            if not status or (is_aborted and not status["may_clear"]):
+                return total
+            self._add_nodes(status["nodes"])
+            outstanding = self._hosts.find_outstanding(self._nodes)
+            problem = self._describe_problem(outstanding, result)
+            unknown = abbreviate_names(outstanding.unknown_hosts) if status["may_lag"] else ""
+            may_be_new = unknown and self._elapsed < _NEW_NODE_GRACE
+            if self._task.check_mode or self._elapsed >= self._timeout or not (problem or may_be_new):
+                if problem and not self._may_go_on(outstanding, result):
+                    return self._fail(total, f"not connected after {self._timeout:g} s (wait_timeout): {problem}")
+                if unknown and not (problem or self._task.check_mode):
+                    self._report(f"the source lists no node on {unknown}, so the task does not wait for one")
+                return self._finish(total, problem, is_aborted and _may_excuse_abort(arguments, result))
+            self._report(f"waiting up to {self._timeout:g} s: {problem or f'the source lists no node on {unknown}'}")
+            if not self._pause(result):
+                return self._fail(total, "interrupted while waiting. It is safe to run again")
+            arguments = _arguments_of_next_run(arguments, result)
+
+    def _add_nodes(self, nodes: Mapping[str, AwaitedNode]) -> None:
+        """Take a run's nodes. A node stays known for the whole wait, also if the topology stores no state."""
+        named = {name for name, node in self._nodes.items() if node["is_named"]}
+        for node in self._nodes.values():
+            node["is_listed"], node["cause"] = False, "the source does not list it, and no member lists it"
+        for name, node in nodes.items():
+            located = node if node["is_listed"] else self._nodes.get(name, node)
+            is_named = node["is_named"] or name in named
+            self._nodes[name] = {**node, "names": located["names"], "hosts": located["hosts"], "is_named": is_named}
+
+    def _describe_problem(self, outstanding: Outstanding, result: Result) -> str:
+        """Return why the task cannot succeed yet, or an empty string."""
+        by_cause = defaultdict(list)
+        for subject, cause in sorted(outstanding.causes.items()):
+            by_cause[cause].append(subject)
+        if result["status"] == FAILED:
+            nodes = f"{abbreviate_names(outstanding.causes)}: " if by_cause else ""
+            return f"{nodes}the discovery failed: {'; '.join(result['reasons'])}"
+        if self._lacks_any_node(outstanding):
+            return "the source lists no nodes"
+        texts = [f"{abbreviate_names(names)}: {cause}" for cause, names in by_cause.items()]
+        rest = [name for names in list(by_cause.values())[3:] for name in names]
+        return "; ".join([*texts[:3], *([f"and {abbreviate_names(rest)}"] if rest else ())])
+
+    def _lacks_any_node(self, outstanding: Outstanding) -> bool:
+        return not (outstanding.has_nodes or any(node["is_listed"] for node in self._nodes.values()))
+
+    def _may_go_on(self, outstanding: Outstanding, result: Result) -> bool:
+        """Return True in check mode, and in a first deploy whose nodes may all be on later hosts."""
+        is_empty = self._lacks_any_node(outstanding) and result["status"] != FAILED
+        return bool(self._task.check_mode or (is_empty and self._hosts.has_later_batch))
+
+    def _finish(self, total: Result, problem: str, is_excused: bool) -> Result:
+        """Return the result, with warnings for what the task has not waited for and for an excused failure."""
+        warnings = [*total.get("warnings", ()), *([total["msg"]] if is_excused and not problem else ())]
+        if problem:
+            lead = "a real run would connect or wait for nodes" if self._task.check_mode else _LATER_HOSTS
+            warnings.append(add_topology_prefix(self._topology, f"{lead}: {problem}"))
+        dropped = ("failed", "msg", "exception") if is_excused else ()
+        finished = {key: value for key, value in total.items() if key not in dropped}
+        return {**finished, "warnings": warnings} if warnings else finished
+
+    def _fail(self, total: Result, problem: str) -> Result:
+        return {**total, "failed": True, "msg": add_topology_prefix(self._topology, problem)}
+
+    def _report(self, text: str) -> None:
+        if not self._task.no_log and (text != self._reported or self._elapsed >= self._reported_at + _REPORT_INTERVAL):
+            self._reported, self._reported_at = text, self._elapsed
+            print_to_stderr(make_printable(f"{self._topology} ({self._elapsed:.0f} s): {text}"))
+
+    def _pause(self, result: Result) -> bool:
+        """Sleep until the next run, longer if the cluster keeps undoing a connect. Return False if interrupted."""
+        connected = {one["node"] for one in result["connected"]}
+        self._connects.update(connected)
+        repeats = max((self._connects[name] for name in connected), default=0)
+        pause = min(_PAUSE * 2 ** max(0, repeats - 2), _LONGEST_PAUSE)
+        if not is_interrupted():
+            time.sleep(max(0.0, min(pause, self._timeout - self._elapsed)))
+        if os.getppid() != self._parent:  # Ansible has exited, so the worker would block while it sends a result
+            os._exit(1)
+        return not is_interrupted()
+
+
+def _may_excuse_abort(arguments: Mapping[str, Any], result: Result) -> bool:
+    """Return True if a run has failed only because it could read no node, and no option makes that a failure."""
+    fail_on = parse_fail_on(check_type_list(arguments.get("fail_on") or []))
+    return not (result["members"] or arguments.get("remove") or match_fail_on(fail_on, result)[0])
+
+
+def _arguments_of_next_run(arguments: Mapping[str, Any], result: Result) -> dict[str, Any]:
+    """Return the arguments without the approvals that a run has used. A removed member's name may be reused."""
+    following = {**arguments, "wait_timeout": REPEATED, "clear_holds": False, "memory_settle": False}
+    if result["members"]:
+        following.update(make_current=False, remove=None if arguments.get("remove") is None else [])
+    return {key: value for key, value in following.items() if value is not None}
+
+
+def _add_results(earlier: Result, later: Result) -> Result:
+    """Return the later result, with the changes of both."""
+    if not earlier:
+        return later
+    total = {**later, "changed": bool(earlier["changed"] or later.get("changed"))}
+    lasting = {
+        **earlier,
+        "events": [one for one in earlier["events"] if one["event"] not in _PASSING_EVENTS],
+        "steps": [one for one in earlier["steps"] if one["state"] != "failed"],
+    }
+    for key in ("connected", "pruned", "steps", "events"):
+        total[key] = [*lasting[key], *later.get(key, ())][-MAX_ENTRIES:]
+    total["unknown_names"] = earlier["unknown_names"] or later.get("unknown_names", [])
+    total["rounds"] = earlier["rounds"] + later.get("rounds", 0)
+    diff = later.get("diff", earlier["diff"])
+    total["diff"] = {**diff, "before": earlier["diff"]["before"] or diff["before"]}
+    identities = later.get("identities", earlier["identities"])
+    total["identities"] = merge_identities(earlier["identities"], identities, total["events"])
+    kept = [one for one in earlier["findings"] if one["code"] in _LASTING_CODES]
+    if new := [one for one in kept if one not in later.get("findings", ())]:
+        total["findings"] = [*new, *later.get("findings", ())]
+        warnings = (text for text in earlier.get("warnings", ()) if any(one["message"] in text for one in new))
+        total["warnings"] = [*warnings, *later.get("warnings", ())]
+    return total
