@@ -189,9 +189,9 @@ def _add_results(earlier: Result, later: Result) -> Result:
         total[key] = [*lasting[key], *later.get(key, ())][-MAX_ENTRIES:]
     total["unknown_names"] = earlier["unknown_names"] or later.get("unknown_names", [])
     total["rounds"] = earlier["rounds"] + later.get("rounds", 0)
-    diff = later.get("diff", earlier["diff"])
+    diff = later.get("diff") or earlier["diff"]
     total["diff"] = {**diff, "before": earlier["diff"]["before"] or diff["before"]}
-    identities = later.get("identities", earlier["identities"])
+    identities = later.get("identities") or earlier["identities"]
     total["identities"] = merge_identities(earlier["identities"], identities, total["events"])
     kept = [one for one in earlier["findings"] if one["code"] in _LASTING_CODES]
     if new := [one for one in kept if one not in later.get("findings", ())]:

@@ -292,3 +292,11 @@ def test_invalid_options_fail_a_task_file_run_at_its_first_step(options: dict[st
 def test_replaying_a_step_log_with_an_unexpected_step_is_an_error() -> None:
     with pytest.raises(AnsibleActionFail, match="entry 0 of the log is 'list' but 'discover'"):
         next_step_from_options([{"step": "list"}], "static", {"nodes": []})
+
+
+@pytest.mark.parametrize(("status", "extra"), [("complete", ["d"]), ("partial", [])])
+def test_result_names_missing_nodes_and_only_certain_extra_members(status: str, extra: list[str]) -> None:
+    cluster = Cluster("abcd", policy={"prune": False})
+    cluster.listings, cluster.down = [cluster.listing("abc", status)], {"c"}
+    result = cluster.run()["result"]
+    assert (result["missing"], result["extra"]) == (["c"], extra)
