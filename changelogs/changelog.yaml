@@ -822,3 +822,55 @@ releases:
       - rabbitmq-old-broker-stays.yml
       - redis-divided-slots.yml
     release_date: '2027-01-04'
+  2.0.0:
+    changes:
+      breaking_changes:
+        - all modules - ``policy`` and ``driver_config`` are merged by key from every
+          place that sets them, and ``protect`` adds up. Delete the keys in ``group_vars``
+          that a cluster file has hidden and that must not apply.
+        - all modules - a task for a cluster file's topology cannot select another
+          state, or be delegated to a remote host. Set the option in the cluster file,
+          or the connection in the topology's ``host_vars``.
+        - maintenance - the topology's templates no longer see the server's variables.
+          Give the topology ``vars_from``.
+        - 'nodes inventory - AWX imports the topologies'' hosts only from a source
+          with ``SELFHEAL_CLUSTER_DISCOVER: false``, which installed schedules have.
+          Add that variable where your own templates run the collection''s playbooks.'
+        - 'nodes inventory - ``all`` and wildcards no longer include topologies. Write
+          ``hosts: topologies`` in a play for them.'
+        - 'nodes inventory - a node on one of your machines is that host. Beside your
+          own inventory, other nodes are in ``all`` only with ``hostnames``, ``pod_hosts``
+          or ``topology_hosts: false``.'
+      bugfixes:
+        - all modules - accept the action group's ``module_defaults`` that only other
+          modules of the group use.
+        - all modules - apply the ``environment`` of a play for the controller, so
+          that its ``KUBECONFIG`` selects the cluster. Refuse a task if the environment
+          of the servers' play could select another cluster.
+        - membership - ``remove`` no longer fails for a node that has already stopped
+          or left. An unknown name causes only a warning if the cluster has no member
+          table, and no other unlisted member that the name could mean.
+      minor_changes:
+        - 'all modules - find a topology by name with ``topology_hosts: false``, and
+          after an import into AWX.'
+        - all modules - the hosts of a batch share one run, and report one change.
+        - converge role - with ``topology_name``, run once and on the controller in
+          a play for any hosts, with the hooks.
+        - membership - add the option ``wait_timeout``, which waits until the nodes
+          of the play's current hosts are connected members, and otherwise fails with
+          the nodes and the cause.
+        - membership, membership_info - add the result keys ``missing`` and ``extra``.
+        - membership, membership_info - if no pod accepts a direct connection, the
+          error names ``driver_config.transport=port_forward``.
+        - nodes inventory - a topology may have the name of a group, and its file
+          may lie in the directory that the strategy ``inventory`` reads.
+        - nodes_info - use less CPU time, because a discovery no longer loads the
+          code that heals a cluster.
+      release_summary: A topology is data. A cluster file changes nothing for your
+        other plays, and any play can heal a topology by its name. Read the porting
+        guide before you upgrade.
+    fragments:
+      - fewer-imports.yml
+      - first-task.yml
+      - topology-is-data.yml
+    release_date: '2027-01-05'

@@ -5,10 +5,24 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from ..modules.membership import COMMAND
-from ..plugin_utils._actions.module_action import ModuleAction
+from ..plugin_utils._actions.module_action import FollowEvents, ModuleAction
 
 
 class ActionModule(ModuleAction):
     module = "selfheal.cluster.membership"
     command = COMMAND
+
+    def _run_module(
+        self, arguments: dict[str, Any], variables: dict[str, Any], events: FollowEvents, log_file: str
+    ) -> dict[str, Any]:
+        run = super()._run_module
+        if arguments.get("wait_timeout") is None:
+            return run(arguments, variables, events, log_file)
+        from ..plugin_utils._actions.waiting import run_until_connected  # most tasks do not wait
+
+        return run_until_connected(
+            lambda given: run(given, variables, events, log_file), arguments, self._task, variables, self._templar
+        )

@@ -15,11 +15,14 @@ author:
 description:
   - Heals a cluster. It reads the nodes that should be in the cluster from a source, such as Kubernetes or DNS, connects
     the missing nodes, prunes (removes) the members that the source does not list, and checks the result.
+  - Most plays need only five keys of the result. They are RV(verdict), RV(missing), RV(extra), RV(members) and
+    RV(findings).
   - If a cluster file defines the topology, give only its name in O(topology). Otherwise also set O(strategy) and
     O(config) for the source, and O(driver) and O(driver_config) for the cluster. The examples show both.
   - A failed or doubtful discovery never removes a member. A member is pruned only after a complete, confirmed
     discovery, and only within the limits of O(policy).
-  - The task can succeed although the cluster stays unhealthy. Test RV(verdict), or set O(fail_on).
+  - The task can succeed although the cluster stays unhealthy. After a restart, set O(wait_timeout), so that the play
+    continues only when the restarted nodes are back. To require a healthy cluster, set O(fail_on).
 requirements:
   - The Python library dnspython for the DNS strategies, or kubernetes for the Kubernetes API, on the host that runs the
     module. That is the controller if the task names a topology, or has C(delegate_to=localhost).
@@ -54,7 +57,7 @@ options:
         such as a rejected credential, a missing permission or a missing namespace. An outage of the Kubernetes API does
         not match.
       - Check mode heals nothing, so it tests the verdict before the predicted changes.
-      - The task always fails if the discovery fails or no node responds.
+      - Without O(wait_timeout), the task always fails if the discovery fails or no node responds.
     type: list
     elements: str
     default: []
@@ -99,10 +102,33 @@ options:
       - For these members, the delays, O(policy.max_prune), O(policy.prune=false) and several other checks do not apply.
         R(The policy guide,ansible_collections.selfheal.cluster.docsite.policy) lists them. A complete discovery must
         still omit each member.
-      - The task fails if a named member stays, or if a name is neither a member nor in the history of removals.
+      - The task fails if a named member stays. A node that has already stopped or left needs no change.
+      - A name that neither the cluster, the source nor the stored state shows is returned in RV(unknown_names). It
+        fails the task before any change if the cluster has a member table, or another unlisted member that the name
+        could mean. Otherwise it causes a warning.
       - Cannot be combined with O(duration).
     type: list
     elements: str
+  wait_timeout:
+    description:
+      - How long to wait until the nodes of the play's current hosts are connected members, such as V(5m). The task
+        repeats its run about once a second, and fails with the nodes and the cause when the time is over. By default
+        there is a single run.
+      - A node of a mesh is connected if it responds and is linked with every other listed node that responds. A member
+        of a table is connected if it runs and needs no further step.
+      - The current hosts are those of the C(serial) batch, or only the task's own host with the strategy C(free). If no
+        host of the play is a node, as with C(localhost), the task waits for every listed node, and for at least one.
+      - A host is a node if its name or address matches a listed node or a member, or if it is in the topology's group
+        C(cluster_NAME). A source such as DNS may omit a node while it starts, so the members of the last run, and those
+        that left in the last hour, count too. If a host has listed nodes, only those are awaited.
+      - Any other host may be a new node that such a source does not list yet. The task gives the source 15 seconds, and
+        then continues without that host.
+      - A failed discovery is retried, as is a run in which no node responds. The task does not wait for removals, or
+        for the nodes in O(remove). The time that it waits does not count towards O(policy.absent_for).
+      - O(fail_on) tests only the last run. Check mode does not wait, and warns instead of failing.
+      - Cannot be combined with O(duration) or C(async).
+    type: str
+    version_added: 2.0.0
   duration:
     description:
       - How long to keep running as a loop after the first run, such as V(1h). The loop starts a run every O(interval)
@@ -168,10 +194,10 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Heal the topology chat, which a cluster file defines
+- name: Heal the topology chat, which a cluster file defines, and wait until the nodes of the current hosts are in it
   selfheal.cluster.membership:
     topology: chat
-  run_once: true
+    wait_timeout: 5m
 
 - name: Heal a cluster of Kubernetes pods without a cluster file, and fail unless it is whole
   selfheal.cluster.membership:
@@ -213,6 +239,103 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+verdict:
+  description:
+    - The state of the topology in one word. It is the first of the following values that applies.
+    - V(discovery_failed) - the source cannot be read.
+    - V(no_node_answers) - none of the queried nodes responded.
+    - V(empty) - the source lists no nodes.
+    - V(partitioned) - the members of one cluster disagree about its membership.
+    - V(no_quorum) - too few voters can reach each other.
+    - V(split) - the ready nodes are in more than one island.
+    - V(changing) - a membership change is still in progress, or running members that have left the source are waiting
+      for O(policy.absent_for).
+    - V(not_whole) - an action is outstanding or was refused, a ready node is unreachable, the discovery is partial,
+      or an unready node has stayed outside a member list for 10 minutes.
+    - V(whole) - the cluster is healthy and matches the source.
+    - It is V(none) if the run ended before it read the cluster.
+  returned: always
+  type: str
+  sample: whole
+missing:
+  description:
+    - The listed nodes that are not connected members after the run. Terminating nodes are left out.
+    - A connected member of a mesh responds, and is linked with all listed nodes in the largest island. A connected
+      member of a table runs, and needs no further step, such as a promotion.
+    - It is empty if the discovery failed. In check mode, it describes the cluster before the predicted changes.
+  returned: always
+  type: list
+  elements: str
+  version_added: 2.0.0
+  sample: [chat@10.0.0.3]
+extra:
+  description:
+    - The members in O(policy.scope) that the source does not list after the run, such as a retired node that waits for
+      O(policy.absent_for). Protected members are included.
+    - It is empty unless RV(status) is V(complete).
+  returned: always
+  type: list
+  elements: str
+  version_added: 2.0.0
+  sample: [chat@10.0.0.4]
+members:
+  description: The names of all nodes that responded, and of all nodes that those list as peers.
+  returned: always
+  type: list
+  elements: str
+  sample: [chat@10.0.0.1, chat@10.0.0.2]
+findings:
+  description:
+    - The problems that the run found, as data. Nodes that have the same problem share one entry.
+    - Test the code and the nodes. The wording of the other keys may change in any release.
+    - The R(troubleshooting guide,ansible_collections.selfheal.cluster.docsite.troubleshooting) explains each code.
+  returned: always
+  type: list
+  elements: dict
+  contains:
+    code:
+      description: The kind of problem. For a refused step, it is the reason in RV(refused).
+      type: str
+      sample: login_failed
+    nodes:
+      description: The nodes that have the problem. Empty if it concerns the whole topology.
+      type: list
+      elements: str
+      sample: [chat@10.0.0.9]
+    observer:
+      description: The member that saw the problem or made the step, or null for the host that runs the module.
+      type: str
+      sample: chat@10.0.0.1
+    action:
+      description: V(connect) or V(prune) if the finding is about a step, or else null.
+      type: str
+      sample: connect
+    operation:
+      description: The operation on the member table of a step that did not finish, such as V(promote), or else null.
+      type: str
+      sample: promote
+    evidence:
+      description: What was observed.
+      type: list
+      elements: str
+      sample: ["cookie rejected by chat@10.0.0.9 (10.0.0.9:4370)"]
+    cause:
+      description: What is wrong. Empty if the code and the evidence say it all.
+      type: str
+      sample: the node's certificate is not valid yet
+    remedy:
+      description: What to do. Empty if nothing is known, or if the cause includes the advice.
+      type: str
+      sample: check that driver_config.cookie or cookie_file matches the node's cookie. If other nodes accept it,
+        correct the cookie on the node
+    fatal:
+      description: Whether the run failed with this finding. The task's error message then has it, and no warning does.
+      type: bool
+      sample: false
+    message:
+      description: The finding in one line, as in the module's warnings.
+      type: str
+      sample: "chat@10.0.0.9 could not be queried: cookie rejected by chat@10.0.0.9 (10.0.0.9:4370)"
 debug_log:
   description: The last 5,000 lines of the debug log, which shows what was discovered, what each member reported, each
     decision with its reason, and each call with its duration. Secrets are masked.
@@ -246,12 +369,6 @@ not_ready:
   type: list
   elements: str
   sample: [chat@10.0.0.3]
-members:
-  description: The names of all nodes that responded, and of all nodes that those list as peers.
-  returned: always
-  type: list
-  elements: str
-  sample: [chat@10.0.0.1, chat@10.0.0.2]
 views:
   description: The peers that each member lists, keyed by member name. With more than 50 members, only the views that do
     not list all other members are returned, unless O(full=true).
@@ -312,76 +429,6 @@ unreachable_nodes:
   type: dict
   sample:
     chat@10.0.0.9: "cannot connect to epmd for chat@10.0.0.9 on 10.0.0.9:4369: Connection refused"
-findings:
-  description:
-    - The problems that the run found, as data. Nodes that have the same problem share one entry.
-    - Test the code and the nodes. The wording of the other keys may change in any release.
-    - The R(troubleshooting guide,ansible_collections.selfheal.cluster.docsite.troubleshooting) explains each code.
-  returned: always
-  type: list
-  elements: dict
-  contains:
-    code:
-      description: The kind of problem. For a refused step, it is the reason in RV(refused).
-      type: str
-      sample: login_failed
-    nodes:
-      description: The nodes that have the problem. Empty if it concerns the whole topology.
-      type: list
-      elements: str
-      sample: [chat@10.0.0.9]
-    observer:
-      description: The member that saw the problem or made the step, or null for the host that runs the module.
-      type: str
-      sample: chat@10.0.0.1
-    action:
-      description: V(connect) or V(prune) if the finding is about a step, or else null.
-      type: str
-      sample: connect
-    operation:
-      description: The operation on the member table of a step that did not finish, such as V(promote), or else null.
-      type: str
-      sample: promote
-    evidence:
-      description: What was observed.
-      type: list
-      elements: str
-      sample: ["cookie rejected by chat@10.0.0.9 (10.0.0.9:4370)"]
-    cause:
-      description: What is wrong. Empty if the code and the evidence say it all.
-      type: str
-      sample: the node's certificate is not valid yet
-    remedy:
-      description: What to do. Empty if nothing is known, or if the cause includes the advice.
-      type: str
-      sample: check that driver_config.cookie or cookie_file matches the node's cookie. If other nodes accept it,
-        correct the cookie on the node
-    fatal:
-      description: Whether the run failed with this finding. The task's error message then has it, and no warning does.
-      type: bool
-      sample: false
-    message:
-      description: The finding in one line, as in the module's warnings.
-      type: str
-      sample: "chat@10.0.0.9 could not be queried: cookie rejected by chat@10.0.0.9 (10.0.0.9:4370)"
-verdict:
-  description:
-    - The state of the topology in one word. It is the first of the following values that applies.
-    - V(discovery_failed) - the source cannot be read.
-    - V(no_node_answers) - none of the queried nodes responded.
-    - V(empty) - the source lists no nodes.
-    - V(partitioned) - the members of one cluster disagree about its membership.
-    - V(no_quorum) - too few voters can reach each other.
-    - V(split) - the ready nodes are in more than one island.
-    - V(changing) - a membership change is still in progress, or running members that have left the source are waiting
-      for O(policy.absent_for).
-    - V(not_whole) - an action is outstanding or was refused, a ready node is unreachable, the discovery is partial,
-      or an unready node has stayed outside a member list for 10 minutes.
-    - V(whole) - the cluster is healthy and matches the source.
-    - It is V(none) if the run ended before it read the cluster.
-  returned: always
-  type: str
-  sample: whole
 verdict_reasons:
   description: Every value of RV(verdict) that applies, in the order given there.
   returned: always
@@ -728,7 +775,7 @@ identities:
       type: dict
       sample: {}
 unknown_names:
-  description: The names in O(remove) that match neither a member nor an earlier removal.
+  description: The names in O(remove) that match no member, former member or listed node.
   returned: always
   type: list
   elements: str
@@ -742,6 +789,7 @@ rounds:
 
 from contextlib import nullcontext
 from dataclasses import replace
+from functools import partial
 
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._config.topology import parse_topology
@@ -751,6 +799,7 @@ from ..module_utils._model.errors import OptionError, RoundError
 from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, CommandRequest, run_as_module
 from ..module_utils._reconcile.runs import converge, run_with_fail_on_check
+from ..module_utils._reconcile.wait_status import REPEATED, WAIT_STATUS, WaitReporter, parse_wait_timeout
 from ..module_utils._results.events_file import EventsFile
 from ..module_utils._state.topology_state import open_state
 
@@ -766,6 +815,8 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
     topology = replace(topology, warnings=topology.warnings + timing.warnings)
     if timing.duration and params["remove"] is not None:
         raise OptionError("remove", "cannot be combined with duration, because it approves the removals of one run")
+    if params["wait_timeout"] not in (None, REPEATED):
+        parse_wait_timeout(params)
     lock_timeout = parse_duration("lock_timeout", params["lock_timeout"])
     state = open_state(
         topology,
@@ -786,7 +837,11 @@ def _converge_once_or_loop(request: CommandRequest) -> ModuleResult:
     with state.schedule.recording_failure(), announcing_failure:  # for example, a cookie file is missing
         events = EventsFile(topology.name, params["events_file"], request.mask_secrets)
         if request.check_mode or not timing.duration:
-            return converge(topology, request.check_mode, params["max_rounds"], params["full"], state, events.append)
+            run = partial(converge, topology, request.check_mode, params["max_rounds"], params["full"], state)
+            if params["wait_timeout"] is None:
+                return run(events.append)
+            reporter = WaitReporter(topology, state, params["wait_timeout"] == REPEATED)
+            return run(events.append, lambda record: {WAIT_STATUS: reporter.describe(record)})
         from ..module_utils._loop.loop import run_loop  # most tasks are single runs
 
         try:
@@ -813,6 +868,7 @@ COMMAND = Command(
         "policy_override": {"type": "dict"},
         "queue_events": {"type": "bool"},
         "remove": {"type": "list", "elements": "str"},
+        "wait_timeout": {"type": "str"},
         "duration": {"type": "str", "default": "0"},
         "interval": {"type": "str", "default": "30"},
         "watch": {"type": "str", "default": "auto"},

@@ -221,7 +221,7 @@ class PlayRunner:
                         check_task_file(option, path, host.variables, self._task.get_loader())
                     if is_trial and host.resolve(TRIAL_VARIABLE).get("test_event") and (hook := options.event_hook()):
                         self._hooks_to_test.append((host, hook))
-                    suits = together and not options.has_task_files
+                    suits = together and not (options.has_task_files or (self._converges and options.waits))
                     suits = suits and can_share_process(host.name, host.variables, host.templar, self._task)
                     (for_runner if suits else for_role).append((host, options))
             except _INVALID_VARIABLE_ERRORS as error:

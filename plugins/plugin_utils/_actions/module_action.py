@@ -10,7 +10,7 @@ directly. This saves about a second of packing and starting the module. Otherwis
 from __future__ import annotations
 
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager, nullcontext
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -42,6 +42,10 @@ from .named_task import NamedTask
 
 if TYPE_CHECKING:
     from .._monitor.task_reporter import TaskReporter
+
+
+FollowEvents = Callable[[], AbstractContextManager[Any]]
+"""Returns a context manager that prints the events of one run."""
 
 
 class ModuleAction(ActionBase):
@@ -168,11 +172,12 @@ class ModuleAction(ActionBase):
             topology = arguments.get("topology") or "default"
             return {"failed": True, "msg": f"topology {topology!r}: interrupted before the run started"}
         with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as directory:
-            events: AbstractContextManager[Any] = nullcontext()
+            events: FollowEvents = nullcontext
             log_file = f"{directory}/events"
             if "events_file" in self.command.spec and self._runs_on_controller and not self._task.no_log:
                 path = arguments["events_file"] = arguments.get("events_file") or log_file
-                events = follow_event_files([path, log_file], self._reporter.record_event if self._reporter else None)
+                observe = self._reporter.record_event if self._reporter else None
+                events = partial(follow_event_files, [path, log_file], observe)
             result = self._run_module(arguments, variables, events, log_file)
         if result.get("failed_on") and "__playbook_step" not in variables:  # the playbooks' table has the findings
             result["msg"] = ". ".join([result["msg"], *map(_describe_finding, result.get("findings", ())[:1])])
@@ -183,7 +188,16 @@ class ModuleAction(ActionBase):
         return result
 
     def _run_module(
-        self, arguments: dict[str, Any], variables: dict[str, Any], events: AbstractContextManager[Any], log_file: str
+        self, arguments: dict[str, Any], variables: dict[str, Any], events: FollowEvents, log_file: str
+    ) -> dict[str, Any]:
+        heals_once = "duration" in self.command.spec and not total_loop_duration_seconds(arguments.get("duration"))
+        if not (heals_once and self._named and self._named.is_in_other_play):
+            return self._call_module(arguments, variables, events, log_file)
+        with self._named.waiting_for_other_hosts():
+            return self._call_module(arguments, variables, events, log_file)
+
+    def _call_module(
+        self, arguments: dict[str, Any], variables: dict[str, Any], events: FollowEvents, log_file: str
     ) -> dict[str, Any]:
         is_elsewhere = bool(self._named and self._named.is_elsewhere)
         is_reported = "__playbook_step" in variables and OWN_TASK in variables
@@ -206,7 +220,7 @@ class ModuleAction(ActionBase):
             else:
                 directory, hooks = self._loader.get_basedir(), {"": hook} if hook else {}
                 with using_environment(environment_for_controller(self._task, variables, self._templar, True)[0]):
-                    result = run_topologies(self.command, {"": request}, directory, events, dispatchers=hooks)[""]
+                    result = run_topologies(self.command, {"": request}, directory, events(), dispatchers=hooks)[""]
                 result.update({"on_event_ran": True} if hook else {})
                 topology = request.mask_secrets(request.topology)
                 if is_reported and (warnings := warnings_beside_report(topology, result, result.pop("warnings", ()))):
@@ -215,7 +229,7 @@ class ModuleAction(ActionBase):
         if is_reported:  # ansible-core 2.21 takes the warnings of a module before they could be filtered here
             self._task.environment = [*(self._task.environment or ()), {REPORTED_VARIABLE: "1"}]
         health = self._reporter.running_module() if self._reporter else nullcontext()
-        with health, events, stop_module_on_interrupt():
+        with health, events(), stop_module_on_interrupt():
             return self._execute_module(
                 self.module, arguments, task_vars=variables, wrap_async=bool(self._task.async_val)
             )

@@ -5,9 +5,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from contextlib import suppress
+import fcntl
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
 from ansible import constants as C
@@ -53,6 +55,13 @@ class NamedTask:
             return becomes_on_controller(topology.name, topology.variables, topology.templar, self.task, False)
         value = topology.resolve("ansible_become")
         return bool(boolean(C.config.get_config_value("DEFAULT_BECOME") if value is None else value, strict=False))
+
+    @contextmanager
+    def waiting_for_other_hosts(self) -> Iterator[None]:
+        """Heal for one host of the play at a time, also if they share no run and the topology stores no state."""
+        with Path(C.DEFAULT_LOCAL_TMP, f"{self.topology.name.encode().hex()[:200]}.lock").open("wb") as file:
+            fcntl.flock(file, fcntl.LOCK_EX)
+            yield
 
     def describe_other_state(self) -> str | None:
         """Return the problem if the task's options would make it overlook the topology's state."""

@@ -39,6 +39,7 @@ class RoleOptions:
         self._files = {option: file for option, file in named if file}
         self.has_task_files = any(option in self._files for option in _DRIVER_TASKS)
         self.has_hooks = not self._files.keys() <= {*_DRIVER_TASKS}
+        self.waits = self._option_value("wait_timeout") is not None
         self.loops = total_loop_duration_seconds(self._option_value("duration")) > 0
 
     def event_hook(self) -> Hook | None:
@@ -95,6 +96,8 @@ class RoleOptions:
             yield f"{', '.join(driver_options)}: cannot be combined with {_TASK_FILE_OPTIONS}, which replace the driver"
         if "topology_events_file" in self._variables:
             yield f"events_file: cannot be combined with {_TASK_FILE_OPTIONS}, which cannot run as a loop"
+        if self.waits:
+            yield f"wait_timeout: cannot be combined with {_TASK_FILE_OPTIONS}"
         if "topology_lock_timeout" in self._variables:
             yield (
                 f"lock_timeout: cannot be combined with {_TASK_FILE_OPTIONS}. A run with task files does not wait"

@@ -27,6 +27,7 @@ TOPOLOGY = frozenset(
         *(f"topology_{key}" for key in TOPOLOGY_KEYS if key != VARS_FROM),
         # Set by the inventory, or by the user for a host without an inventory of topologies.
         *("topology_directory", "topology_file", "topology_name", "topology_problem"),
+        "topology_wait_timeout",  # for one play, because a schedule must not wait
     }
 )
 
@@ -188,7 +189,7 @@ def _topology_variable_error(name: str) -> str | None:
     inside = _NESTED_KEY.fullmatch(rest)
     if inside and inside["joint"] == ".":
         return _nested_key_error(inside["option"], inside["key"])
-    options = (*TOPOLOGY_KEYS, "directory", "name")
+    options = (*TOPOLOGY_KEYS, "directory", "name", "wait_timeout")
     if suggestion := _closest_known_word(re.sub("ies$", "y", rest), options, MAX_TYPO_EDITS - distance):
         if suggestion == VARS_FROM:
             return f"is not a topology variable. Set the key {VARS_FROM} in the cluster file."

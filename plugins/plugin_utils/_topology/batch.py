@@ -28,7 +28,7 @@ def hosts_in_step(task: Any, variables: Mapping[str, Any], templar: Templar) -> 
     Return None if the hosts do not wait for each other, as with the strategy ``free``.
     """
     play, own = task.get_play(), variables["inventory_hostname"]
-    if not _waits_for_all_hosts(task, templar):
+    if not waits_for_all_hosts(task, templar):
         return None
     # A conditional include, or one in a loop, may select the hosts one at a time.
     if task.run_once or any(include.when or include.loop for include in _parent_includes(task)):
@@ -60,7 +60,7 @@ def run_once_for_batch(
     # Each repetition has to see what the tasks before it have done.
     repeats = isinstance(task, Handler) or task.loop or task.until or task.retries
     repeats = repeats or any(include.loop for include in _parent_includes(task))
-    if len(batch) < 2 or task.run_once or repeats or not (_waits_for_all_hosts(task, templar) and unique_id(task)):
+    if len(batch) < 2 or task.run_once or repeats or not (waits_for_all_hosts(task, templar) and unique_id(task)):
         return run()
     place = [unique_id(one) for one in (task.get_play(), task, *task_and_parents(task))]
     key = sha256(json.dumps([place, batch, work], default=str).encode()).hexdigest()
@@ -74,7 +74,8 @@ def run_once_for_batch(
     return result
 
 
-def _waits_for_all_hosts(task: Any, templar: Templar) -> bool:
+def waits_for_all_hosts(task: Any, templar: Templar) -> bool:
+    """Return True if no host of the batch goes on before all have finished the task."""
     return not task.async_val and str(templar.template(task.get_play().strategy)).endswith(("linear", "debug"))
 
 

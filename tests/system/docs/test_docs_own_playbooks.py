@@ -19,8 +19,8 @@ from tests.harness.ssh import ssh_machines
 
 
 def _restart(node: Beam) -> None:
+    """Return before the node answers, as systemctl does."""
     node.restart()
-    node.wait_ready()
 
 
 @pytest.mark.long

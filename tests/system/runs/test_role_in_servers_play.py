@@ -72,6 +72,21 @@ def test_failure_of_the_role_or_of_its_hook_stops_all_hosts(hooked):
 
 
 @pytest.mark.long
+def test_role_and_playbook_wait_for_nodes_on_request(hooked):
+    with beams(2) as nodes:
+        hooked.define(nodes, on_event=None)
+        nodes[1].kill()
+        hooked.write("group_vars/web.yml", {"ip": "{{ addresses[inventory_hostname] | default('') }}"})
+        hooked.write("group_vars/all.yml", {"addresses": {"web1": nodes[0].address, "web2": nodes[1].address}})
+        for number in (1, 2, 3):
+            hooked.write(f"host_vars/web{number}.yml", {"ansible_host": f"127.0.9.{number}"})
+        run = play(hooked, roles=[{**ROLE, "topology_wait_timeout": 1}], serial=1)
+        assert (run.code, list(afterwards(run))) == (2, ["web1"])
+        assert f"(wait_timeout): {nodes[1].name} on web2" in run.text
+        assert "(wait_timeout)" in hooked.run("-e", "topology_wait_timeout=1").text
+
+
+@pytest.mark.long
 def test_loop_in_a_play_for_servers_delivers_its_events_at_once(hooked):
     with beams(2) as nodes:
         hooked.define(nodes)
