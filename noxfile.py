@@ -262,7 +262,7 @@ def apply_version(session: nox.Session) -> None:
     (version,) = re.findall(r"(?m)^version: (\S+)", (ROOT / "galaxy.yml").read_text())
     for file in (ROOT / name for name in tracked() if name.startswith(("docs/", "README.md"))):
         before = file.read_bytes()
-        after = re.sub(rb"(selfheal:|selfheal-cluster-)\d+\.\d+\.\d+", rf"\g<1>{version}".encode(), before)
+        after = re.sub(rb"(selfheal:|selfheal-cluster-)\d+\.\d+\.\d+(?:-a\d+)?", rf"\g<1>{version}".encode(), before)
         if after != before:
             file.write_bytes(after)
     with collection(session) as copy:

@@ -822,7 +822,7 @@ releases:
       - rabbitmq-old-broker-stays.yml
       - redis-divided-slots.yml
     release_date: '2027-01-04'
-  2.0.0:
+  2.0.0-a1:
     changes:
       breaking_changes:
         - all modules - ``policy`` and ``driver_config`` are merged by key from every
