@@ -247,3 +247,16 @@ def test_node_without_the_named_port_makes_the_discovery_partial(api: KubeApi) -
     found = run_discovery(api, service_name="chat", port_name="dist")
     assert (found.status, found.names) == ("partial", {"chat@10.1.0.1"})
     assert found.reasons == ("config.port_name: expected exactly one TCP port named 'dist' on chat@10.1.0.1",)
+
+
+def test_annotations_that_hold_a_pods_manifest_are_left_out(api: KubeApi) -> None:
+    manifest = '{"spec": {"containers": [{"env": [{"name": "RELEASE_COOKIE", "value": "the-cookie"}]}]}}'
+    kept = {"example.net/original-owner": "ann", "prometheus.io/port": "9100"}
+    hidden = {
+        "kubectl.kubernetes.io/last-applied-configuration": manifest,
+        "objectset.rio.cattle.io/applied": "H4sIcompressed",
+        "example.net/spec": manifest,
+    }
+    api.add_pod("chat-0", "10.1.0.1", annotations=kept | hidden)
+    (node,) = run_discovery(api, lookup="pods").nodes
+    assert node.attributes["annotations"] == kept

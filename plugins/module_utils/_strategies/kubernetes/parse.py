@@ -10,6 +10,7 @@ https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass, replace
 from typing import Any, Callable, Iterable, Mapping, Optional
 
@@ -32,6 +33,8 @@ _MISSING_VALUES = {
     "pod": "a pod's name, but the endpoint refers to no pod",
     "service": f"a Service, but neither config.service_name nor label {SERVICE_LABEL} is set",
 }
+_MANIFEST_KEY = re.compile(r"[/-](applied|last-applied.*|original)$")
+"""The annotations of kubectl, kapp, Rancher and some operators. A value may be compressed."""
 
 
 class NamingError(Exception):
@@ -156,6 +159,14 @@ def describe_object(item: Any) -> str:
     return f"{metadata.get('namespace')}/{metadata.get('name')}"[:200]
 
 
+def public_annotations(metadata: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a pod's annotations, without those in which a tool keeps the manifest and so its secret variables."""
+    annotations = metadata.get("annotations") or {}
+    return {
+        key: one for key, one in annotations.items() if not (_MANIFEST_KEY.search(key) or '"containers"' in str(one))
+    }
+
+
 def _read_pod(pod: Any, naming: NodeNamingRules, page_content: PageContent) -> None:
     metadata, spec, status = pod["metadata"], pod.get("spec") or {}, pod.get("status") or {}
     ip = status.get("podIP")
@@ -177,7 +188,7 @@ def _read_pod(pod: Any, naming: NodeNamingRules, page_content: PageContent) -> N
         "terminating": terminating,
         "phase": status.get("phase"),
         "labels": labels,
-        "annotations": metadata.get("annotations") or {},
+        "annotations": public_annotations(metadata),
     }
     if spec.get("hostNetwork"):
         attributes["host_network"] = True

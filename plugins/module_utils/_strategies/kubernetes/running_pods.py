@@ -16,12 +16,10 @@ from ..._kubernetes.list_requests import ALL_NAMESPACES, list_all_pages
 from ..._model.errors import DiscoveryError, OptionError
 from .api_source import build_list_request, naming_rules, read_namespace, validate_kubernetes_names
 from .merge import PageContent
-from .parse import parse_page
+from .parse import parse_page, public_annotations
 from .services import ApiReader
 
 DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
-_MANIFEST = "kubectl.kubernetes.io/last-applied-configuration"
-"""This annotation has the pod's environment variables, which may be secrets."""
 _NAME_LABELS = ("app.kubernetes.io/name", "app")
 
 
@@ -75,10 +73,9 @@ def _read_pods(reader: ApiReader, namespace: str) -> tuple[list[PageContent], di
 
 
 def _describe(pod: Mapping[str, Any], config: Mapping[str, Any]) -> dict[str, Any]:
-    annotations = pod["metadata"].get("annotations") or {}
     return {
         "labels": pod["metadata"].get("labels") or {},
-        "annotations": {key: one for key, one in annotations.items() if key != _MANIFEST},
+        "annotations": public_annotations(pod["metadata"]),
         "containers": [one["name"] for one in pod["spec"]["containers"]],
         "container": _choose_container(pod, config),
     }
