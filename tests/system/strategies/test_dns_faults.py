@@ -384,3 +384,17 @@ def test_service_with_one_address_is_discovered_even_if_the_ptr_check_fails(faul
         found = discover(parse_source({"topology": "chat", "strategy": "kubernetes_dns", "config": config}))
     assert (found.status, found.names) == (COMPLETE, {"app@127.0.8.1"})
     assert ("udp", "1.8.0.127.in-addr.arpa.", "PTR") in ns.queries
+
+
+@pytest.mark.parametrize(
+    ("in_udp", "has_tcp", "expected"),
+    [(53, False, (COMPLETE, 53)), (54, True, (COMPLETE, 90)), (54, False, (PARTIAL, 54))],
+)
+def test_nearly_full_udp_answer_is_not_taken_for_the_whole_list(in_udp, has_tcp, expected) -> None:
+    """Consul cuts such an answer without the truncation flag. With 54 records, this one has over 900 bytes."""
+    addresses = [f"127.0.8.{number}" for number in range(1, 91)]
+    cut = faults.by_transport(udp=faults.records({"A": addresses[:in_udp]}), tcp=faults.records({"A": addresses}))
+    with faulty_nameserver(cut, tcp=has_tcp) as server:
+        found = read({**server.config, "types": ["A"]})
+    assert (found.status, len(found.nodes)) == expected
+    assert all(mentions(reason, "nearly full", "open TCP port") for reason in found.reasons)

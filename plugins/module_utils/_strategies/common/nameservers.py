@@ -31,6 +31,8 @@ _MAX_BYTES = 65536
 _RESEND_AFTER = 1.0
 _UDP_PAYLOAD = 1232
 """The largest UDP payload that is not fragmented on any common network path (DNS flag day 2020)."""
+_NEARLY_FULL = 900
+"""Consul drops the records that do not fit into a UDP answer, and may not set the truncation flag."""
 _EDNS_REFUSALS = ("FORMERR", "SERVFAIL", "NOTIMP", "REFUSED", "BADVERS")
 """The rcodes with which servers and middleboxes reject EDNS. Others drop the query or send an invalid response."""
 _UNRELATED_RESPONSE = "the DNS response does not match the query"
@@ -162,6 +164,11 @@ def query_nameserver(server: Nameserver, name: Name, rdtype: str, deadline: floa
     if response.flags & dns.flags.TC:
         raise NameserverError("the answer is truncated even over TCP: it has too many records")
     return response
+
+
+def is_nearly_full(response: Message) -> bool:
+    """Return True if a response is so near to the limit of UDP that records may be missing."""
+    return _NEARLY_FULL <= len(response.to_wire(max_size=_MAX_BYTES - 1)) <= _UDP_PAYLOAD
 
 
 def _query_with_edns_fallback(

@@ -21,7 +21,14 @@ from typing import TYPE_CHECKING, Any, Mapping, NamedTuple, Optional, Sequence, 
 from ..._io.threads import start_daemon_thread
 from ..._model.errors import OptionError
 from ..._model.nodes import Discovery, DnsAnswerMetadata, Node
-from .nameservers import Nameserver, NameserverError, choose_nameservers, query_nameserver, require_dnspython
+from .nameservers import (
+    Nameserver,
+    NameserverError,
+    choose_nameservers,
+    is_nearly_full,
+    query_nameserver,
+    require_dnspython,
+)
 
 if TYPE_CHECKING:
     from dns.message import Message
@@ -64,12 +71,14 @@ class RecordsAnswer:
     ``ttl``: the lowest TTL in seconds among the records and the CNAMEs that lead to them.
     ``cache_ttl``: the lowest TTL without the CNAMEs. A cache may serve the records for this long, even if a CNAME
     expires sooner.
+    ``doubt``: why the records may be incomplete, or empty.
     """
 
     records: tuple[Any, ...]
     addresses: Mapping[str, Sequence[str]] = field(default_factory=dict)
     ttl: Optional[int] = None
     cache_ttl: int = 0
+    doubt: str = ""
 
 
 class CnameTarget(NamedTuple):
@@ -131,7 +140,8 @@ class QueryResult:
         :param nodes: the nodes built from the records.
         :param left_out: the reasons why records were skipped.
         """
-        reasons = [*self.reasons, *left_out]
+        doubts = (f"DNS query {self.name} {kind}: {one.doubt}" for kind, one in self.answers.items() if one.doubt)
+        reasons = [*self.reasons, *doubts, *left_out]
         if reasons and not nodes:
             return Discovery.failed(reasons)
         discovery = Discovery.partial(nodes, reasons) if reasons else Discovery.complete(nodes)
@@ -282,6 +292,8 @@ def _query_following_cnames(
     for _alias in range(_MAX_ALIASES):
         response = _query_and_reject_stale(server, name, rdtype, deadline, tcp)
         outcome = parse_dns_response(response)
+        if isinstance(outcome, RecordsAnswer) and not tcp and is_nearly_full(response):
+            outcome = _confirm_over_tcp(server, name, rdtype, deadline, outcome)
         ttls.append(outcome.ttl or 0)
         if isinstance(outcome, RecordsAnswer):
             return DnsAnswerWithServerAndTime(
@@ -289,6 +301,17 @@ def _query_following_cnames(
             )
         name = dns.name.from_text(outcome.target)
     raise NameserverError(_ALIAS_LOOP)
+
+
+def _confirm_over_tcp(
+    server: Nameserver, name: Name, rdtype: str, deadline: float, answer: RecordsAnswer
+) -> Union[RecordsAnswer, CnameTarget]:
+    """Return the answer over TCP, or else the UDP answer with a doubt, so that its nodes can still join."""
+    halfway = (time.monotonic() + deadline) / 2  # the nodes' addresses may need further queries
+    try:
+        return parse_dns_response(_query_and_reject_stale(server, name, rdtype, halfway, True))
+    except NameserverError as error:
+        return replace(answer, doubt=f"the UDP answer is nearly full, so nameserver {server} may have cut it. {error}")
 
 
 def _query_and_reject_stale(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: bool) -> Message:
