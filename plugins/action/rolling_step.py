@@ -84,7 +84,7 @@ class ActionModule(ActionBase):
     def _plan_run(self) -> Result:
         self._validate_variables()
         tasks = TaskFile(self._resolve("rolling_tasks"), self._resolve("topology_directory"), self._loader)
-        check_limit(self._variables, self._task.check_mode)
+        check_limit(self._variables)
         read = []
         for action in (membership_info, nodes_info):
             read.append(self._call(action.ActionModule, {}))

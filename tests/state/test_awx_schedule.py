@@ -197,7 +197,7 @@ def check_rolling(site):
     (site.repository / "work.yml").write_text("- ansible.builtin.ping:")
     site.awx.sent.clear()
     (unlimited,) = site.jobs.launch("selfheal rolling", extra_data={"rolling_tasks": "work.yml"})
-    assert "There are 2 topologies, and the job has no limit" in unlimited.output
+    assert "and the run has no limit" in unlimited.output
     answers = {"rolling_wait_timeout": "", "rolling_expires_after": "soon", "rolling_node": "is ignored"}
     answers["rolling_tasks"] = "work.yml"
     (limited,) = site.jobs.launch("selfheal rolling", limit="web", extra_data=answers)

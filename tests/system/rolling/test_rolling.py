@@ -23,7 +23,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.requ
 
 from tests.harness.ansible.background import run_playbook
 from tests.harness.ansible.command import AS_MODULE, Ansible, Run, result_of
-from tests.harness.ansible.terminal import in_terminal
 from tests.harness.docs.code_blocks import files, guide
 from tests.harness.erlang.beam import COOKIE, Beam, beams, epmd, is_whole, join, running, write_cookie
 from tests.harness.etcd import Member, Members, etcds
@@ -205,23 +204,26 @@ def test_invalid_rolling_option_gives_one_error_and_restarts_no_member(etcd: Etc
 
 
 @pytest.mark.long
-def test_run_without_a_limit_warns_of_several_topologies_and_waits_on_a_terminal(etcd: Etcd) -> None:
+def test_several_topologies_need_a_limit_and_a_restart_needs_its_host(etcd: Etcd) -> None:
     file = etcd.ansible.home / "app.cluster.yml"
     content = yaml.safe_load(file.read_text())
     content["topologies"]["other"] = content["topologies"]["kv"]
     file.write_text(json.dumps(content))
     unlimited = [word for word in ROLLING if word not in ("--limit", "kv")]
-    printed = in_terminal(etcd.ansible, 200, *unlimited, keys=("Press Ctrl-C", "\x03"))
-    assert printed.index("all 2 topologies: kv, other") < printed.index("Starting in 10 seconds"), printed
-    assert ("Nothing was changed" in printed, etcd.restarted) == (True, []), printed
+    refused = etcd.ansible.run(*unlimited)
+    assert (refused.code, etcd.restarted) == (2, [])
+    assert "2 topologies (kv, other), and the run has no limit" in refused.text
+
+    (etcd.ansible.home / "restart.yml").write_text(
+        "- ansible.builtin.service: {name: no-such-service, state: restarted}"
+    )
+    refused = etcd.ansible.run(*ROLLING)
+    assert (refused.code, "has no delegate_to" in refused.text, "Wait until" in refused.text) == (2, True, False)
 
     (etcd.ansible.home / "restart.yml").write_text("- ansible.builtin.import_tasks: nested.yml")
     (etcd.ansible.home / "nested.yml").write_text("- ansible.builtin.debug: {msg: 'ran on {{ rolling_node.name }}'}")
-    run = etcd.ansible.run(*unlimited, "-e", "rolling_skip=kv1,kv2").ok()
-    assert (run.output.count("--limit kv"), run.output.count("ran on kv3")) == (1, 2), run.output
-    assert "Starting in" not in run.output
-    assert "{{" not in run.output
-    assert "no --limit" not in etcd.ansible.run(*unlimited, "-l", "all", "-e", "rolling_skip=kv1,kv2,kv3").ok().output
+    run = etcd.ansible.run(*unlimited, "--limit", "all", "-e", "rolling_skip=kv1,kv2").ok()
+    assert (run.output.count("ran on kv3"), "{{" in run.output) == (2, False), run.output
 
 
 @pytest.mark.long

@@ -43,7 +43,6 @@ SURVEYS = {
     ],
 }
 _OWN_VARIABLES = {
-    "rolling": {"__rolling_requires_limit": True},  # AWX cannot require a limit
     "clear_holds": {"converge_clear_holds": True},
     "make_current": {"converge_make_current": True},
 }

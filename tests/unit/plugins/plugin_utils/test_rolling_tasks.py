@@ -11,6 +11,7 @@ from typing import Any
 
 import pytest
 from ansible.parsing.dataloader import DataLoader
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._rolling.tasks import TaskFile
 
 HOST = {"delegate_to": "{{ rolling_node.host }}"}
@@ -21,6 +22,7 @@ FILES = {
     "etcd/tasks/main.yml": [{"debug": {}}, {"template": {}}],
     "other_user/tasks/main.yml": [PLAIN],
     "other_user/defaults/main.yml": {"ansible_user": "admin"},
+    "with_handler/handlers/main.yml": [PLAIN],
     "dependent/tasks/main.yml": [PLAIN],
     "dependent/meta/main.yml": {"dependencies": ["power_on"]},
 }
@@ -67,7 +69,6 @@ def test_first_task_needs_the_host(tmp_path: Path, tasks: list[Any]) -> None:
         [{**RESTART, "vars": {"ansible_port": 2222}}],
         [{"set_fact": {"ansible_user": "admin"}}, RESTART],
         [{"block": [RESTART], "connection": "local"}],
-        [{"include_tasks": "nested.yml", **HOST}],
         [{"include_tasks": "{{ name }}.yml"}, RESTART],
         [{"import_tasks": "tasks.yml"}],
         [{"include_role": {"name": "other_user", "apply": HOST}}],
@@ -82,3 +83,34 @@ def test_only_tasks_that_load_other_files_may_have_handlers(tmp_path: Path) -> N
     assert not task_file(tmp_path, [RESTART]).may_have_handlers
     for task in ({"block": [{"import_role": {"name": "etcd"}}]}, {"action": "include_tasks nested.yml"}):
         assert task_file(tmp_path, [task]).may_have_handlers
+
+
+@pytest.mark.parametrize(
+    "tasks",
+    [
+        [PLAIN],
+        [RESTART, {"ansible.builtin.reboot": None}],
+        [{"action": "apt name=etcd"}],
+        [{"block": [RESTART], "always": [{"community.general.supervisorctl": {}}]}],
+        [{"include_tasks": "nested.yml"}],
+        [{"include_tasks": "nested.yml", **HOST}],
+        [{"import_role": {"name": "with_handler"}}],
+    ],
+)
+def test_restart_on_the_controller_is_refused(tmp_path: Path, tasks: list[Any]) -> None:
+    with pytest.raises(OptionError, match="has no delegate_to"):
+        task_file(tmp_path, tasks)
+
+
+@pytest.mark.parametrize(
+    "tasks",
+    [
+        [{**PLAIN, "delegate_to": "localhost"}],
+        [{"command": "kubectl delete pod a"}, {"uri": {}, "vars": {"service": "etcd"}}, {"service_facts": None}],
+        [{"include_tasks": {"file": "nested.yml", "apply": HOST}}],
+        [{"import_role": {"name": "with_handler"}, **HOST}],
+        [{"include_tasks": "{{ name }}.yml"}],
+    ],
+)
+def test_task_that_is_meant_for_its_machine_is_accepted(tmp_path: Path, tasks: list[Any]) -> None:
+    assert task_file(tmp_path, tasks).path
