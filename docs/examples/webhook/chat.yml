@@ -8,7 +8,7 @@
     url: "{{ chat_webhook }}"
     method: POST
     body_format: json
-    body: {text: "{{ converge_event.text }}"}
+    body: {text: "{{ converge_event.text | replace('<', '&lt;') }}"}  # no markup, such as <!channel>
     status_code: [200, 201, 202, 204]
   when: converge_event.event is match('trouble_|left|came_back|held|events_dropped|test')
   no_log: true  # the URL is a secret

@@ -40,6 +40,14 @@ def _chat_after(hooked, seconds, *arguments):
     return "\n".join(one["text"] for one in hooked.receiver.posts)
 
 
+def test_outside_text_cannot_notify_the_whole_chat(hooked):
+    _use_chat_hook(hooked)
+    event = {"event": "left", "text": "chat: left <!channel>@10.0.0.1"}
+    task = {"include_tasks": "event.yml", "vars": {"converge_event": event}}
+    hooked.ansible.playbook([{"hosts": "localhost", "gather_facts": False, "tasks": [task]}]).ok()
+    assert hooked.receiver.posts == [{"text": "chat: left &lt;!channel>@10.0.0.1"}]
+
+
 @pytest.mark.runs("docs/examples/webhook")
 def test_chat_gets_one_message_when_trouble_begins_and_one_when_it_ends(hooked):
     run_after = partial(_chat_after, hooked)
