@@ -14,6 +14,7 @@ from ansible.errors import AnsibleFilterError
 from ansible.module_utils.parsing.convert_bool import boolean
 from jinja2 import pass_context
 
+from ..plugin_utils._inventory.cluster_file import ADD_HOST
 from ..plugin_utils._inventory.unlisted_hosts import unlisted_topologies_within_limit
 from ..plugin_utils._report.check import Criteria
 from ..plugin_utils._report.host_outcomes import failed_task_result, host_results
@@ -23,8 +24,7 @@ _CLUSTER_FILE_READERS = {"auto", "ansible.builtin.auto", "ansible.legacy.auto", 
 _INVENTORY_HINT = (
     "Pass a file that ends in .cluster.yml with -i, for example 'ansible-playbook -i app.cluster.yml "
     "selfheal.cluster.converge'. If you already passed one, see the errors above. "
-    "A file with topology_hosts: false is only an inventory. In AWX, give the file's inventory source the variable "
-    "SELFHEAL_CLUSTER_DISCOVER: false."
+    f"{ADD_HOST}."
 )
 
 

@@ -19,6 +19,7 @@ description:
   - Each discovered node is a host in the group C(cluster_<topology>), with the variables C(node_name),
     C(node_address), C(node_port) (the cluster's port, or none), C(node_state) and C(node_attributes).
   - A node that matches one of your machines by name or address is that host, with its own variables and connection.
+    It has the node's variables only in a play for one of the node's groups.
     Any other node is named C(<topology>.<node name>), and C(ansible_host) is its address. It is in the group C(all)
     only if you have no other hosts, or with O(hostnames), O(pod_hosts=true) or O(topology_hosts=false).
   - Each topology also has a host in the group C(topologies), whose tasks run on the controller. A play gets it only by

@@ -121,8 +121,8 @@ options:
       - A host is a node if its name or address matches a listed node or a member, or if it is in the topology's group
         C(cluster_NAME). A source such as DNS may omit a node while it starts, so the members of the last run, and those
         that left in the last hour, count too. If a host has listed nodes, only those are awaited.
-      - Any other host may be a new node that such a source does not list yet. The task gives the source 15 seconds, and
-        then continues without that host.
+      - With such a source, a new host is a node too if at least half of the hosts with the same inventory groups are.
+        For any other host, such as a proxy, the task gives the source 15 seconds, and then continues without it.
       - A failed discovery is retried, as is a run in which no node responds. The task does not wait for removals, or
         for the nodes in O(remove). The time that it waits does not count towards O(policy.absent_for).
       - O(fail_on) tests only the last run. Check mode does not wait, and warns instead of failing.

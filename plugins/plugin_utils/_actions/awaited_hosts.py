@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
+from functools import partial
 from typing import Any, NamedTuple
 
 from ansible import constants as C
@@ -15,7 +16,7 @@ from ansible.template import Templar
 from ...module_utils._model.machines import Identity
 from ...module_utils._model.results import AwaitedNode
 from ...module_utils._reconcile.machines import find_machines
-from .._inventory.cluster_file import group_name
+from .._inventory.cluster_file import NODE_GROUP_PREFIX, group_name
 from .._inventory.machines import describe_machines, discovered_node_name
 from .._topology.batch import waits_for_all_hosts
 
@@ -28,11 +29,13 @@ class Outstanding(NamedTuple):
     ``causes``: why each awaited node is not a connected member, by the names of the node and its host.
     ``unknown_hosts``: the current machines that nothing shows to be nodes.
     ``has_nodes``: whether any host of the play is a node.
+    ``later_nodes``: the nodes of the hosts whose turn has not come yet.
     """
 
     causes: dict[str, str]
     unknown_hosts: list[str]
     has_nodes: bool
+    later_nodes: frozenset[str] = frozenset()
 
 
 class AwaitedHosts:
@@ -43,7 +46,11 @@ class AwaitedHosts:
         is_in_step = waits_for_all_hosts(task, templar)
         self._current: list[str] = list(variables["ansible_play_batch"]) if is_in_step else [own]
         everyone = list(variables["ansible_play_hosts_all"])
-        self.has_later_batch = is_in_step and any(host not in self._current for host in everyone[everyone.index(own) :])
+        self._later = set(everyone[everyone.index(own) :]).difference(self._current) if is_in_step else set()
+        self.has_later_batch = bool(self._later)
+        self._groups: Mapping[str, list[str]] = groups
+        self._outside: dict[str, tuple[str, ...]] = {}
+        self._describe_others = partial(describe_machines, set(groups["all"]).difference(everyone), variables, templar)
         self._group = set(groups.get(group_name(topology), ())).intersection(everyone)
         machines = describe_machines(set(groups["all"]).intersection(everyone), variables, templar)
         self._machines = {host: names for host, names in machines.items() if not _is_controller(host, names)}
@@ -52,13 +59,16 @@ class AwaitedHosts:
             self._discovered[host] = discovered_node_name(variables["hostvars"].raw_get(host)) or host
         self._matches: dict[tuple[str, Identity], tuple[str, ...]] = {}
 
-    def find_outstanding(self, nodes: Mapping[str, AwaitedNode]) -> Outstanding:
+    def find_outstanding(self, nodes: Mapping[str, AwaitedNode], may_lag: bool) -> Outstanding:
+        """Return what is left to wait for. ``may_lag``: whether the source may list a node only once it runs."""
         by_host = self._match(nodes)
         unknown = [host for host in self._current if host in self._machines and host not in by_host]
         listed = {name for name, node in nodes.items() if node["is_listed"]}
-        if not by_host:
+        new = [host for host in unknown if may_lag and self._is_like_nodes(host, by_host, nodes)]
+        causes = {f"the node of {host}": _NOT_LISTED for host in new}
+        unknown = [host for host in unknown if host not in new]
+        if not (by_host or new):
             return Outstanding({name: nodes[name]["cause"] for name in listed if nodes[name]["cause"]}, unknown, False)
-        causes = {}
         for host in filter(by_host.__contains__, self._current):
             if not by_host[host]:
                 causes[f"the node of {host}"] = _NOT_LISTED
@@ -66,7 +76,32 @@ class AwaitedHosts:
             for name in awaited:
                 if nodes[name]["cause"]:
                     causes[name if host in (name, *self._discovered) else f"{name} on {host}"] = nodes[name]["cause"]
-        return Outstanding(causes, unknown, True)
+        if unknown and not any(host in self._machines and host not in by_host for host in self._later):
+            # Such a host may have a node under another address. On a later host, that node may not be deployed yet.
+            unplaced = listed.difference(*by_host.values())
+            unplaced = {name for name in listed.difference(*by_host.values()) if nodes[name]["cause"]}
+            causes |= {name: nodes[name]["cause"] for name in unplaced if not self._match_outside(nodes)[name]}
+        later = frozenset(name for host in self._later for name in by_host.get(host, ()))
+        return Outstanding(causes, unknown, True, later)
+
+    def _is_like_nodes(self, host: str, by_host: Collection[str], nodes: Mapping[str, AwaitedNode]) -> bool:
+        """Return True if at least half of the other deployed hosts with the same groups as this one are nodes."""
+        own = [set(hosts) for name, hosts in self._groups.items() if host in hosts and name not in ("all", "ungrouped")]
+        others = (
+            hosts
+            for name, hosts in self._groups.items()
+            if host not in hosts and not name.startswith(NODE_GROUP_PREFIX)
+        )
+        alike = set.intersection(*own).difference(*others) if own else set()
+        outside = {one for hosts in self._match_outside(nodes).values() for one in hosts} if alike else set()
+        with_node = alike & {*by_host, *outside}
+        return bool(with_node) and len(with_node) >= len(alike.difference(with_node, self._later, self._current))
+
+    def _match_outside(self, nodes: Mapping[str, AwaitedNode]) -> Mapping[str, tuple[str, ...]]:
+        """Return the inventory's machines outside the play that match each node."""
+        if new := {name: _identify(node) for name, node in nodes.items() if name not in self._outside}:
+            self._outside |= asyncio.run(find_machines(new, self._describe_others())).hosts
+        return self._outside
 
     def _select_unlisted(self, host: str, names: set[str], nodes: Mapping[str, AwaitedNode]) -> set[str]:
         """Return the nodes to await on a host without a listed node. One connected node may have replaced the rest."""
@@ -76,10 +111,7 @@ class AwaitedHosts:
 
     def _match(self, nodes: Mapping[str, AwaitedNode]) -> dict[str, set[str]]:
         """Return the known nodes of each host that is a node. Each node's host names are looked up only once."""
-        identities = {
-            name: Identity(one["hosts"][0], tuple(one["names"]), tuple(one["hosts"][1:]), "", one["has_address"])
-            for name, one in nodes.items()
-        }
+        identities = {name: _identify(one) for name, one in nodes.items()}
         new = {name: one for name, one in identities.items() if (name, one) not in self._matches}
         if new and self._machines:
             found = asyncio.run(find_machines(new, self._machines)).hosts
@@ -90,6 +122,10 @@ class AwaitedHosts:
             for host in (*self._matches.get((name, one), ()), *discovered):
                 by_host.setdefault(host, set()).add(name)
         return by_host
+
+
+def _identify(node: AwaitedNode) -> Identity:
+    return Identity(node["hosts"][0], tuple(node["names"]), tuple(node["hosts"][1:]), "", node["has_address"])
 
 
 def _is_controller(host: str, names: list[str]) -> bool:

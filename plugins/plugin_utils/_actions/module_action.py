@@ -9,6 +9,7 @@ directly. This saves about a second of packing and starting the module. Otherwis
 
 from __future__ import annotations
 
+import os
 import tempfile
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager, nullcontext
@@ -25,6 +26,7 @@ from ...module_utils._io.awx_job import export_awx_launch
 from ...module_utils._model.errors import add_topology_prefix
 from ...module_utils._model.names import abbreviate_names
 from ...module_utils._module import Command
+from ...module_utils._private_api import inventory_host
 from ...module_utils._results.findings import REPORTED_VARIABLE, warnings_beside_report
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.source_options import TopologyError
@@ -34,7 +36,12 @@ from .._runner.runner import print_debug_log, run_topologies
 from .._topology.arguments import build_validated_request, short_secret_warnings
 from .._topology.batch import run_once_for_batch
 from .._topology.definition import TopologyDefinition
-from .._topology.environment import environment_for_controller, refuse_other_cluster, using_environment
+from .._topology.environment import (
+    environment_for_controller,
+    keeping_state_directory,
+    refuse_other_cluster,
+    using_environment,
+)
 from .._topology.find import NAMED_IN_ROLE, OWN_TASK, ROLE, find_topology
 from .._topology.in_process import becomes_on_controller, can_run_in_process
 from .._topology.module_defaults import with_module_defaults
@@ -119,6 +126,8 @@ class ModuleAction(ActionBase):
         directory = topology.directory if topology else self._loader.get_basedir()
         if named and named.is_in_other_play:
             self._drop_settings_of_servers(named, arguments)
+            if named.topology.is_local and not named.topology_becomes and isinstance(arguments.get("memory"), str):
+                arguments["memory"] = os.path.expanduser(arguments["memory"])  # before HOME changes
         if self._connection.transport == "local" or (named and named.is_elsewhere):
             of_events = self._loader.get_basedir() if named and "events_file" in self._task.args else directory
             arguments = with_absolute_events_file(with_controller_paths(arguments, directory), of_events)
@@ -153,6 +162,7 @@ class ModuleAction(ActionBase):
             is_on_controller = self._connection.transport == "local" or self._task.delegate_to == named.topology.name
         used, unused = environment_for_controller(self._task, named.variables, self._templar, is_on_controller)
         refuse_other_cluster(named.topology.name, unused, arguments, named.topology.directory)
+        used = keeping_state_directory(used, named.topology.is_local)
         self._task.environment = [used] if used else []
 
     def _drop_become_meant_for_servers(self, variables: Mapping[str, Any]) -> None:
@@ -162,7 +172,8 @@ class ModuleAction(ActionBase):
             return
         if self._task.delegate_to:
             variables = {**variables["ansible_delegated_vars"][host], "hostvars": variables["hostvars"]}
-        if not becomes_on_controller(host, variables, self._templar, self._task, bool(self._task.become)):
+        found = inventory_host(variables["hostvars"], host)
+        if not becomes_on_controller(found, variables, self._templar, self._task, bool(self._task.become)):
             self._connection.become = None
 
     def _run_and_report(self, arguments: dict[str, Any], variables: dict[str, Any]) -> dict[str, Any]:

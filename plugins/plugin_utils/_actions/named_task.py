@@ -16,6 +16,7 @@ from ansible import constants as C
 from ansible.module_utils.common.validation import check_type_dict
 from ansible.module_utils.parsing.convert_bool import boolean
 
+from ...module_utils._private_api import inventory_host
 from .._inventory.cluster_file import ADD_HOST
 from .._topology.definition import TopologyDefinition
 from .._topology.find import NAMED_IN_ROLE, OWN_TASK, ROLE
@@ -44,6 +45,8 @@ class NamedTask:
 
         The task then runs on the controller, so that it uses the topology's state and sends no secret to that host.
         """
+        if NAMED_IN_ROLE in self.variables and self.topology.is_local and not self.topology_becomes:
+            return True  # the play's connection variables would apply to the delegated task
         target = self.task.delegate_to or self.variables["inventory_hostname"]
         return target != self.topology.name or not self.topology.has_host
 
@@ -52,7 +55,8 @@ class NamedTask:
         """Whether the topology's own runs use ``become``."""
         topology = self.topology
         if topology.is_local:
-            return becomes_on_controller(topology.name, topology.variables, topology.templar, self.task, False)
+            host = topology.stand_in or inventory_host(topology.variables["hostvars"], topology.name)
+            return becomes_on_controller(host, topology.variables, topology.templar, self.task, False)
         value = topology.resolve("ansible_become")
         return bool(boolean(C.config.get_config_value("DEFAULT_BECOME") if value is None else value, strict=False))
 
@@ -65,7 +69,13 @@ class NamedTask:
 
     def describe_other_state(self) -> str | None:
         """Return the problem if the task's options would make it overlook the topology's state."""
-        given = {} if OWN_TASK in self.variables else self.task.args
+        given = self.task.args
+        if OWN_TASK in self.variables:  # these are defaults, which a variable replaces
+            given = {
+                key: one
+                for key, one in given.items()
+                if key == "policy" or f"topology_{key}" not in self.topology.variables
+            }
         values = dict(given)
         with suppress(TypeError):  # validation reports a policy that is not a dictionary
             values["policy.scope"] = check_type_dict(given.get("policy") or {}).get("scope")
@@ -98,6 +108,8 @@ class NamedTask:
                 f"the task cannot be delegated to {target}, where it would have another state. Remove delegate_to. "
                 f"To manage the topology from there, set its connection in host_vars/{topology.name}"
             )
+        if not topology.is_local and "ansible_connection" in self.task.get_variable_manager().extra_vars:
+            return "the extra variable ansible_connection applies to the topology too. For your servers, use -c instead"
         if not topology.is_local or self.topology_becomes:
             return (
                 f"this topology is managed with become or over a remote connection, and has its state there. {remedy}"

@@ -10,6 +10,7 @@ the hooks, to the topology's place. It also gives them the topology's variables,
 from __future__ import annotations
 
 import json
+import sys
 import tempfile
 from collections.abc import Mapping
 from typing import Any
@@ -17,8 +18,10 @@ from typing import Any
 from ansible import constants as C
 from ansible.template import Templar
 
+from .._inventory.cluster_file import TOPOLOGIES
 from .._topology.batch import run_once_for_batch
 from .._topology.find import NAMED_IN_ROLE, reference_to
+from .._topology.in_process import connection_of
 from .named_task import NamedTask
 
 _OF_EACH_HOST = ("ansible_", "converge_", "inventory_", "role_", "__")
@@ -49,10 +52,33 @@ def place_role(named: NamedTask, templar: Templar, entry: str, is_on_controller:
         task = {
             "name": f"Work on the topology {topology.name}",
             "ansible.builtin.include_tasks": {"file": entry, "apply": keywords},
-            "vars": {**references, NAMED_IN_ROLE: {"name": topology.name, "is_on_controller": is_on_controller}},
+            "vars": {
+                **references,
+                **_shield_connection(named, templar),
+                NAMED_IN_ROLE: {"name": topology.name, "is_on_controller": is_on_controller},
+            },
         }
         with tempfile.NamedTemporaryFile("w", suffix=".yml", dir=C.DEFAULT_LOCAL_TMP, delete=False) as file:
             json.dump([task], file)
         return {"host": variables["inventory_hostname"], "file": file.name}
 
     return run_once_for_batch(named.task, variables, templar, topology.name, write_file)
+
+
+def _shield_connection(named: NamedTask, templar: Templar) -> dict[str, Any]:
+    """Return variables that keep the play's connection settings for its servers, and away from the topology's place."""
+    topology, task = named.topology, named.task
+    of_play = task.get_variable_manager().get_vars(play=task.get_play(), task=task)
+    is_place = f"'{TOPOLOGIES}' in group_names" if topology.has_host else "inventory_hostname_short == 'localhost'"
+    # Ansible evaluates the interpreter with the variables of the play's host, and the rest with those of the delegate.
+    is_place += f" or '{topology.name if topology.has_host else 'localhost'}' in ansible_delegated_vars | default([])"
+    of_place = {
+        "ansible_become": named.topology_becomes,
+        "ansible_connection": connection_of(topology.variables, topology.templar),
+        "ansible_python_interpreter": topology.resolve("ansible_python_interpreter") or sys.executable,
+    }
+    shields: dict[str, Any] = {}
+    for name in of_play.keys() & of_place.keys():
+        shields[f"__converge_{name}"] = [templar.template(of_play[name]), of_place[name]]
+        shields[name] = f"{{{{ __converge_{name}[({is_place}) | int] }}}}"
+    return shields

@@ -83,7 +83,7 @@ class _Wait:
             if not status or (is_aborted and not status["may_clear"]):
                 return total
             self._add_nodes(status["nodes"])
-            outstanding = self._hosts.find_outstanding(self._nodes)
+            outstanding = self._hosts.find_outstanding(self._nodes, status["may_lag"])
             problem = self._describe_problem(outstanding, result)
             unknown = abbreviate_names(outstanding.unknown_hosts) if status["may_lag"] else ""
             may_be_new = unknown and self._elapsed < _NEW_NODE_GRACE
@@ -92,6 +92,7 @@ class _Wait:
                     return self._fail(total, f"not connected after {self._timeout:g} s (wait_timeout): {problem}")
                 if unknown and not (problem or self._task.check_mode):
                     self._report(f"the source lists no node on {unknown}, so the task does not wait for one")
+                total = _without_warnings_about(outstanding.later_nodes, total)
                 return self._finish(total, problem, is_aborted and _may_excuse_abort(arguments, result))
             self._report(f"waiting up to {self._timeout:g} s: {problem or f'the source lists no node on {unknown}'}")
             if not self._pause(result):
@@ -159,6 +160,13 @@ class _Wait:
         if os.getppid() != self._parent:  # Ansible has exited, so the worker would block while it sends a result
             os._exit(1)
         return not is_interrupted()
+
+
+def _without_warnings_about(nodes: frozenset[str], result: Result) -> Result:
+    """Return the result without the warnings about nodes that a first deploy has not reached. Their findings stay."""
+    expected = [one["message"] for one in result["findings"] if one["nodes"] and nodes.issuperset(one["nodes"])]
+    warnings = [text for text in result.get("warnings", ()) if not any(message in str(text) for message in expected)]
+    return {**result, "warnings": warnings} if "warnings" in result else result
 
 
 def _may_excuse_abort(arguments: Mapping[str, Any], result: Result) -> bool:

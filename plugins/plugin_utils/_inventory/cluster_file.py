@@ -82,16 +82,16 @@ _FAILING_TEMPLATE = "{{ undef(hint=topology_problem) }}"
 TOPOLOGIES = "topologies"
 """The group of the topologies' hosts."""
 ADD_HOST = (
-    "Remove topology_hosts: false from the cluster file, or in AWX give the file's inventory source the variable "
-    "SELFHEAL_CLUSTER_DISCOVER: false"
+    "Topologies have hosts unless their file sets topology_hosts: false. In AWX they need an inventory of their own, "
+    "in which no play for all runs, and whose source has the variable SELFHEAL_CLUSTER_DISCOVER: false"
 )
 NODE_GROUP_PREFIX = "cluster_"
 DEFINITION_GROUP_PREFIX, DEFINITION = "selfheal_topology_", "__topology"
 """A topology that has no host is stored in this variable of an empty group, with its ``name`` and ``variables``."""
 MERGED_VARIABLES = ("topology_policy", "topology_driver_config")
 """The dictionaries whose keys may be set in several places."""
-FILE_LAYER = "__topology_of_file"
-"""Keeps the cluster file's values of those variables, if an inventory or an export replaces them."""
+HIDDEN_LAYERS = "__topology_layers"
+"""Keeps the values of those variables that an inventory or an export has replaced, ``of_groups`` and ``of_host``."""
 RESERVED_NAMES = ("all", "ungrouped", TOPOLOGIES, "localhost", "127.0.0.1", "::1")
 """Names that are reserved in an inventory and cannot be used for a topology."""
 

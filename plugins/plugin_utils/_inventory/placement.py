@@ -9,21 +9,28 @@ The outcome is therefore the same in every order of the inventories.
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Collection, Mapping
-from contextlib import suppress
+from collections.abc import Callable, Mapping
+from pathlib import Path
 from typing import Any
 
 from ansible import context
-from ansible.errors import AnsibleError
 from ansible.inventory.host import Host
 from ansible.utils.display import Display
 from ansible.vars.plugins import get_vars_from_inventory_sources
 
 from ...module_utils._model.names import abbreviate_names
-from .cluster_file import DEFINITION, FILE_LAYER, MERGED_VARIABLES, TOPOLOGIES, definition_group_name, load_vars_files
+from .cluster_file import (
+    DEFINITION,
+    TOPOLOGIES,
+    definition_group_name,
+    invalid_topology_vars,
+    load_vars_files,
+    project_directories,
+)
+from .hidden_layers import HiddenLayers
 from .machines import DISCOVERED_VARIABLE, NAMED_VARIABLE
 from .problems import InventoryProblems
-from .unlisted_hosts import unlist
+from .unlisted_hosts import ClusterHosts
 
 DISCOVER_VARIABLE = "SELFHEAL_CLUSTER_DISCOVER"
 
@@ -49,44 +56,50 @@ class Placement:
         # is only for the collection's playbooks, which need the hosts.
         is_for_schedule = os.environ.get(DISCOVER_VARIABLE, "").lower() in ("false", "no", "off", "0")
         is_import = bool(context.CLIARGS.get("export")) and not is_for_schedule
-        are_shown = "export" in context.CLIARGS and not is_import
-        problems = InventoryProblems(self._path)
-        hosts = []
+        layers, problems = HiddenLayers(self._inventory, self._loader, self._path), InventoryProblems(self._path)
+        hosts = ClusterHosts.install(self._inventory)
+        hosts.are_shown = "export" in context.CLIARGS and not is_import
         for name, variables in self.topologies.items():
-            known = self._inventory.hosts.get(name)
-            if is_import or not self._has_hosts:
-                self._add_definition(name, variables, is_import)
-            elif known and all(group.name != TOPOLOGIES for group in known.get_groups()):
-                problems.add_error(
+            host = hosts.get(name) or Host(name)
+            if name in hosts and all(group.name != TOPOLOGIES for group in host.get_groups()):
+                problem = (
                     f"topology {name!r}: another inventory has a host with the same name. Rename the host or the "
                     f"topology. If the host is meant to represent this topology, add it to the group {TOPOLOGIES!r}."
                 )
+                if self._has_hosts:  # the playbooks must fail for it
+                    problems.add_error(problem, reported_on_use=True)
+                    name, variables = f"{TOPOLOGIES}.{name}", invalid_topology_vars(problem)
+                host = Host(name)
+            variables = {**variables, **layers.describe(host, variables), **host.vars}
+            if is_import or not self._has_hosts:
+                self._add_definition(host, variables, is_import)
             else:
-                hosts.append(self._add_host(known or Host(name), variables))
-        unlist(self._inventory, hosts, are_shown)
-        unlist(self._inventory, self._find_extra_nodes(is_import), are_shown)
+                hosts.unlist([self._add_host(host, variables)])
+        hosts.missing_groups |= self._find_group_variables().intersection(self.topologies)
+        hosts.unlist(self._find_extra_nodes(is_import))
         problems.print_errors()
 
     def _add_host(self, host: Host, variables: Mapping[str, Any]) -> Host:
         origin = {"inventory_file": self._path, "inventory_dir": os.path.dirname(self._path)}
         # Ansible calls the vars plugins that run at the start only for the hosts that it lists.
         early = get_vars_from_inventory_sources(self._loader, _sources(), [host], "inventory")
-        # An export puts the host_vars in place of the host's own variables.
-        exported = load_vars_files(self._loader, self._path, [host]) if "export" in context.CLIARGS else {}
-        host.vars = _overlay({**origin, **variables}, {**host.vars, **early}, exported)
+        host.vars = {**origin, **variables, **early}
         self._inventory.groups[TOPOLOGIES].add_host(host)
         return host
 
-    def _add_definition(self, name: str, variables: Mapping[str, Any], is_import: bool) -> None:
+    def _add_definition(self, host: Host, variables: Mapping[str, Any], is_import: bool) -> None:
         """Store the topology in a variable of an empty group, which AWX imports, and deletes with the topology."""
-        known = self._inventory.hosts.get(name)
-        if known and any(group.name == TOPOLOGIES for group in known.get_groups()):
-            variables = _overlay(variables, known.vars)
-            self._inventory.remove_host(known)
+        if self._inventory.hosts.get(host.name) is host:
+            self._inventory.remove_host(host)
         if is_import:  # a job may have another project, which lacks these files
-            variables = _overlay(variables, load_vars_files(self._loader, self._path, [Host(name)]))
-        group = self._inventory.groups[self._inventory.add_group(definition_group_name(name))]
-        group.set_variable(DEFINITION, {"name": name, "variables": dict(variables)})
+            variables = {**variables, **load_vars_files(self._loader, self._path, [host])}
+        group = self._inventory.groups[self._inventory.add_group(definition_group_name(host.name))]
+        group.set_variable(DEFINITION, {"name": host.name, "variables": dict(variables)})
+
+    def _find_group_variables(self) -> set[str]:
+        """Return the names that have ``group_vars``."""
+        files = (file for one in project_directories(self._path) for file in Path(one, "group_vars").glob("*"))
+        return {name for file in files for name in (file.name, file.stem)}
 
     def _find_extra_nodes(self, is_import: bool) -> list[Host]:
         """Make each node that is one of the user's machines that host. Return the others, unless ``all`` gets them."""
@@ -95,8 +108,7 @@ class Placement:
         if machines:
             from .own_machines import merge_into_machines  # needs the network code, which most runs do without
 
-            with suppress(AnsibleError):  # Ansible reports a broken file when it loads the variables itself
-                nodes = merge_into_machines(self._inventory, self._loader, self._path, nodes, machines)
+            nodes = merge_into_machines(self._inventory, self._loader, self._path, nodes, machines)
         if self._is_inventory or not (machines or is_import):
             return []
         if is_import and nodes:
@@ -105,12 +117,6 @@ class Placement:
                 f"hosts would run on them. To export the nodes, set hostnames or topology_hosts: false in {self._path}"
             )
         return nodes
-
-
-def _overlay(variables: Mapping[str, Any], upper: Mapping[str, Any], later: Collection[str] = ()) -> dict[str, Any]:
-    """Return the variables with others on top. Keep each merged dictionary that these or later ones replace."""
-    kept = {name: variables[name] for name in MERGED_VARIABLES if name in variables and name in (*upper, *later)}
-    return {**({FILE_LAYER: kept} if kept else {}), **variables, **upper}
 
 
 def _is_machine(host: Host) -> bool:

@@ -1,18 +1,21 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keeps the hosts that a cluster file adds out of the user's other plays.
+"""Keeps what a cluster file adds to the inventory out of the user's other plays.
 
 An unlisted host is like Ansible's implicit localhost: ``all``, wildcards and loops over ``hostvars`` leave it out, but
-a play, ``delegate_to`` and ``hostvars[NAME]`` can ask for it. An inventory plugin has no API for that. So this file
-replaces the inventory's dictionary of hosts, and takes part in the evaluation of host patterns. Neither changes
-anything for an inventory that has no unlisted host.
+a play, ``delegate_to`` and ``hostvars[NAME]`` can ask for it. Likewise, one of the user's machines has a node's groups
+and variables only in a play that asks for such a group.
+
+An inventory plugin has no API for that. So this file replaces the inventory's dictionary of hosts, and takes part in
+the evaluation of host patterns. Neither changes anything for an inventory without a cluster file.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Mapping
 from fnmatch import fnmatchcase
 from functools import cache
 from typing import Any
@@ -20,76 +23,119 @@ from weakref import WeakSet
 
 from ansible import context
 from ansible.errors import AnsibleError
+from ansible.inventory.group import Group
 from ansible.inventory.host import Host
-from ansible.inventory.manager import InventoryManager, order_patterns
+from ansible.inventory.manager import PATTERN_WITH_SUBSCRIPT, InventoryManager, order_patterns
+from ansible.utils.display import Display
 
 from ...module_utils._private_api import intercept_host_patterns
 from .cluster_file import ADD_HOST, DEFINITION_GROUP_PREFIX, NODE_GROUP_PREFIX, TOPOLOGIES, definition_group_name
 
 _Evaluate = Callable[[list[str]], list[Host]]
-_WILDCARD = re.compile(r"^~|[*?]")
+_WILDCARD = re.compile(r"^~|[*?[]")
 _managers: WeakSet[InventoryManager] = WeakSet()
-"""The inventories that have unlisted hosts."""
+"""The inventories that have a cluster file."""
 
 
-class _Hosts(dict[str, Host]):
-    """An inventory's hosts. It finds an unlisted host by its name, but does not iterate over it."""
+class ClusterHosts(dict[str, Host]):
+    """An inventory's hosts. It finds an unlisted host by its name, but does not iterate over it.
 
-    def __init__(self, inventory: Any) -> None:
-        super().__init__(inventory.hosts)
+    ``are_shown``: whether all patterns match the unlisted hosts after all, so that ``ansible-inventory`` shows them.
+    ``missing_groups``: the topologies whose name the project also uses for a group that this inventory lacks.
+    """
+
+    def __init__(self, listed: Mapping[str, Host]) -> None:
+        super().__init__(listed)
         self.unlisted: dict[str, Host] = {}
         self.are_shown = False
-        self._groups = inventory.groups
+        self.missing_groups: set[str] = set()
+        self._nodes: dict[Group, dict[Host, dict[str, Any]]] = defaultdict(dict)
+        self._originals: dict[Host, tuple[dict[str, Any], list[Group]]] = {}
+
+    @classmethod
+    def install(cls, inventory: Any) -> ClusterHosts:
+        """Return the inventory's instance. Call this only once no further inventory is read."""
+        if not isinstance(inventory.hosts, cls):
+            inventory.hosts = cls(inventory.hosts)
+        hosts: ClusterHosts = inventory.hosts
+        return hosts
 
     def __missing__(self, name: str) -> Host:
         return self.unlisted[name]
 
-    def __contains__(self, name: object) -> bool:
-        # Ansible prefers a host to a group of the same name.
-        return super().__contains__(name) or (name in self.unlisted and name not in self._groups)
-
     def get(self, name: str, default: Any = None) -> Any:
         return super().get(name) or self.unlisted.get(name, default)
 
+    def unlist(self, hosts: Iterable[Host]) -> None:
+        for host in hosts:
+            host.implicit = True  # Ansible leaves such a host out of the group all
+            for group in host.get_groups():
+                group.clear_hosts_cache()
+            self.pop(host.name, None)
+            (self.unlisted if take_part_in_patterns() else self)[host.name] = host
 
-def unlist(inventory: Any, hosts: Iterable[Host], are_shown: bool) -> None:
-    """Take hosts out of ``all``, once no further inventory is read.
+    def add_node(self, machine: Host, group: Group, variables: dict[str, Any]) -> None:
+        """List a machine in a node's group. With several nodes there, it keeps only the values that they share."""
+        take_part_in_patterns()
+        own = list(machine.groups)
+        if group.add_host(machine):
+            machine.groups = own
+        earlier = self._nodes[group].get(machine, variables)
+        self._nodes[group][machine] = {key: value for key, value in earlier.items() if value == variables.get(key)}
 
-    :param are_shown: whether all patterns match the unlisted hosts after all, so that ``ansible-inventory`` shows them.
-    """
-    for host in hosts:
-        host.implicit = True  # Ansible leaves such a host out of the group all
-        for group in host.get_groups():
-            group.clear_hosts_cache()
-        if not take_part_in_patterns():
-            inventory.hosts[host.name] = host
-            continue
-        if not isinstance(inventory.hosts, _Hosts):
-            inventory.hosts = _Hosts(inventory)
-        inventory.hosts.pop(host.name, None)
-        inventory.hosts.unlisted[host.name] = host
-        inventory.hosts.are_shown = are_shown
+    def lend_nodes(self, pattern: str) -> None:
+        """Give the machines in the groups that a play's pattern asks for their nodes' variables, and these groups."""
+        for group, machines in self._nodes.items():
+            if any(_asks_for_group(pattern, one.name) for one in (group, *group.get_ancestors())):
+                for machine, variables in machines.items():
+                    self._originals.setdefault(machine, (dict(machine.vars), list(machine.groups)))
+                    machine.vars = {**variables, **machine.vars}
+                    machine.add_group(group)
+
+    def take_nodes_back(self) -> bool:
+        """Undo :meth:`lend_nodes`, but not what tasks have added since. Return whether there was anything to undo."""
+        had_any = bool(self._originals)
+        for group, machines in self._nodes.items():
+            lent = {group, *group.get_ancestors()}
+            for machine in machines.keys() & self._originals.keys():
+                variables, groups = self._originals[machine]
+                gone = machines[machine].keys() - variables.keys()
+                machine.vars = {key: value for key, value in machine.vars.items() if key not in gone}
+                machine.groups = [
+                    one for one in machine.groups if one in groups or one not in lent or one.name == "all"
+                ]
+        self._originals.clear()
+        return had_any
 
 
 def unlisted_topologies_within_limit() -> list[str]:
     """Return the topologies that ``--limit`` leaves. Ansible's variables lack them while it evaluates ``hosts``."""
-    return [host.name for manager in _managers for host in manager.get_hosts(TOPOLOGIES, ignore_restrictions=True)]
+    managers = [one for one in _managers if one.groups[TOPOLOGIES].get_hosts()]
+    return [host.name for manager in managers for host in manager.get_hosts(TOPOLOGIES, ignore_restrictions=True)]
 
 
 @cache
 def take_part_in_patterns() -> bool:
     """Install the handling of host patterns in this process, and return whether that was possible."""
-    list_hosts: Any = InventoryManager.list_hosts
+    manager_class: Any = InventoryManager
+    list_hosts, remove_restriction = manager_class.list_hosts, manager_class.remove_restriction
 
     def list_with_unlisted(manager: InventoryManager, pattern: str = "") -> Any:
         """Ansible counts these hosts before it starts, and would refuse a ``--limit`` that has only unlisted ones."""
         counts = not pattern or (pattern == "all" and "start_at_task" in context.CLIARGS)  # ansible-playbook
-        if counts and isinstance(manager.hosts, _Hosts):
-            groups = {group.name for host in manager.hosts.unlisted.values() for group in host.get_groups()}
-            return list_hosts(manager, sorted(groups))
-        return list_hosts(manager, pattern or "all")
+        unlisted = manager.hosts.unlisted if counts and isinstance(manager.hosts, ClusterHosts) else {}
+        groups = {group.name for host in unlisted.values() for group in host.get_groups()}
+        hosts = list_hosts(manager, sorted({"all", *groups}) if groups else pattern or "all")
+        if groups:
+            begin_play(manager)  # no play has asked for these groups
+        return hosts
 
-    InventoryManager.list_hosts = list_with_unlisted  # type: ignore[method-assign]
+    def begin_play(manager: InventoryManager) -> None:
+        remove_restriction(manager)
+        if isinstance(manager.hosts, ClusterHosts) and manager.hosts.take_nodes_back():
+            manager.clear_caches()
+
+    manager_class.list_hosts, manager_class.remove_restriction = list_with_unlisted, begin_play
     return intercept_host_patterns(InventoryManager, _select_hosts)
 
 
@@ -97,44 +143,80 @@ def _select_hosts(manager: InventoryManager, patterns: list[str], is_limit: bool
     """Return the listed hosts that Ansible selects, with the unlisted hosts that the patterns ask for."""
     hosts = manager.hosts
     for pattern in () if is_limit else patterns:
-        _refuse_topology_without_host(manager, pattern)
-    if not isinstance(hosts, _Hosts):
-        return evaluate(patterns)
-    _managers.add(manager)
+        _refuse_unclear_pattern(manager, pattern)
+    if isinstance(hosts, ClusterHosts):
+        _managers.add(manager)
+        unlisted, is_narrowed = hosts.unlisted, is_limit or hosts.are_shown
+    else:  # the lookup inventory_hostnames builds a second inventory from the variable groups
+        names = {name for one in _managers for name in one.hosts.unlisted}
+        unlisted, is_narrowed = {name: hosts[name] for name in names & hosts.keys()}, is_limit
+        if not unlisted:
+            return evaluate(patterns)
+    is_narrowed = is_narrowed or f"&{TOPOLOGIES}" in patterns
     chosen: dict[Host, None] = {}
     for pattern in order_patterns(patterns):
         operator = pattern[0] if pattern[0] in "!&" else ""
         text = pattern.removeprefix(operator)
-        named = [host for name, host in hosts.unlisted.items() if _matches(text, name)]
-        # Ansible would warn of a pattern that matches only unlisted hosts.
-        is_listed = not named or any(_matches(text, name) for name in (*hosts, *manager.groups))
-        selected = evaluate([text]) if is_listed else []
-        found = [host for host in selected if host.name not in hosts.unlisted]
-        in_groups = [host for host in selected if host.name in hosts.unlisted]
-        if operator or is_limit or hosts.are_shown:  # these only narrow a selection, so every match counts
-            found += [*hosts.unlisted.values()] if text == "all" else [*named, *in_groups]
-        elif _WILDCARD.search(text):
-            found += in_groups if text.startswith(NODE_GROUP_PREFIX) else []
+        found = _match_pattern(manager, text, unlisted, bool(operator) or is_narrowed, evaluate)
+        if operator:
+            chosen = {one: None for one in chosen if (one in found) == (operator == "&")}
         else:
-            found += in_groups if text in manager.groups else [*named, *in_groups]
-        matches = dict.fromkeys(found)
-        chosen = (
-            {one: None for one in chosen if (one in matches) == (operator == "&")} if operator else chosen | matches
-        )
+            chosen |= found
+            if isinstance(hosts, ClusterHosts) and not is_narrowed:
+                hosts.lend_nodes(text)
     return list(chosen)
 
 
-def _refuse_topology_without_host(manager: InventoryManager, pattern: str) -> None:
-    """Raise AnsibleError for a play that would succeed without healing, because its topology is only data."""
-    groups = manager.groups
+def _match_pattern(
+    manager: InventoryManager, text: str, unlisted: Mapping[str, Host], takes_all: bool, evaluate: _Evaluate
+) -> dict[Host, None]:
+    """Return the hosts of one pattern.
+
+    :param takes_all: whether the pattern only narrows a selection, so that every unlisted host that matches counts.
+    """
+    hidden = set(unlisted.values())
+    listed = [name for name, host in manager.hosts.items() if host not in hidden]
+    has_subscript = not text.startswith("~") and PATTERN_WITH_SUBSCRIPT.match(text)
+    named = [] if has_subscript else [host for name, host in unlisted.items() if _matches(text, name)]
+    # Ansible would warn of a pattern that matches only unlisted hosts, and prefers a host to a group of its name.
+    is_listed = not named or any(_matches(text, name) for name in (*listed, *manager.groups))
+    selected = evaluate([f"{text}[0:]" if text in unlisted and text in manager.groups else text]) if is_listed else []
+    if takes_all:
+        return dict.fromkeys([*selected, *(unlisted.values() if text == "all" else named)])
+    if not is_listed and _WILDCARD.search(text):
+        Display().warning(
+            f"The pattern {text} matches only hosts of a cluster file, which wildcards leave out. To select such "
+            f"topologies, write {TOPOLOGIES}:&{text}"
+        )
+    elif not is_listed:
+        return dict.fromkeys(named)
+    groups = [one for name, one in manager.groups.items() if _asks_for_group(text, name)]
+    asked = {host for group in groups for host in group.get_hosts()}
+    return {host: None for host in selected if host not in hidden or host in asked}
+
+
+def _asks_for_group(pattern: str, group: str) -> bool:
+    subscript = PATTERN_WITH_SUBSCRIPT.match(pattern)
+    text = subscript[1] if subscript else pattern
+    return group != "all" and (text == group or (text.startswith(NODE_GROUP_PREFIX) and fnmatchcase(group, text)))
+
+
+def _refuse_unclear_pattern(manager: InventoryManager, pattern: str) -> None:
+    """Raise AnsibleError for a play that would succeed without healing, or run the servers' tasks on the controller."""
+    groups, hosts = manager.groups, manager.hosts
     if pattern == TOPOLOGIES and pattern in groups and not groups[pattern].get_hosts():
         is_data = any(name.startswith(DEFINITION_GROUP_PREFIX) for name in groups)
     else:
-        is_data = pattern not in groups and pattern not in manager.hosts and definition_group_name(pattern) in groups
+        is_data = pattern not in groups and not hosts.get(pattern) and definition_group_name(pattern) in groups
     if is_data:
         raise AnsibleError(
             f"hosts: {pattern}: the inventory has its topologies only as data, without hosts. Write the play for "
-            f"localhost, and give the role topology_name. Or add the hosts: {ADD_HOST}"
+            f"localhost, and give the role topology_name. {ADD_HOST}"
+        )
+    if isinstance(hosts, ClusterHosts) and pattern in hosts.missing_groups and pattern not in groups:
+        raise AnsibleError(
+            f"hosts: {pattern}: your group_vars have a group of this name, but the inventory has only the topology, "
+            f"whose tasks run on the controller. Add the group to the inventory, or write {TOPOLOGIES}:&{pattern}"
         )
 
 

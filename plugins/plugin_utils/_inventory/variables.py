@@ -116,7 +116,7 @@ def check_variables(subject: str, variables: Collection[str], own: Callable[[], 
     :returns: the error message, with one line per variable, or None.
     """
     warn_of_typos(variables, own)
-    errors = _exclude_user_variables(
+    errors = exclude_user_variables(
         {name: _topology_variable_error(name) for name in variables if name not in TOPOLOGY}, own
     )
     if not errors:
@@ -135,7 +135,7 @@ def warn_of_typos(variables: Iterable[str], own: Callable[[], Any] = list) -> li
 
 def warn_of_ignored(causes: Mapping[str, str | None], own: Callable[[], Any]) -> list[str]:
     """Warn about each variable that has a cause and is not the user's own, and return their names."""
-    ignored = _exclude_user_variables(causes, own)
+    ignored = exclude_user_variables(causes, own)
     for name, cause in ignored.items():
         Display().warning(
             f"variable {name} is ignored: {cause} If the name is intentional, add it to {OWN_VARIABLES_OPTION}"
@@ -143,7 +143,7 @@ def warn_of_ignored(causes: Mapping[str, str | None], own: Callable[[], Any]) ->
     return list(ignored)
 
 
-def _exclude_user_variables(findings: Mapping[str, str | None], own: Callable[[], Any]) -> dict[str, str]:
+def exclude_user_variables(findings: Mapping[str, str | None], own: Callable[[], Any]) -> dict[str, str]:
     suspects = {name: finding for name, finding in findings.items() if finding}
     globs = _parse_patterns(own()) if suspects else []
     return {name: suspects[name] for name in sorted(suspects) if not any(fnmatchcase(name, glob) for glob in globs)}

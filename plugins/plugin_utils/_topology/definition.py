@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from ansible.errors import AnsibleError
+from ansible.inventory.host import Host
 from ansible.template import Templar
 
 from ...module_utils._config.topology import discovery_options_with_defaults
@@ -18,7 +19,7 @@ from ...module_utils._model.errors import add_topology_prefix
 from .._inventory.cluster_file import MERGED_VARIABLES
 from .._inventory.hidden_secrets import with_secrets_read
 from .._inventory.source_options import TopologyError
-from .._inventory.variables import OWN_VARIABLES_OPTION, TOPOLOGY, check_variables
+from .._inventory.variables import OWN_VARIABLES_OPTION, TOPOLOGY, check_variables, exclude_user_variables
 from .arguments import arguments_from_host_variables
 from .in_process import connection_of
 from .layers import Layers, merge_by_key
@@ -29,7 +30,7 @@ class TopologyDefinition:
     """A topology, with the variables that a task on its own host would see.
 
     ``is_of_inventory``: False if the topology is only the ``topology_`` variables of one of the user's machines.
-    ``has_host``: False if the inventory holds the topology only as data.
+    ``stand_in``: if the inventory holds the topology only as data, the host that was created to collect its variables.
     """
 
     name: str
@@ -38,7 +39,7 @@ class TopologyDefinition:
     loader: Any
     layers: Layers
     is_of_inventory: bool = True
-    has_host: bool = True
+    stand_in: Host | None = None
 
     def resolve(self, variable: str) -> Any:
         """Return a variable's value. That of ``policy`` or ``driver_config`` has the keys of all its layers."""
@@ -48,6 +49,10 @@ class TopologyDefinition:
         if len(written) > 1:
             return merge_by_key(written, variable == "topology_policy", self.templar.template)
         return self.templar.template(written[0] if written else None)
+
+    @property
+    def has_host(self) -> bool:
+        return self.stand_in is None
 
     @property
     def is_local(self) -> bool:
@@ -73,16 +78,20 @@ class TopologyDefinition:
         if "topology_strategy" in of_machine:
             return None  # they belong to a topology of its own
         layers = (*self.layers, self.variables)
-        names = [
+        misplaced = [
             name
             for name in sorted(TOPOLOGY.intersection(of_machine) - {"topology_name", OWN_VARIABLES_OPTION})
             if not any(
                 name in one and (one[name] is of_machine[name] or one[name] == of_machine[name]) for one in layers
             )
         ]
+        names = exclude_user_variables(
+            dict.fromkeys(misplaced, "misplaced"), lambda: self.resolve(OWN_VARIABLES_OPTION)
+        )
         problem = (
             f"{' and '.join(names)}: is set for the host {of_machine['inventory_hostname']}, whose variables do not "
-            "apply to the topology. Set it in the cluster file, in group_vars/topologies, or in the play's vars"
+            "apply to the topology. Set it in the cluster file, in group_vars/topologies, or in the play's vars. "
+            f"If the variable is your own, add it to {OWN_VARIABLES_OPTION}"
         )
         return add_topology_prefix(self.name, problem) if names else None
 

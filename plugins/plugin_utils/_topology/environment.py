@@ -21,6 +21,7 @@ from ...module_utils._model.errors import add_topology_prefix
 from .._inventory.source_options import TopologyError
 from .find import NAMED_IN_ROLE
 
+_HOMES = ("HOME", "ANSIBLE_HOME")
 _OF_STATE = ("SELFHEAL_CLUSTER_MEMORY",)
 _OF_KUBERNETES = ("KUBECONFIG", "K8S_AUTH_", "KUBERNETES_SERVICE_")
 _OF_PROGRAMS = (
@@ -51,6 +52,15 @@ def environment_for_controller(
         written = task.get_ds() or {}
         own = _evaluate(written.get("environment"), templar)
     return own, {name: value for name, value in whole.items() if name not in own}
+
+
+def keeping_state_directory(values: Mapping[str, str], is_local: bool) -> dict[str, str]:
+    """Return the variables so that they do not move the default state directory, which may hold a pause."""
+    if values.keys().isdisjoint(_HOMES):
+        return dict(values)
+    if is_local:
+        return {**values, "ANSIBLE_HOME": os.path.expanduser(os.environ.get("ANSIBLE_HOME") or "~/.ansible")}
+    return {name: value for name, value in values.items() if name not in _HOMES}
 
 
 def refuse_other_cluster(topology: str, unused: Mapping[str, str], options: Mapping[str, Any], directory: str) -> None:

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any, cast
 
 from ansible.inventory.host import Host
@@ -17,7 +18,7 @@ from ...module_utils._private_api import current_task, hide_messages, inventory_
 from .._inventory.cluster_file import DEFINITION, DEFINITION_GROUP_PREFIX, TOPOLOGIES, definition_group_name
 from .._inventory.source_options import TopologyError
 from .definition import TopologyDefinition
-from .layers import recording_layers
+from .layers import recording_layers, without_other_roles
 
 ROLE = "selfheal.cluster.converge"
 OWN_TASK = "__converge_own_task"
@@ -25,7 +26,7 @@ OWN_TASK = "__converge_own_task"
 NAMED_IN_ROLE = "__converge_named"
 """Set while the role works for a topology in a play for other hosts, with the topology's ``name``."""
 _REFERENCE = "{{ lookup('selfheal.cluster.topology_value', variable='%s') }}"
-_NEVER_OF_PLAY = ("topology_name", "ansible_become", "ansible_connection")
+_NEVER_OF_PLAY = ("topology_name", "ansible_become", "ansible_connection", "ansible_python_interpreter")
 _OF_TASK = ("ansible_play_", "__converge")
 
 
@@ -50,15 +51,14 @@ def find_topology(
     if not (has_own and name in (None, host, usual)):
         name = name or usual
         if name and (found := _find_in_inventory(str(name), variables, templar, loader)):
-            if not named and (problem := found.describe_misplaced(variables)):
-                raise TopologyError(problem)
             return found
         if host in known or not has_own:
             raise TopologyError(_describe_missing(name, variables))
     task = current_task()
     with recording_layers(task) as layers:
         _collect_variables(task, inventory_host(_hostvars(variables), str(host)))
-    return TopologyDefinition(str(host), variables, templar, loader, layers, host in known)
+    kept, variables = without_other_roles(layers, variables, task, usual or host, templar)
+    return TopologyDefinition(str(host), variables, templar, loader, kept, host in known)
 
 
 def find_topology_of_role(variables: Mapping[str, Any], templar: Templar, loader: Any) -> TopologyDefinition:
@@ -99,9 +99,12 @@ def _find_in_inventory(
         # These are the topologies among which the names in converge_remove are looked up.
         "ansible_play_hosts_all": [name] if NAMED_IN_ROLE in variables else _list_topologies(variables),
     }
-    return TopologyDefinition(
-        name, found, templar.copy_with_new_env(available_variables=found), loader, layers, True, has_host
-    )
+    kept, values = without_other_roles(layers, found, task, name, templar)
+    templar = templar.copy_with_new_env(available_variables=dict(values))
+    topology = TopologyDefinition(name, values, templar, loader, kept, stand_in=None if has_host else host)
+    if NAMED_IN_ROLE not in variables and (problem := replace(topology, layers=layers).describe_misplaced(variables)):
+        raise TopologyError(problem)
+    return topology
 
 
 def _create_host(name: str, hostvars: Any) -> Host | None:

@@ -68,11 +68,14 @@ def can_share_process(host: str, variables: Mapping[str, Any], templar: Templar,
     """Return True if the task that runs once for the whole play can run this host's topology."""
     connection = connection_of(variables, templar)
     keyword = bool(context.CLIARGS.get("become")) and not C.config.get_config_value("DEFAULT_BECOME")
-    is_local = connection == "local" and not becomes_on_controller(host, variables, templar, task, keyword)
+    found = inventory_host(variables["hostvars"], host)
+    is_local = connection == "local" and not becomes_on_controller(found, variables, templar, task, keyword)
     return can_run_in_process(task, variables, templar, is_local)
 
 
-def becomes_on_controller(host: str, variables: Mapping[str, Any], templar: Templar, task: Any, keyword: bool) -> bool:
+def becomes_on_controller(
+    host: Host | None, variables: Mapping[str, Any], templar: Templar, task: Any, keyword: bool
+) -> bool:
     """Return True if a module for a topology with a local connection is to run with ``become``.
 
     Inventories often turn on ``become`` for all hosts, which includes the topologies. The controller's user may have no
@@ -86,11 +89,10 @@ def becomes_on_controller(host: str, variables: Mapping[str, Any], templar: Temp
         return False
     if value is None and not keyword:
         return False
-    found = inventory_host(variables["hostvars"], host)
-    if not found:
+    if not host:
         return True
-    groups = found.get_groups()
-    if value is not None and _is_set_for([found, *(one for one in groups if one.name != "all")], variables, task):
+    groups = host.get_groups()
+    if value is not None and _is_set_for([host, *(one for one in groups if one.name != "all")], variables, task):
         return True
     # In a rolling restart, the command line is meant for the user's tasks too.
     if "__rolling_step" in variables:
@@ -100,7 +102,7 @@ def becomes_on_controller(host: str, variables: Mapping[str, Any], templar: Temp
     return keyword and not (C.config.get_config_value("DEFAULT_BECOME") and "__playbook_step" in variables)
 
 
-def _is_set_for(entities: list[Host], variables: Mapping[str, Any], task: Any) -> bool:
+def _is_set_for(entities: list[Any], variables: Mapping[str, Any], task: Any) -> bool:
     """Return True if the inventory, ``host_vars`` or ``group_vars`` set the variable for these hosts or groups."""
     loader, sources = task.get_loader(), variables.get("ansible_inventory_sources", ())
     return (

@@ -11,12 +11,13 @@ from contextlib import contextmanager, suppress
 from typing import Any
 
 from ansible import context
-from ansible.errors import AnsibleValueOmittedError
+from ansible.errors import AnsibleError, AnsibleValueOmittedError
 from ansible.module_utils.common.validation import check_type_dict, check_type_list
 from ansible.parsing.splitter import parse_kv
+from ansible.template import Templar
 
 from ...module_utils._private_api import observe_variable_layers, task_and_parents
-from .._inventory.cluster_file import FILE_LAYER, MERGED_VARIABLES
+from .._inventory.cluster_file import HIDDEN_LAYERS, MERGED_VARIABLES
 from .._inventory.variables import TOPOLOGY
 
 Layers = Sequence[Mapping[str, Any]]
@@ -29,7 +30,9 @@ def recording_layers(task: Any) -> Iterator[list[Mapping[str, Any]]]:
     layers: list[Mapping[str, Any]] = []
 
     def record(variables: Mapping[str, Any]) -> None:
-        layers.extend(one for one in (variables.get(FILE_LAYER, {}), variables) if not one.keys().isdisjoint(TOPOLOGY))
+        hidden = variables.get(HIDDEN_LAYERS, {})
+        layers[:0] = hidden.get("of_groups", ())
+        layers.extend(one for one in (*hidden.get("of_host", ()), variables) if not TOPOLOGY.isdisjoint(one))
 
     with observe_variable_layers(record):
         yield layers
@@ -38,6 +41,27 @@ def recording_layers(task: Any) -> Iterator[list[Mapping[str, Any]]]:
             record(one.vars)
         for variables in _extra_variables(task):
             record(variables)
+
+
+def without_other_roles(
+    layers: Layers, variables: Mapping[str, Any], task: Any, name: Any, templar: Templar
+) -> tuple[Layers, Mapping[str, Any]]:
+    """Leave out what the play's roles set for other topologies. Ansible shows a role's variables to the whole play."""
+    foreign = set()
+    for role in task.get_play().roles if task else ():
+        own = {**role.get_default_vars(), **role.get_vars()}
+        with suppress(AnsibleError):
+            if templar.template(own.get("topology_name")) not in (None, name):
+                foreign |= {
+                    id(one[key]) for one in (role.get_default_vars(), own) for key in MERGED_VARIABLES if key in one
+                }
+    if not foreign:
+        return layers, variables
+    *kept, final = (
+        {key: value for key, value in one.items() if key not in MERGED_VARIABLES or id(value) not in foreign}
+        for one in (*layers, variables)
+    )
+    return kept, {**{key: one[key] for one in kept for key in MERGED_VARIABLES if key in one}, **final}
 
 
 def _extra_variables(task: Any) -> Iterator[Mapping[str, Any]]:

@@ -76,8 +76,8 @@ def test_commands_list_and_heal_the_nodes_and_name_the_cause(tmp_path: Path, str
 def test_play_heals_the_cluster(tmp_path: Path, call: str) -> None:
     (tmp_path / "play.yml").write_text(_block(call))
     server = f"ansible_connection=local ansible_python_interpreter={sys.executable}"
-    (tmp_path / "hosts").write_text(f"[web]\nweb1 {server}\nweb2 {server}\n")
     with beams(2, basename="chat") as nodes, _project(tmp_path, nodes, "dns") as ansible:
+        (tmp_path / "hosts").write_text("[web]\n" + "".join(f"{node.address} {server}\n" for node in nodes))
         run = ansible.playbook("play.yml", "-i", "hosts", "-i", "app.cluster.yml").ok()
         assert is_whole(nodes)
     assert "WARNING" not in run.output

@@ -97,6 +97,7 @@ def test_role_file_and_plugin_docs_have_the_same_options() -> None:
     for entry in entries.values():
         assert {name for name in entry["options"] if not name.startswith("converge_")} == {
             "topology_name",
+            "topology_wait_timeout",
             "topology_directory",
             *(f"topology_{key}" for key in TOPOLOGY_KEYS if key != "vars_from"),  # it exists only in cluster files
         }
@@ -135,6 +136,7 @@ def test_invalid_topology_name_and_group_name_clash_are_reported(ansible: Ansibl
 
 
 @pytest.mark.parametrize("name", ["all", "ungrouped", "topologies", "localhost", "127.0.0.1", "::1", "", "a:b"])
+@pytest.mark.isolated
 def test_reserved_or_invalid_topology_name_affects_no_other_inventory_host(
     ansible: Ansible, tmp_path: Path, name: str
 ) -> None:
@@ -150,6 +152,7 @@ def test_reserved_or_invalid_topology_name_affects_no_other_inventory_host(
     assert "ansible_connection" not in hostvars["chat.a@h"]
 
 
+@pytest.mark.isolated
 def test_group_of_nodes_cannot_have_the_name_of_a_topology(ansible: Ansible, tmp_path: Path) -> None:
     write(tmp_path, {"chat": static("a@h"), "web": static("b@h"), "cluster_web": static("c@h")}, "m.cluster.yml")
     (tmp_path / "a.yml").write_text("chat: {hosts: {h1: {}, h2: {}}}")
@@ -159,6 +162,7 @@ def test_group_of_nodes_cannot_have_the_name_of_a_topology(ansible: Ansible, tmp
     assert set(data["_meta"]["hostvars"]) == {"chat", "chat.a@h", "web", "cluster_web", "cluster_web.c@h"}
 
 
+@pytest.mark.isolated
 def test_group_named_like_a_topology_does_not_inherit_its_variables(ansible: Ansible, tmp_path: Path) -> None:
     write(tmp_path, {"chat": static("a@h", driver_config={"cookie": SECRET})}, "m.cluster.yml")
     (tmp_path / "z.yml").write_text("chat: {hosts: {h1: {}, h2: {}}}")
@@ -169,15 +173,17 @@ def test_group_named_like_a_topology_does_not_inherit_its_variables(ansible: Ans
     assert evaluate(ansible, tmp_path, "topologies", "topology_driver_config.cookie") == SECRET
 
 
+@pytest.mark.isolated
 def test_topology_named_like_a_host_of_another_inventory_is_rejected(ansible: Ansible, tmp_path: Path) -> None:
     write(tmp_path, {"chat": static("a@h"), "web": static()})
     (tmp_path / "a.yml").write_text("servers: {hosts: {chat: {}}}\ntopologies: {hosts: {web: {}}}")
     run, data = list_inventory(ansible, tmp_path)
     assert "topology 'chat': another inventory has a host" in run.text
-    assert data["topologies"]["hosts"] == ["web"]
-    assert set(data["_meta"]["hostvars"]) == {"web", "chat.a@h"}
+    assert sorted(data["topologies"]["hosts"]) == ["topologies.chat", "web"]
+    assert set(data["_meta"]["hostvars"]) == {"topologies.chat", "web", "chat.a@h"}
 
 
+@pytest.mark.isolated
 def test_node_with_a_clashing_host_name_is_skipped(ansible: Ansible, tmp_path: Path) -> None:
     topologies = {
         "a": static("b", "b.c", "server", "group", "d"),

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from tests.harness.ansible.command import Ansible, Run
-from tests.harness.ansible.inventories import static, without_unsafe_marks, write
+from tests.harness.ansible.inventories import static, write
 from tests.harness.erlang.beam import COOKIE, beams, is_whole, static_mesh
 
 HOSTS = f"[web]\nweb[1:2] ansible_connection=local ansible_python_interpreter={sys.executable}"
@@ -58,7 +58,9 @@ def test_play_gets_a_topology_or_a_foreign_node_only_by_asking_for_it(ansible: A
         **dict.fromkeys(("chat", "topologies:!shop", "topologies:&ch*", "topologies[0]"), ["chat"]),
         **dict.fromkeys(("cluster_chat", "cluster_*"), [foreign, "web1", "web2"]),
         "topologies": ["chat", "shop"],
-        "web1:sh*:to*": ["web1"],
+        "web1:to*": ["web1"],
+        "all:&topologies": ["chat", "shop"],
+        "web[1:]": ["web2"],
         "web:shop": ["shop", "web1", "web2"],
         "all[-1]": ["cache1"],
         foreign: [foreign],
@@ -117,25 +119,51 @@ def test_group_with_the_name_of_a_topology_keeps_its_plays_and_both_are_healed(a
 
 
 @ORDERS
-def test_node_on_a_machine_changes_none_of_its_variables(ansible: Ansible, order: int) -> None:
-    hosts = "[web]\nweb1:2200 ansible_host=127.0.8.1\nweb2 ansible_host=127.0.8.2\n[web:vars]\nnode_state=mine"
-    topologies = {"chat": static("chat@127.0.8.1", "chat@127.0.8.2"), "shop": static("shop@127.0.8.2")}
-    more = {"compose": {"ansible_user": "'me'"}, "keyed_groups": [{"key": "node_state", "prefix": "is"}]}
-    flags = sources(ansible, topologies, hosts, order, **more)
-    (ansible.home / "roles/exporter/defaults").mkdir(parents=True)
-    (ansible.home / "roles/exporter/defaults/main.yml").write_text("node_port: 9100")
-    data = json.loads(ansible.run("ansible-inventory", "--list", *flags).ok().stdout)
-    assert [data[group]["hosts"] for group in ("cluster_chat", "is_ready", "cluster_shop")] == [
-        ["web1", "web2"]
-    ] * 2 + [["web2"]]
-    one, two = (without_unsafe_marks(data["_meta"]["hostvars"][host]) for host in ("web1", "web2"))
-    assert [one.get(key) for key in ("ansible_port", "ansible_user", "node_port", "node_state")] == [
-        2200,
-        None,
-        None,
-        "mine",
-    ]
-    assert (one["node_name"], two.get("node_name"), two["node_address"]) == ("chat@127.0.8.1", None, "127.0.8.2")
+def test_machine_has_the_variables_of_its_node_only_in_a_play_for_the_nodes(ansible: Ansible, order: int) -> None:
+    hosts = "web1:2200 ansible_host=127.0.8.1 node_state=mine\n[db]\ndb1 ansible_host=127.0.8.2\n"
+    hosts += f"127.0.9.2 ansible_host=\"{{{{ lookup('pipe', 'touch {ansible.home}/ran') }}}}\""
+    topologies = {"chat": static("chat@127.0.8.1"), "shop": static("shop@127.0.8.1", "a@127.0.8.2", "b@127.0.8.2")}
+    flags = sources(ansible, topologies, hosts, order, compose={"ansible_user": "'me'"})
+    (ansible.home / "group_vars").mkdir()
+    (ansible.home / "group_vars/cluster_chat.yml").write_text("colour: red")
+    (ansible.home / "group_vars/db.yml").write_text("$ANSIBLE_VAULT;1.1;AES256\n00")
+    names = ("node_name", "node_state", "colour", "ansible_user", "ansible_port")
+    show = {"debug": {"msg": [f"{{{{ {name} | default('-') }}}}" for name in names]}}
+    patterns = ("web1", "cluster_chat", "ungrouped", "cluster_shop:&web1", "cluster_chat", "web1")
+    run = ansible.playbook(
+        [{"hosts": one, "gather_facts": False, "tasks": [show]} for one in patterns], *flags, "-l", "web1"
+    )
+    own, of_chat = ["-", "mine", "-", "-", 2200], ["chat@127.0.8.1", "mine", "red", "-", 2200]
+    of_shop = ["shop@127.0.8.1", *own[1:]]
+    assert [line["result"]["msg"] for line in run.ok().results] == [own, of_chat, own, of_shop, of_chat, own]
+    assert not (ansible.home / "ran").exists()
+
+    (ansible.home / "group_vars/db.yml").unlink()
+    shared = play(ansible, flags, "cluster_shop:!web1", tasks=[show]).ok()
+    assert [(line["host"], line["result"]["msg"][:2]) for line in shared.results] == [("db1", ["-", "ready"])]
+
+
+@pytest.mark.long
+def test_topology_never_takes_the_place_of_a_machine(ansible: Ansible) -> None:
+    flags = sources(ansible, {"web": static(), "prod-a": static(), "app": static(), "db": static(), "web1": static()})
+    looped = {"debug": {"msg": "{{ [query('inventory_hostnames', 'web'), query('inventory_hostnames', '*') | sort] }}"}}
+    assert play(ansible, flags, "web1", tasks=[looped]).ok().results[0]["result"]["msg"] == [["web1", "web2"]] * 2
+
+    add = {"add_host": {"name": "app", "ansible_host": "127.0.9.1", "groups": "new"}}
+    show = {"debug": {"msg": "{{ hostvars.app.ansible_connection | default('ssh') }}"}}
+    assert play(ansible, flags, "localhost", tasks=[add, show]).ok().results[-1]["result"]["msg"] == "ssh"
+
+    skipped = play(ansible, flags, "prod-*")
+    assert (ran_on(skipped), "write topologies:&prod-*" in skipped.text) == ([], True)
+    assert ran_on(play(ansible, flags, "topologies:&prod-*")) == ["prod-a"]
+
+    (ansible.home / "group_vars").mkdir()
+    (ansible.home / "group_vars/db.yml").write_text("port_of_db: 1")
+    assert "write topologies:&db" in play(ansible, flags, "db").text
+    assert ran_on(play(ansible, flags, "topologies:&db")) == ["db"]
+
+    collided = ansible.playbook("selfheal.cluster.status", *flags, "--limit", "topologies.web1")
+    assert (collided.code, "another inventory has a host with the same name" in collided.text) == (2, True)
 
 
 @pytest.mark.long
@@ -148,6 +176,7 @@ def test_task_needs_no_host_for_its_topology(ansible: Ansible) -> None:
             + "".join(f"web{n} ansible_host={one.address} ansible_port=1\n" for n, one in enumerate(nodes)),
             "group_vars/topologies.yml": f"topology_driver_config: {{port: {nodes[0].port}}}",
             "host_vars/chat.yml": "topology_driver_config: {timeout: 20}",
+            "group_vars/all.yml": "{ansible_become: true, ansible_become_exe: /bin/false, ansible_become_user: nobody}",
         }
         for name, text in files.items():
             (place / name).parent.mkdir(parents=True, exist_ok=True)

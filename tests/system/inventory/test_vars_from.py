@@ -181,6 +181,7 @@ def test_typed_password_reaches_the_discovery(ansible: Ansible, project: Path, o
     assert not any(text in output for text in (PASSWORD, COOKIE, "[ERROR]"))
 
 
+@pytest.mark.isolated
 def test_precedence_is_that_of_ansible(ansible: Ansible, tmp_path: Path) -> None:
     names = ("of_all", "of_parent", "of_group", "by_priority", "file_over_ini", "of_project", "extra")
     expressions = (

@@ -230,3 +230,6 @@ def test_task_that_cannot_run_as_the_topology_does_is_refused(ansible: Ansible) 
     for expected, result in zip(refused, results(run)[: len(refused)], strict=True):
         assert expected in result["msg"]
     assert "fatal: [web1 -> shop]: UNREACHABLE" in run.output
+    task = {NODES: {"topology": "chat"}}
+    assert "use -c instead" in play(ansible, LISTS, task, flags=("-e", "ansible_connection=ssh")).text
+    play(ansible, LISTS, task, flags=("-c", "ssh")).ok()

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 
 from tests.harness.ansible.inventories import write
-from tests.harness.erlang.beam import COOKIE, beams, is_whole
+from tests.harness.erlang.beam import COOKIE, beams, is_whole, static_mesh
 from tests.harness.kubernetes.double import kube_api
 
 HEAL = {"selfheal.cluster.membership": {"topology": "chat"}}
@@ -69,3 +69,17 @@ def test_variable_of_the_servers_is_refused_only_if_the_program_of_the_source_re
     assert "sets STAGE" in play(ansible, "web1", {"STAGE": "test"}, LIST).text
     assert listed(play(ansible, "web1", {"STAGES": "test", "KUBE": "a"}, LIST)) == [["prod@h"]]
     assert listed(play(ansible, "localhost", {"STAGE": "test"}, LIST)) == [["test@h"]]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("options", [{}, {"memory": "~/state"}])
+def test_home_of_a_play_does_not_hide_a_pause(ansible, options):
+    del ansible.environment["ANSIBLE_HOME"]
+    with beams(2) as nodes:
+        write(ansible.home, {"chat": static_mesh(nodes, **options)}, discover=False)
+        ansible.playbook("selfheal.cluster.pause", "-i", "app.cluster.yml", "-e", "for=1h").ok()
+        homes = {"HOME": str(ansible.home / "app"), "ANSIBLE_HOME": str(ansible.home / "other")}
+        play(ansible, "localhost", homes, HEAL, ROLE, {**HEAL, "delegate_to": "chat"}).ok()
+        defaults = {"group/selfheal.cluster.cluster": {"memory": "none"}}
+        refused = play(ansible, "localhost", {}, {**ROLE, "module_defaults": defaults})
+        assert ("memory: cannot be set" in refused.text, nodes[0].peers()) == (not options, set())

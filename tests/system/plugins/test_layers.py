@@ -15,6 +15,7 @@ from tests.harness.erlang.beam import beams, is_whole, join, static_mesh
 HEAL = {"selfheal.cluster.membership": {"topology": "chat"}}
 ROLE = {"import_role": {"name": "selfheal.cluster.converge"}, "vars": {"topology_name": "chat"}}
 OF_FILE = {"absent_for": 0, "scope": ["app@*"], "confirmation_interval": 0.1}
+KEEP = {"topology_policy": {"prune": False}}
 OTHER = {"topology_policy": {"max_prune": 2, "protect": ["10.9.9.9"], "prune": None}}
 
 
@@ -102,8 +103,10 @@ def test_protect_from_any_place_survives_all_other_places(ansible, nodes, place)
 
 
 @pytest.mark.long
-def test_export_keeps_the_policy_of_the_file_beside_that_of_host_vars(ansible, nodes):
-    prepare(ansible, nodes, {"host_vars/chat.yml": OTHER}, {**OF_FILE, "prune": False})
+@pytest.mark.parametrize("place", ["file", "group_vars/topologies/a.yml", "host_vars/chat/a.yml"])
+def test_export_keeps_each_policy_that_it_replaces(ansible, nodes, place):
+    files = {"host_vars/chat/b.yml": OTHER, "group_vars/topologies/b.yml": OTHER, place: KEEP}
+    prepare(ansible, nodes, files, {**OF_FILE, **(KEEP["topology_policy"] if place == "file" else {})})
     for environment, plays in (
         ({}, [play(HEAL, hosts="localhost")]),
         ({"SELFHEAL_CLUSTER_DISCOVER": "false"}, "selfheal.cluster.converge"),
@@ -116,10 +119,27 @@ def test_export_keeps_the_policy_of_the_file_beside_that_of_host_vars(ansible, n
 
 
 @pytest.mark.long
+def test_policy_of_one_inventory_survives_that_of_the_next(ansible, nodes):
+    prepare(ansible, nodes, {"a.json": {"all": {"vars": KEEP}}, "b.json": {"all": {"vars": OTHER}}})
+    assert refusals(check(ansible, [play(HEAL)], "-i", "a.json", "-i", "b.json")) == [["prune_off"]]
+
+
+@pytest.mark.long
+def test_policy_that_a_role_has_for_another_topology_does_not_apply(ansible, nodes):
+    prepare(ansible, nodes, {"roles/other/tasks/main.yml": []}, {**OF_FILE, "prune": False})
+    other = {"role": "other", "vars": {"topology_name": "shop", "topology_policy": {"prune": True}}}
+    own = {"role": "selfheal.cluster.converge", "vars": {"topology_name": "chat"}}
+    assert set(map(tuple, refusals(check(ansible, [play(HEAL, roles=[own, other])])))) == {("prune_off",)}
+
+
+@pytest.mark.long
 def test_policy_of_a_server_is_refused_instead_of_ignored(ansible, nodes):
     prepare(ansible, nodes, {"group_vars/web.yml": {"topology_policy": {"prune": False}}})
     assert "topology_policy: is set for the host web1" in check(ansible, [play(HEAL)]).text
     (ansible.home / "group_vars/web.yml").rename(ansible.home / "group_vars/topologies.yml")
     assert refusals(check(ansible, [play(HEAL)])) == [["prune_off"]]
+    prepare(ansible, nodes, {"host_vars/web1.yml": {"topology_file": "lab.svg"}})
+    assert "add it to topology_own_variables" in check(ansible, [play(HEAL)]).text
+    check(ansible, [play(HEAL)], "-e", "topology_own_variables=topology_file").ok()
     fact = {"set_fact": {"topology_policy": {"protect": ["*"]}}}
     assert "is set for the host localhost" in check(ansible, [play(fact, HEAL, hosts="localhost")]).text

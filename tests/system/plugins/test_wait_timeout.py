@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -167,3 +168,39 @@ def test_invalid_options_fail_at_once(ansible: Ansible) -> None:
     causes = ("combined with duration", "combined with async", "is not a duration", "'typo' is not one of")
     for line, cause in zip(run.results, causes, strict=True):
         assert cause in line["result"]["msg"]
+
+
+def test_node_that_matches_no_host_is_awaited_by_the_last_host_that_has_none(ansible: Ansible) -> None:
+    with beams(2) as nodes:
+        nodes[1].kill()
+        options = static_mesh(nodes, wait_timeout=1)
+        hosts = {"proxy": "127.0.9.1", "web1": nodes[0].address, "web2": "127.0.9.2"}
+        run = _play(ansible, hosts, options)
+        assert (run.code, [line["host"] for line in run.results]) == (2, list(hosts))
+        assert f"(wait_timeout): {nodes[1].name}" in run.results[-1]["result"]["msg"]
+        _play(ansible, {**hosts, "web2": nodes[1].address}, options, "--limit", "proxy,web1").ok()
+
+
+def test_new_host_in_a_group_of_nodes_is_awaited_but_a_proxy_is_not(ansible: Ansible) -> None:
+    with beams(2) as nodes, nameserver({QUERY: [node.address for node in nodes]}, zones=("example.net",)) as server:
+        write(ansible.home, {"chat": _dns(nodes, server)})
+        known = "".join(f"web{number} ansible_host={node.address}\n" for number, node in enumerate(nodes))
+        (ansible.home / "hosts").write_text(
+            f"[web]\n{known}new ansible_host=127.0.9.1\n[lb]\nlb1 ansible_host=127.0.9.2"
+        )
+        plays = [
+            {"hosts": "all", "gather_facts": False, "tasks": [{MEMBERSHIP: {"topology": "chat", "wait_timeout": 1}}]}
+        ]
+        run = partial(ansible.playbook, plays, "-i", "hosts", "-i", "app.cluster.yml", "--limit")
+        for limit in ("new", "web"):
+            assert "(wait_timeout): the node of new: the source does not list it" in run(limit).text
+        run("lb1,web1").ok()
+
+
+def test_first_deploy_does_not_warn_of_the_nodes_of_later_hosts(ansible: Ansible) -> None:
+    with beams(2) as nodes:
+        nodes[1].kill()
+        write(ansible.home, {"chat": static_mesh(nodes)})
+        hosts = {"web1": nodes[0].address, "web2": nodes[1].address}
+        run = _play(ansible, hosts, {"wait_timeout": 1}, "-i", "app.cluster.yml")
+        assert [bool(line["result"].get("warnings")) for line in run.results] == [False, True]

@@ -12,11 +12,12 @@ import pytest
 from tests.harness.erlang.beam import COOKIE, beams, is_whole
 
 ROLE = {"role": "selfheal.cluster.converge", "topology_name": "chat"}
+NO_SSH = "ansible_connection=ssh ansible_ssh_executable=/bin/false"
 SHOW = {"name": "afterwards", "debug": {"msg": "{{ converge_result.verdict }}"}}
 
 
 def play(hooked, *flags, roles=(ROLE,), **keywords):
-    hooked.write("hosts", "[web]\nweb[1:3] ansible_connection=ssh ansible_ssh_executable=/bin/false")
+    hooked.write("hosts", "[web]\n" + "".join(f"web{n} ansible_host=127.0.9.{n} {NO_SSH}\n" for n in (1, 2, 3)))
     plays = [{"hosts": "web", "gather_facts": False, "roles": roles, "tasks": [SHOW], **keywords}]
     return hooked.run("-i", "hosts", *flags, playbook=plays)
 
@@ -44,6 +45,29 @@ def test_role_heals_once_on_the_controller_and_its_hooks_see_the_variables_of_th
         assert (hooked.home / "joined").read_text().split() == ["right", nodes[1].name]
         assert {one["topology"] for one in hooked.receiver.events} == {"chat"}
         assert "changed: " not in play(hooked).ok().stdout
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("has_host", [True, False])
+def test_connection_variables_of_the_play_apply_only_to_its_servers(hooked, has_host):
+    on_server = {"raw": f"touch {hooked.home}/wrong", "delegate_to": "web2", "ignore_errors": True}
+    hooked.write("join.yml", [{"command": f"touch {hooked.home}/ran"}, on_server])
+    of_play = {"ansible_connection": "ssh", "ansible_python_interpreter": "/none", "ansible_become": True}
+    of_play |= {
+        "ansible_become_user": "nobody",
+        "ansible_become_exe": "/bin/false",
+        "ansible_ssh_executable": "/bin/false",
+    }
+    with beams(2) as nodes:
+        hooked.define(nodes, on_join="join.yml", on_event=None)
+        with (hooked.home / "app.cluster.yml").open("a") as file:
+            file.write(f"topology_hosts: {has_host}\n")
+        play(hooked, vars=of_play).ok()
+        assert (is_whole(nodes), (hooked.home / "ran").exists(), (hooked.home / "wrong").exists()) == (
+            True,
+            True,
+            False,
+        )
 
 
 @pytest.mark.long
@@ -78,8 +102,6 @@ def test_role_and_playbook_wait_for_nodes_on_request(hooked):
         nodes[1].kill()
         hooked.write("group_vars/web.yml", {"ip": "{{ addresses[inventory_hostname] | default('') }}"})
         hooked.write("group_vars/all.yml", {"addresses": {"web1": nodes[0].address, "web2": nodes[1].address}})
-        for number in (1, 2, 3):
-            hooked.write(f"host_vars/web{number}.yml", {"ansible_host": f"127.0.9.{number}"})
         run = play(hooked, roles=[{**ROLE, "topology_wait_timeout": 1}], serial=1)
         assert (run.code, list(afterwards(run))) == (2, ["web1"])
         assert f"(wait_timeout): {nodes[1].name} on web2" in run.text
@@ -90,7 +112,7 @@ def test_role_and_playbook_wait_for_nodes_on_request(hooked):
 def test_loop_in_a_play_for_servers_delivers_its_events_at_once(hooked):
     with beams(2) as nodes:
         hooked.define(nodes)
-        hooked.write("hosts", "web1 ansible_connection=ssh ansible_ssh_executable=/bin/false")
+        hooked.write("hosts", f"web1 ansible_host=127.0.9.1 {NO_SSH}")
         hooked.write("own.yml", json.dumps([{"hosts": "web1", "gather_facts": False, "roles": [ROLE]}]))
         with hooked.loop("-i", "hosts", playbook="own.yml"):
             hooked.receiver.wait_for("joined", nodes[1].name)
