@@ -841,7 +841,13 @@ releases:
         - 'nodes inventory - a node on one of your machines is that host. Beside your
           own inventory, other nodes are in ``all`` only with ``hostnames``, ``pod_hosts``
           or ``topology_hosts: false``.'
+        - rolling playbook - refuse service, package and reboot tasks that are not
+          delegated, because they ran on the controller. Add ``delegate_to``.
+        - rolling playbook - refuse several topologies without a limit. Add ``--limit
+          NAME``, or ``--limit all``.
       bugfixes:
+        - DNS strategies - repeat a nearly full UDP answer over TCP, because Consul
+          cuts answers without saying so. If TCP fails, the discovery is partial.
         - all modules - accept the action group's ``module_defaults`` that only other
           modules of the group use.
         - all modules - apply the ``environment`` of a play for the controller, so
@@ -869,8 +875,15 @@ releases:
       release_summary: A topology is data. A cluster file changes nothing for your
         other plays, and any play can heal a topology by its name. Read the porting
         guide before you upgrade.
+      security_fixes:
+        - example hook for a chat - escape ``<``, so that a node's name or an error
+          cannot notify a channel. Copy it again.
+        - 'kubernetes strategy - leave out the annotations that hold a pod''s manifest.
+          With ``lookup: pods``, its secret variables were in the inventory, its cache
+          and the result of ``nodes_info``. Delete old caches.'
     fragments:
       - fewer-imports.yml
       - first-task.yml
+      - safe-defaults.yml
       - topology-is-data.yml
     release_date: '2027-01-05'

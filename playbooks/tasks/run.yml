@@ -49,6 +49,8 @@
     - name: Keep the failure for the report
       ansible.builtin.set_fact:
         converge_failure: "{{ ansible_failed_result | selfheal.cluster.role_value('failure_text', ansible_failed_task.no_log | default(true)) }}"
+      vars:
+        ansible_connection: local
 
   always:
     - name: Add the outcome to the statistics

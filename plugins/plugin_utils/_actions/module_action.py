@@ -102,10 +102,10 @@ class ModuleAction(ActionBase):
         try:
             arguments = self._prepare_arguments(variables)
         except TopologyError as error:
-            problem = describe_argument_errors(self.command.spec, self._task.args, ()) or str(error)
-            if self._reporter:
-                self._reporter.record_invalid_option(problem)
-            return {"failed": True, "msg": problem}
+            return {
+                "failed": True,
+                "msg": describe_argument_errors(self.command.spec, self._task.args, ()) or str(error),
+            }
         run = partial(self._run_and_report, arguments, variables)
         if not (self._named and self._named.is_in_other_play and self.is_shared_by_batch):
             return run()
@@ -121,6 +121,8 @@ class ModuleAction(ActionBase):
             NamedTask(self._task, variables, topology) if topology and topology.is_of_inventory else None
         )
         if topology and (problem := self._find_problem(topology)):
+            if self._reporter:  # not so for the error of a template, which may quote a secret
+                self._reporter.record_invalid_option(problem)
             raise TopologyError(problem)
         arguments = self._complete_arguments(variables)
         directory = topology.directory if topology else self._loader.get_basedir()

@@ -33,6 +33,8 @@ from .cluster_file import ADD_HOST, DEFINITION_GROUP_PREFIX, NODE_GROUP_PREFIX, 
 
 _Evaluate = Callable[[list[str]], list[Host]]
 _WILDCARD = re.compile(r"^~|[*?[]")
+_EVERY_HOST = "selfheal_every_host"
+"""A pattern for the listed and the unlisted hosts."""
 _managers: WeakSet[InventoryManager] = WeakSet()
 """The inventories that have a cluster file."""
 
@@ -41,13 +43,14 @@ class ClusterHosts(dict[str, Host]):
     """An inventory's hosts. It finds an unlisted host by its name, but does not iterate over it.
 
     ``are_shown``: whether all patterns match the unlisted hosts after all, so that ``ansible-inventory`` shows them.
+    ``in_batch``: whether Ansible has restricted the inventory to the hosts that it is running.
     ``missing_groups``: the topologies whose name the project also uses for a group that this inventory lacks.
     """
 
     def __init__(self, listed: Mapping[str, Host]) -> None:
         super().__init__(listed)
         self.unlisted: dict[str, Host] = {}
-        self.are_shown = False
+        self.are_shown = self.in_batch = False
         self.missing_groups: set[str] = set()
         self._nodes: dict[Group, dict[Host, dict[str, Any]]] = defaultdict(dict)
         self._originals: dict[Host, tuple[dict[str, Any], list[Group]]] = {}
@@ -118,25 +121,38 @@ def unlisted_topologies_within_limit() -> list[str]:
 def take_part_in_patterns() -> bool:
     """Install the handling of host patterns in this process, and return whether that was possible."""
     manager_class: Any = InventoryManager
-    list_hosts, remove_restriction = manager_class.list_hosts, manager_class.remove_restriction
+    get_hosts, list_hosts = manager_class.get_hosts, manager_class.list_hosts
+    restrict_to_hosts, remove_restriction = manager_class.restrict_to_hosts, manager_class.remove_restriction
+
+    def get_with_unlisted(manager: InventoryManager, *arguments: Any, **options: Any) -> Any:
+        """Without arguments, this gives a delegated task its ``ansible_play_batch``."""
+        is_batch = not (arguments or options) and isinstance(manager.hosts, ClusterHosts) and manager.hosts.in_batch
+        return get_hosts(manager, _EVERY_HOST) if is_batch else get_hosts(manager, *arguments, **options)
 
     def list_with_unlisted(manager: InventoryManager, pattern: str = "") -> Any:
         """Ansible counts these hosts before it starts, and would refuse a ``--limit`` that has only unlisted ones."""
         counts = not pattern or (pattern == "all" and "start_at_task" in context.CLIARGS)  # ansible-playbook
-        unlisted = manager.hosts.unlisted if counts and isinstance(manager.hosts, ClusterHosts) else {}
-        groups = {group.name for host in unlisted.values() for group in host.get_groups()}
-        hosts = list_hosts(manager, sorted({"all", *groups}) if groups else pattern or "all")
-        if groups:
-            begin_play(manager)  # no play has asked for these groups
-        return hosts
+        return list_hosts(
+            manager, _EVERY_HOST if counts and isinstance(manager.hosts, ClusterHosts) else pattern or "all"
+        )
+
+    def begin_batch(manager: InventoryManager, batch: Any) -> None:
+        restrict_to_hosts(manager, batch)
+        if isinstance(manager.hosts, ClusterHosts):
+            manager.hosts.in_batch = True
 
     def begin_play(manager: InventoryManager) -> None:
         remove_restriction(manager)
-        if isinstance(manager.hosts, ClusterHosts) and manager.hosts.take_nodes_back():
-            manager.clear_caches()
+        if isinstance(manager.hosts, ClusterHosts):
+            manager.hosts.in_batch = False
+            if manager.hosts.take_nodes_back():
+                manager.clear_caches()
 
-    manager_class.list_hosts, manager_class.remove_restriction = list_with_unlisted, begin_play
-    return intercept_host_patterns(InventoryManager, _select_hosts)
+    if not intercept_host_patterns(InventoryManager, _select_hosts):
+        return False
+    manager_class.get_hosts, manager_class.list_hosts = get_with_unlisted, list_with_unlisted
+    manager_class.restrict_to_hosts, manager_class.remove_restriction = begin_batch, begin_play
+    return True
 
 
 def _select_hosts(manager: InventoryManager, patterns: list[str], is_limit: bool, evaluate: _Evaluate) -> list[Host]:
@@ -146,6 +162,8 @@ def _select_hosts(manager: InventoryManager, patterns: list[str], is_limit: bool
         _refuse_unclear_pattern(manager, pattern)
     if isinstance(hosts, ClusterHosts):
         _managers.add(manager)
+        if patterns == [_EVERY_HOST]:
+            return [*evaluate(["all"]), *hosts.unlisted.values()]
         unlisted, is_narrowed = hosts.unlisted, is_limit or hosts.are_shown
     else:  # the lookup inventory_hostnames builds a second inventory from the variable groups
         names = {name for one in _managers for name in one.hosts.unlisted}

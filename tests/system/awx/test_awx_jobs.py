@@ -308,8 +308,11 @@ def test_failed_discovery_fails_the_inventory_update_and_removes_no_host(
     )
     jobs = Jobs(controller, tmp_path)
     jobs.update_inventory("chat.cluster.yml")
+    assert not jobs.hosts(), "a team's plays for all hosts must not get a topology or a node"
+    _replace(repository / "chat.cluster.yml", "\ntopologies:", "\ntopology_hosts: false\ntopologies:")
+    jobs.update_inventory("chat.cluster.yml")
     before = jobs.hosts()
-    assert set(before) == {"chat", "web", *(f"{node.name.partition('@')[0]}.{node.name}" for node in chat + web)}
+    assert set(before) == {f"{node.name.partition('@')[0]}.{node.name}" for node in chat + web}
 
     _replace(repository / "chat.cluster.yml", f"{{nodes: [{_names(chat)}]}}", "{nodes: '{{ nobody_knows }}'}")
     with pytest.raises(UpdateFailed, match="topology 'chat'"):
@@ -317,5 +320,6 @@ def test_failed_discovery_fails_the_inventory_update_and_removes_no_host(
     assert jobs.hosts() == before
 
     # With discovery off the file is accepted, because its template is resolved only in the job
+    _replace(repository / "chat.cluster.yml", "topology_hosts: false\n", "")
     jobs.update_inventory("chat.cluster.yml", SELFHEAL_CLUSTER_DISCOVER="false")
     assert sorted(jobs.hosts()) == ["chat", "web"]

@@ -153,6 +153,9 @@ def test_topology_never_takes_the_place_of_a_machine(ansible: Ansible) -> None:
     show = {"debug": {"msg": "{{ hostvars.app.ansible_connection | default('ssh') }}"}}
     assert play(ansible, flags, "localhost", tasks=[add, show]).ok().results[-1]["result"]["msg"] == "ssh"
 
+    delegated = {"debug": {"msg": "{{ ansible_delegated_vars.web2.ansible_play_batch }}"}, "delegate_to": "web2"}
+    assert play(ansible, flags, "prod-a:web1", tasks=[delegated]).ok().results[0]["result"]["msg"] == ["web1", "prod-a"]
+
     skipped = play(ansible, flags, "prod-*")
     assert (ran_on(skipped), "write topologies:&prod-*" in skipped.text) == ([], True)
     assert ran_on(play(ansible, flags, "topologies:&prod-*")) == ["prod-a"]

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 import time
 
 import pytest
@@ -171,7 +172,9 @@ def test_cluster_file_with_a_secret_and_a_relative_path(ansible, tmp_path, zone,
         assert api.token in file.read_text()
         hosts = ("-i", str(project / "hosts.ini"))
         listed = ansible.run("ansible-inventory", "--list", *hosts, "-i", str(file)).ok()
-        assert all(f"chat.{node.name}" in listed.stdout for node in workers[:2])
+        assert {workers[0].address, f"chat.{workers[1].name}"} <= set(
+            json.loads(listed.stdout)["cluster_chat"]["hosts"]
+        )
         done = ansible.playbook("selfheal.cluster.converge", *hosts, "-i", str(file), "-vvv").ok()
         assert api.token not in listed.output + done.output
         assert is_whole([*web, *workers[:2]])

@@ -145,7 +145,6 @@ def test_script_stderr_empty_file_and_templated_address_each_make_the_discovery_
         ("unknown.yml", "plugin: no.such.plugin", "no.such.plugin"),
         ("words.yml", "127.0.0.3\n", "as INI"),
         ("not_executable.sh", "#!/bin/sh\n/opt/list-hosts\n", "chmod +x"),
-        ("chat.cluster.yml", "plugin: selfheal.cluster.nodes", "cluster file cannot be a source"),
     ],
 )
 def test_one_bad_file_in_a_directory_fails_the_discovery(name: str, text: str, fact: str) -> None:

@@ -98,7 +98,9 @@ def test_inventory_lookup_and_module_use_the_same_source_paths_and_vault_passwor
 
 @pytest.mark.long
 def test_inventory_strategy_rejects_its_own_cluster_file_as_a_source(ansible: Ansible, tmp_path: Path) -> None:
-    file = cluster_file(tmp_path, ["127.0.0.2"], chat={"strategy": "inventory", "config": {"sources": ["."]}})
+    file = cluster_file(
+        tmp_path, ["127.0.0.2"], chat={"strategy": "inventory", "config": {"sources": ["chat.cluster.yml"]}}
+    )
     run = ansible.run("ansible-inventory", "--list", "-i", str(file))
     assert run.text.count("a cluster file cannot be a source") == 1
     assert "cluster_chat" not in run.stdout
