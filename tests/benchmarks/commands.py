@@ -52,9 +52,9 @@ class Commands:
         path.write_text(content if isinstance(content, str) else yaml.safe_dump(content))
         return path
 
-    def playbook(self, name: str, task: Mapping[str, Any]) -> Path:
+    def playbook(self, name: str, task: Mapping[str, Any], hosts: str = "all") -> Path:
         """Write a playbook with one task, and return its path."""
-        return self.write(f"{name}.yml", [{"hosts": "all", "gather_facts": False, "tasks": [dict(task)]}])
+        return self.write(f"{name}.yml", [{"hosts": hosts, "gather_facts": False, "tasks": [dict(task)]}])
 
     def inventory(self, name: str, hosts: Mapping[str, Mapping[str, Any]] | None = None) -> Path:
         """Write an inventory whose hosts all run locally (by default only localhost), and return its path."""

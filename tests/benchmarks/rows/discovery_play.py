@@ -1,7 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Benchmarks the CPU time of a play that discovers a topology by name against the same play with ``debug``."""
+"""Benchmarks the CPU time of a play that discovers a topology by name against a ``debug`` play.
+
+That play gets no cluster file, so the cost of reading the file counts too.
+"""
 
 from __future__ import annotations
 
@@ -42,13 +45,15 @@ def findings(quick: bool) -> Iterator[Finding]:
         }
         for name, task, hosts, pairs in _CASES:
             count = min(hosts, 3) if quick else hosts
-            servers = commands.inventory("hosts", {f"web{number}": {} for number in range(count)})
-            plays = {name: _playbook(commands, "ours", task), _DEBUG: _playbook(commands, _DEBUG, _BASELINE)}
+            servers = commands.inventory(
+                "hosts", {f"web{number}": {"ansible_host": f"127.0.8.{number + 1}"} for number in range(count)}
+            )
+            ours, debug = _playbook(commands, "ours", task), _playbook(commands, _DEBUG, _BASELINE)
             for strategy, config in configs.items():
                 topologies = {"chat": {"strategy": strategy, "config": config}}
                 file = commands.write("app.cluster.yml", {"plugin": "selfheal.cluster.nodes", "topologies": topologies})
-                run = partial(commands.run, "ansible-playbook", "-i", servers, "-i", file)
-                rivals = {rival: partial(run, play) for rival, play in plays.items()}
+                run = partial(commands.run, "ansible-playbook", "-i", servers)
+                rivals = {name: partial(run, "-i", file, ours), _DEBUG: partial(run, debug)}
                 seconds = time_alternately(rivals, 1 if quick else pairs, not quick, cpu_time_of_children)
                 yield Finding(f"Discover with {name}, {strategy}: CPU time", count, seconds, goals={_DEBUG: _GOAL})
 

@@ -25,8 +25,8 @@ def findings(quick: bool) -> Iterator[Finding]:
     with TemporaryDirectory() as directory, beams(5) as nodes:
         join(nodes)
         commands = Commands(Path(directory))
-        ping = commands.playbook("ping", {"ansible.builtin.ping": {}})
-        debug = commands.playbook("debug", {"ansible.builtin.debug": {}})
+        ping = commands.playbook("ping", {"ansible.builtin.ping": {}}, "topologies")
+        debug = commands.playbook("debug", {"ansible.builtin.debug": {}}, "topologies")
 
         def command(count: int, playbook: str | Path = _CONVERGE) -> tuple[str | Path, ...]:
             topologies = {f"chat{number}": static(nodes) for number in range(count)}
