@@ -115,7 +115,8 @@ options:
         repeats its run about once a second, and fails with the nodes and the cause when the time is over. By default
         there is a single run.
       - A node of a mesh is connected if it responds and is linked with every other listed node that responds. A member
-        of a table is connected if it runs and needs no further step.
+        of a table is connected if it runs and needs no further step. While the later hosts of a first deploy have no
+        server, one that accepts connections may still lack its quorum.
       - The current hosts are those of the C(serial) batch, or only the task's own host with the strategy C(free). If no
         host of the play is a node, as with C(localhost), the task waits for every listed node, and for at least one.
       - A host is a node if its name or address matches a listed node or a member, or if it is in the topology's group

@@ -136,14 +136,12 @@ class ModuleAction(ActionBase):
         return arguments
 
     def _find_problem(self, topology: TopologyDefinition) -> str | None:
-        problem = None
         if named := self._named:
             problem = named.describe_other_state() if "memory" in self.command.spec else None
-            problem = problem or named.describe_obstacle(self.needs_driver, self._connection.transport == "local")
-        is_checked = named or OWN_TASK in topology.variables  # a machine's other variables may resemble ours
-        return (
-            add_topology_prefix(topology.name, problem) if problem else topology.find_problem() if is_checked else None
-        )
+            if problem := problem or named.describe_obstacle(self.needs_driver, self._connection.transport == "local"):
+                return add_topology_prefix(topology.name, problem)
+        # Outside the role, a machine's other variables may resemble ours.
+        return topology.find_problem() if named or OWN_TASK in topology.variables else None
 
     def _complete_arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         given = self._given_arguments(variables)

@@ -54,7 +54,7 @@ def place_role(named: NamedTask, templar: Templar, entry: str, is_on_controller:
             "ansible.builtin.include_tasks": {"file": entry, "apply": keywords},
             "vars": {
                 **references,
-                **_shield_connection(named, templar),
+                **_shield_connection(named),
                 NAMED_IN_ROLE: {"name": topology.name, "is_on_controller": is_on_controller},
             },
         }
@@ -65,7 +65,7 @@ def place_role(named: NamedTask, templar: Templar, entry: str, is_on_controller:
     return run_once_for_batch(named.task, variables, templar, topology.name, write_file)
 
 
-def _shield_connection(named: NamedTask, templar: Templar) -> dict[str, Any]:
+def _shield_connection(named: NamedTask) -> dict[str, Any]:
     """Return variables that keep the play's connection settings for its servers, and away from the topology's place."""
     topology, task = named.topology, named.task
     of_play = task.get_variable_manager().get_vars(play=task.get_play(), task=task)
@@ -79,6 +79,6 @@ def _shield_connection(named: NamedTask, templar: Templar) -> dict[str, Any]:
     }
     shields: dict[str, Any] = {}
     for name in of_play.keys() & of_place.keys():
-        shields[f"__converge_{name}"] = [templar.template(of_play[name]), of_place[name]]
+        shields[f"__converge_{name}"] = [of_play[name], of_place[name]]  # unevaluated, as the user wrote it
         shields[name] = f"{{{{ __converge_{name}[({is_place}) | int] }}}}"
     return shields

@@ -15,7 +15,9 @@ from typing import Any
 from ansible.module_utils.common.validation import check_type_list
 from ansible.template import Templar
 
+from ...module_utils._config.argument_spec import DEFAULT_DRIVER
 from ...module_utils._config.topology import parse_fail_on
+from ...module_utils._drivers.registry import get_declared_options
 from ...module_utils._io.text import make_printable
 from ...module_utils._model.errors import OptionError, add_topology_prefix
 from ...module_utils._model.findings import Code
@@ -85,6 +87,9 @@ class _Wait:
             self._add_nodes(status["nodes"])
             outstanding = self._hosts.find_outstanding(self._nodes, status["may_lag"])
             problem = self._describe_problem(outstanding, result)
+            if problem and _lacks_later_hosts_for_quorum(outstanding, result, arguments):
+                self._report(f"{abbreviate_names(outstanding.causes)} has started, and needs later hosts for a quorum")
+                problem = ""
             unknown = abbreviate_names(outstanding.unknown_hosts) if status["may_lag"] else ""
             may_be_new = unknown and self._elapsed < _NEW_NODE_GRACE
             if self._task.check_mode or self._elapsed >= self._timeout or not (problem or may_be_new):
@@ -160,6 +165,19 @@ class _Wait:
         if os.getppid() != self._parent:  # Ansible has exited, so the worker would block while it sends a result
             os._exit(1)
         return not is_interrupted()
+
+
+def _lacks_later_hosts_for_quorum(outstanding: Outstanding, result: Result, arguments: Mapping[str, Any]) -> bool:
+    """Return True in a first deploy of servers that accept connections, but answer only once they have a quorum."""
+    codes = {name: one["code"] for one in result["findings"] for name in one["nodes"]}
+    later = outstanding.later_nodes
+    return (
+        bool(later and get_declared_options(arguments.get("driver") or DEFAULT_DRIVER).keeps_table)
+        and not result["members"]
+        and all(
+            codes.get(name) == (Code.PORT_CLOSED if name in later else Code.UNRESPONSIVE) for name in result["desired"]
+        )
+    )
 
 
 def _without_warnings_about(nodes: frozenset[str], result: Result) -> Result:

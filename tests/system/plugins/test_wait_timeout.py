@@ -204,3 +204,18 @@ def test_first_deploy_does_not_warn_of_the_nodes_of_later_hosts(ansible: Ansible
         hosts = {"web1": nodes[0].address, "web2": nodes[1].address}
         run = _play(ansible, hosts, {"wait_timeout": 1}, "-i", "app.cluster.yml")
         assert [bool(line["result"].get("warnings")) for line in run.results] == [False, True]
+
+
+def test_first_deploy_of_etcd_goes_on_although_the_first_member_has_no_quorum(ansible: Ansible) -> None:
+    with etcds(0) as members:
+        first, second = members.newcomer(), members.newcomer()
+        config, access = {"nodes": [first.node, second.node]}, {"timeout": 1}
+        options = {"strategy": "static", "config": config, "driver": "etcd", "driver_config": access, "wait_timeout": 3}
+        hosts = {"db1": first.address, "db2": second.address}
+        assert [line["host"] for line in _play(ansible, hosts, options).results] == ["db1"], "db1 has not started"
+        first.start(new=[first, second])
+        run = _play(ansible, hosts, options)
+        assert [(line["host"], bool(line["result"].get("failed"))) for line in run.results] == [
+            ("db1", False),
+            ("db2", True),
+        ]
