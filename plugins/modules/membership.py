@@ -112,8 +112,8 @@ options:
   wait_timeout:
     description:
       - How long to wait until the nodes of the play's current hosts are connected members, such as V(5m). The task
-        repeats its run about once a second, and fails with the nodes and the cause when the time is over. By default
-        there is a single run.
+        repeats its run about once a second, and fails with the nodes and the cause when the time is over. If it is
+        not set, there is a single run.
       - A node of a mesh is connected if it responds and is linked with every other listed node that responds. A member
         of a table is connected if it runs and needs no further step. While the later hosts of a first deploy have no
         server, one that accepts connections may still lack its quorum.

@@ -93,12 +93,14 @@ missing:
   returned: always
   type: list
   elements: str
+  sample: [chat@10.0.0.3]
   version_added: 2.0.0
 extra:
   description: The members that the source does not list. See RV(selfheal.cluster.membership#module:extra).
   returned: always
   type: list
   elements: str
+  sample: []
   version_added: 2.0.0
 members:
   description: See RV(selfheal.cluster.membership#module:members).

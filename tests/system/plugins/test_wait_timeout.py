@@ -215,7 +215,5 @@ def test_first_deploy_of_etcd_goes_on_although_the_first_member_has_no_quorum(an
         assert [line["host"] for line in _play(ansible, hosts, options).results] == ["db1"], "db1 has not started"
         first.start(new=[first, second])
         run = _play(ansible, hosts, options)
-        assert [(line["host"], bool(line["result"].get("failed"))) for line in run.results] == [
-            ("db1", False),
-            ("db2", True),
-        ]
+        assert (run.code, [line["host"] for line in run.results]) == (2, ["db1", "db2"])
+        assert f"(wait_timeout): {second.name} on db2" in run.text
