@@ -107,7 +107,7 @@ def test_tarball_changelog_describes_this_release(tarball: Path, files: set[str]
         changes = yaml.safe_load(pipe(archive.extractfile("changelogs/changelog.yaml")))
         shown = pipe(archive.extractfile("CHANGELOG.md")).read().decode()
     assert changes["releases"][version]["changes"]
-    assert f"v{version}".replace(".", r"\.") in shown
+    assert f"v{version}".replace(".", r"\.").replace("-", r"\-") in shown
 
 
 def test_installed_playbooks_run_by_their_collection_names(installed: Ansible, nodes: list[Beam]) -> None:
