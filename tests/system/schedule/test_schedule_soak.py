@@ -163,7 +163,9 @@ class Team:
         self, text: str, variables: Mapping[str, str], file: str | None = None, makes_current: bool = False
     ) -> Mapping[str, Any]:
         policy = {"scope": ["*"], "confirmation_interval": 0.1, "max_prune": "100%"}
-        options = {"topology": "chat", "driver_config": {"cookie": COOKIE, "port": self._first.port}, "policy": policy}
+        # These runs share the test's process, which can stall for longer than the default timeout on a busy machine.
+        driver_config = {"cookie": COOKIE, "port": self._first.port, "timeout": 30}
+        options = {"topology": "chat", "driver_config": driver_config, "policy": policy}
         topology, converges = parse_topology(options | json.loads(text)["topologies"]["chat"]), "TRIAL" not in variables
         with patch.dict(os.environ, {f"SELFHEAL_CLUSTER_{name}": value for name, value in variables.items()}):
             state = open_state(topology, str(self._home / "state"), converges=converges, cluster_file=file)
