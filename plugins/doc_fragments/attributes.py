@@ -26,7 +26,7 @@ attributes:
 attributes:
   action_group:
     description: Use C(group/selfheal.cluster.cluster) in C(module_defaults) to set defaults for this module. Each
-      module takes those of the group's defaults for which it has an option.
+      module ignores a default for an option that it does not have.
     support: full
     membership:
       - selfheal.cluster.cluster

@@ -18,7 +18,7 @@ topology:
   - Such a task's O(policy) and O(driver_config) change single keys, and O(policy.protect) is added to. Its other
     options replace the topology's. It cannot change O(config), O(driver), O(extra_sources), O(memory) or
     O(policy.scope), which select the state. The topology's templates see the play's variables, but not its host's.
-  - The task's own C(environment) applies, and so does that of a play for the controller.
+  - The task uses its own C(environment), and that of a play for the controller.
   - A task with its own O(strategy) keeps its options, and runs on its own host.
   - A task without a name keeps no state unless it sets O(memory), so it never makes a delayed removal
     (O(policy.absent_for)). For example, a running node that has left DNS stays. Set a name to change that.

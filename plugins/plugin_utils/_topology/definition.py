@@ -42,7 +42,7 @@ class TopologyDefinition:
     stand_in: Host | None = None
 
     def resolve(self, variable: str) -> Any:
-        """Return a variable's value. That of ``policy`` or ``driver_config`` has the keys of all its layers."""
+        """Return a variable's value. The layers of ``policy`` and ``driver_config`` are merged by key."""
         layers = (self.variables, *self.layers[::-1]) if variable in MERGED_VARIABLES else (self.variables,)
         values = {id(one[variable]): one[variable] for one in layers if variable in one}
         written = [with_secrets_read(variable, one, self.variables, self.loader) for one in reversed(values.values())]
