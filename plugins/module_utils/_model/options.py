@@ -152,7 +152,7 @@ class StrategyOptions(Options):
     ``watchable``: the source pushes changes, so it does not have to be polled.
     ``has_ttl``: answers have a time to live.
     ``samples``: a complete answer may be a random subset of the nodes.
-    ``lacks_not_ready``: a complete answer omits members that are running but not ready.
+    ``may_be_written``: a person writes the list by hand, unless the discovery says that it is generated.
     ``has_cross_check``: returns whether the source has a second query that checks if an unlisted node still runs.
     ``lists_full_names``: returns whether the source can supply full ``name@host`` node names by itself.
     ``reads_project``: the project's files may hold the nodes, so two copies of the project may list different ones.
@@ -166,7 +166,7 @@ class StrategyOptions(Options):
     watchable: bool = False
     has_ttl: bool = False
     samples: bool = False
-    lacks_not_ready: bool = False
+    may_be_written: bool = False
     has_cross_check: Callable[[Mapping[str, Any]], bool] = unsupported_for_any_config
     lists_full_names: Callable[[Mapping[str, Any]], bool] = unsupported_for_any_config
     reads_project: bool = False
@@ -176,7 +176,7 @@ class StrategyOptions(Options):
     @property
     def may_omit_live_members(self) -> bool:
         """Whether the source may omit running members. If so, the default wait before a prune is several minutes."""
-        return self.samples or self.lacks_not_ready
+        return self.samples or self.has_ttl
 
 
 @dataclass(frozen=True)

@@ -131,7 +131,6 @@ KUBERNETES_DNS = StrategyOptions(
         **_RESOLVER_OPTIONS,
     },
     source=("service", "node_basename"),
-    lacks_not_ready=True,
     has_ttl=True,
     advise_on_host=partial(_advise_on_dns_host, ADDRESS_FIELDS),
 )
@@ -146,7 +145,6 @@ KUBERNETES_DNS_SRV = StrategyOptions(
         **_RESOLVER_OPTIONS,
     },
     source=("service", "namespace", "cluster_domain", "node_basename"),
-    lacks_not_ready=True,
     has_ttl=True,
     advise_on_host=partial(_advise_on_dns_host, SERVICE_SRV_FIELDS),
 )
@@ -191,5 +189,6 @@ STATIC = StrategyOptions(
     # There is no ``source``: an edit of the list, or of how its names are written, keeps the state directory.
     lists_full_names=lambda config: True,
     reads_project=True,
+    may_be_written=True,
     advise_on_host=_advise_on_static_host,
 )

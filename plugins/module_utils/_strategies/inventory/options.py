@@ -61,5 +61,6 @@ INVENTORY = StrategyOptions(
     source=("sources", "hosts", "name_variable", "address_variable", "node_basename"),
     lists_full_names=lambda config: bool(config["name_variable"]),
     reads_project=True,
+    may_be_written=True,
     advise_on_host=_advise_on_host,
 )
