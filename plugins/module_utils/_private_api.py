@@ -88,6 +88,19 @@ def current_task() -> Any:
         return None
 
 
+def changed_task_counts() -> dict[str, int] | None:
+    """Return how many tasks of each host have reported a change, or None if ansible-core does not expose it.
+
+    A worker is a fork, so its stack still has the strategy, with the statistics from just before this task.
+    """
+    frame: Any = sys._getframe()
+    while frame:
+        with suppress(KeyError, AttributeError):
+            return dict(frame.f_locals["self"]._tqm._stats.changed)
+        frame = frame.f_back
+    return None
+
+
 def hide_task_source(task: Any) -> None:
     """Stop Ansible from printing the playbook lines of a failed task, if this ansible-core release allows it."""
     task._ds = None

@@ -121,16 +121,27 @@ def _encode_maintenance(records: Mapping[str, MaintenanceRecord], _document: Doc
         "maintenance_voters": [name for name, one in records.items() if one.voter],
         "maintenance_source": {name: [one.pod, one.listed] for name, one in records.items()},
         "maintenance_rolling": {name: one.rolling for name, one in records.items() if one.rolling},
+        "maintenance_process": {name: [one.run_id, one.is_restart_due] for name, one in records.items()},
     }
 
 
 def _decode_maintenance(stored: Mapping[str, Any], document: Document) -> dict[str, MaintenanceRecord]:
-    codec = record(MaintenanceRecord, NUMBER, TEXT, TEXT, TEXT, TEXT, TEXT, optional(TEXTS), FLAG, TEXT)
+    codec = record(
+        MaintenanceRecord, NUMBER, TEXT, TEXT, TEXT, TEXT, TEXT, optional(TEXTS), FLAG, TEXT, optional(TEXT), FLAG
+    )
     sources, voters = stored.get("maintenance_source", {}), stored.get("maintenance_voters", ())
-    rolling = stored.get("maintenance_rolling", {})
+    rolling, processes = stored.get("maintenance_rolling", {}), stored.get("maintenance_process", {})
     return {
         name: codec.decode(
-            [*one[:4], name, *sources.get(name, ("", None)), name in voters, rolling.get(name, "")], document
+            [
+                *one[:4],
+                name,
+                *sources.get(name, ("", None)),
+                name in voters,
+                rolling.get(name, ""),
+                *processes.get(name, (None, False)),
+            ],
+            document,
         )
         for name, one in stored.get("maintenance", {}).items()
     }

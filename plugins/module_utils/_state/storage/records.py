@@ -26,6 +26,9 @@ class MaintenanceRecord(NamedTuple):
     maintenance began. They identify a member that returns under another name or ID.
     ``voter``: whether the member had a vote when the maintenance began.
     ``rolling``: ``running`` if the playbook ``rolling`` has begun the maintenance, or ``stopped`` if it has given up.
+    ``run_id``: the member's process before the user's tasks. It is empty if the member showed none, and None if there
+    is no restart to wait for.
+    ``is_restart_due``: whether earlier tasks may have scheduled a restart of that process.
     """
 
     until: float
@@ -37,6 +40,8 @@ class MaintenanceRecord(NamedTuple):
     listed: Optional[tuple[str, ...]] = None
     voter: bool = False
     rolling: str = ""
+    run_id: Optional[str] = None
+    is_restart_due: bool = False
 
 
 class PendingChange(NamedTuple):

@@ -35,6 +35,7 @@ SURVEYS = {
         _question("rolling_skip", "Members to skip, separated by commas"),
         _question("rolling_wait_timeout", "The time limit for each wait (default: 10m)"),
         _question("rolling_expires_after", "When a member's maintenance expires (default: 1h)"),
+        _question("rolling_expect_restart", "Must a member restart if the tasks change something?", **_YES_OR_NO),
         _question("rolling_take_over", "Continue the maintenance that a failed job has left?", **_YES_OR_NO),
         _question("rolling_leader_first", "Restart the leader first, if a changed setting needs that?", **_YES_OR_NO),
         _question(

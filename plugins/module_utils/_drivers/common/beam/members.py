@@ -168,6 +168,9 @@ class BeamMembers:
         """Return the number that a node draws at each start, and the name and version of its release."""
         try:
             creation = await self.call_member(name, RemoteCall("erlang", "system_info", [Atom("creation")]))
+            if creation in range(4):  # a custom epmd module may repeat its number, so add the second of the start
+                offset = await self.call_member(name, RemoteCall("erlang", "time_offset", [Atom("second")]))
+                creation = f"{creation}.{offset}"
             script = await self.call_member(name, RemoteCall("init", "script_id", []))
             release = " ".join("".join(map(chr, part)) for part in script)
         except (UnreachableError, BadRpc, TypeError, ValueError, OverflowError):
