@@ -104,8 +104,9 @@ driver_config.max_lag: The time within which a member must reach the leader's po
 driver_config.mesh_only:
   - Whether to manage links even if the nodes also keep a member table, as RabbitMQ and a shared Mnesia database do. In
     such a cluster, links do not determine membership. Without this option, the driver therefore disconnects none of
-    these nodes, does not connect RabbitMQ nodes, and does not report the cluster as C(whole).
-  - A partition of Mnesia is reported with or without this option. CouchDB's member list is checked only without it.
+    these nodes. It also does not connect RabbitMQ nodes, or report them as C(whole).
+  - A partition of Mnesia, or a listed node with a schema of its own, is reported with or without this option. CouchDB's
+    member list is checked only without it.
   - Do not set it for a RabbitMQ cluster. A prune would cut links and leave RabbitMQ partitioned.
 driver_config.min_primaries:
   - The fewest primaries that a drain may leave. Two primaries cannot elect a replica when one of them fails.

@@ -21,8 +21,8 @@ class EmbeddedDatabase(NamedTuple):
     """Software, such as a database, that runs on the nodes of a mesh and tracks its own cluster membership.
 
     ``allows_connects``: whether linking two nodes is harmless to the system.
-    The ``to_*`` fields hold advice for messages: how to remove a member, add a node, configure the topology, and end a
-    partition.
+    The ``to_*`` fields hold advice for messages: how to remove a member, link a node, configure a topology whose links
+    do not show the system's health, end a partition, and add a node to the system's member list.
     """
 
     name: str
@@ -31,6 +31,7 @@ class EmbeddedDatabase(NamedTuple):
     to_connect: str
     to_configure: str
     to_heal: str = ""
+    to_add: str = ""
 
 
 class EmbeddedDatabaseReport(NamedTuple):
@@ -41,6 +42,7 @@ class EmbeddedDatabaseReport(NamedTuple):
     and the other members, which may just be stopped.
     ``is_ignored``: the system does not restrict the whole mesh, as with the option ``mesh_only``.
     ``members``: the system's member list, if it is to be compared with the source. These nodes are never pruned.
+    ``is_local``: the system shares nothing with other nodes. That is a fault only if other nodes do share it.
     """
 
     system: EmbeddedDatabase
@@ -49,6 +51,7 @@ class EmbeddedDatabaseReport(NamedTuple):
     apart: frozenset[str] = frozenset()
     is_ignored: bool = False
     members: Optional[frozenset[str]] = None
+    is_local: bool = False
 
 
 class MemberEntry(NamedTuple):

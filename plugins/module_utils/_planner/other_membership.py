@@ -26,7 +26,7 @@ def why_disconnect_is_unsafe(name: str, observation: Observation, rules: Rules) 
         return None
     for observer, view in observation.views.items():
         if observer != name and view.table and name in (view.table.members or ()):
-            return f"{view.table.system.name}'s member list still has the node. {view.table.system.to_leave}"
+            return f"{view.table.system.name}'s member list still has the node: {view.table.system.to_leave}"
     if not observation.embedded_database_reports:
         return None
     return f"{_describe_database_nodes(observation)}: {_most_restrictive_database(observation).to_leave}"
@@ -61,7 +61,9 @@ def describe_embedded_database_faults(observation: Observation, rules: Rules) ->
         system = partitioned[0].system
         sides = sorted({abbreviate_names(report.side) for report in partitioned})
         yield f"{system.name} is partitioned into {' and '.join(f'({side})' for side in sides)}: {system.to_heal}"
-    elif observation.embedded_database_reports and "list_nodes" in rules.by_link:
+    elif "list_nodes" in rules.by_link and any(
+        report.system.to_configure for report in observation.embedded_database_reports.values()
+    ):
         yield (
             "the links between nodes do not show whether this cluster is healthy: "
             f"{_describe_database_nodes(observation)}; "
@@ -81,20 +83,25 @@ def compare_member_lists(
     """Yield a message for each way in which a database's own member list differs from the source."""
     reports = {name: view.table for name, view in observation.views.items() if view.table and name in discovery.names}
     lists = {name: report.members for name, report in sorted(reports.items()) if report.members}
-    if not lists:
+    shared = [name for name in lists if not reports[name].is_local]
+    if not shared:
         return
     # A new node lists only itself, so the longest list is probably the cluster's.
-    reference = max(lists, key=lambda name: len(lists[name]))
+    reference = max(shared, key=lambda name: len(lists[name]))
     system, members = reports[reference].system, lists[reference]
     subject = f"{system.name}'s member list on {reference}"
-    ready = lists.keys() & {node.name for node in discovery.nodes if node.state == READY}
-    if missing := ready - members:
-        yield f"{subject} lacks {abbreviate_names(missing)}, so they are not one cluster. {system.to_connect}"
-    if behind := [name for name in ready & members if lists[name] != members]:
+    ready = observation.views.keys() & {node.name for node in discovery.nodes if node.state == READY}
+    if missing := ready.intersection(lists) - members:
+        yield f"{subject} lacks {abbreviate_names(missing)}, so they are not one cluster. {system.to_add}"
+    if reset := (ready & members & lists.keys()).difference(shared):
+        yield f"{subject} has {abbreviate_names(reset)}, where {system.name} runs by itself. {system.to_add}"
+    if not reports[reference].is_ignored and (stopped := (ready & reports[reference].apart).difference(lists)):
+        yield f"{subject} has {abbreviate_names(stopped)}, where {system.name} is not running. Start it there"
+    if behind := [name for name in ready.intersection(members, shared) if lists[name] != members]:
         yield f"{subject} differs from that on {abbreviate_names(behind)}. This clears when the list has replicated"
     unlisted = members - discovery.names if discovery.status == COMPLETE else ()
     if surplus := [name for name in unlisted if not is_protected(name)]:
-        yield f"{subject} has {abbreviate_names(surplus)}, which the source does not list. {system.to_leave}"
+        yield f"{subject} has {abbreviate_names(surplus)}, which the source does not list: {system.to_leave}"
 
 
 def _most_restrictive_database(observation: Observation) -> EmbeddedDatabase:

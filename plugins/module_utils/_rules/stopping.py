@@ -352,7 +352,7 @@ class StopRules:
             if optional:
                 yield f"{abbreviate_names(optional)} will be unavailable while {name} is stopped"
             report = self._observation.views[name].table if name in self._observation.views else None
-            if report and not self._table:
+            if report and not (report.is_local or self._table):
                 yield (
                     f"{name} runs {report.system.name}, but this topology's driver does not check that system's quorum "
                     "and replicas"

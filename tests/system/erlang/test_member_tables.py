@@ -9,6 +9,7 @@ with ``two`` leave them as one cluster, except the last, which leaves them parti
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
@@ -226,7 +227,7 @@ def test_nodes_that_share_a_mnesia_table_are_not_disconnected(tmp_path: Path) ->
             result = heal(wanted)
             assert is_unchanged_and_not_converged(result)
             assert refused(result) == {("prune", stray.name, "other_membership")}
-            assert "Mnesia keeps its own member table" in result["reasons"][0]
+            assert "mnesia:del_table_copy" in str(result["refusal_causes"])
         # A node whose Mnesia is stopped is still in the other node's schema.
         other.eval("mnesia:stop()")
         assert refused(heal([one, third])) == {("prune", other.name, "other_membership")}
@@ -247,9 +248,34 @@ def test_missing_link_is_added_between_nodes_with_mnesia(tmp_path: Path) -> None
         share(one, other)
         result = heal(nodes)
         assert [action["node"] for action in result["connected"]] == [third.name]
-        assert (result["converged"], refused(result)) == (False, set())
+        assert (result["verdict"], refused(result)) == ("whole", set())
         wait_whole(nodes)
         assert (heal(nodes)["changed"], heal(nodes, **MESH_ONLY)["converged"]) == (False, True)
+
+
+@pytest.mark.long
+def test_node_with_a_mnesia_schema_of_its_own_is_reported_until_the_advice_is_followed(tmp_path: Path) -> None:
+    with beams(3) as nodes:
+        own, one, other = nodes
+        join(nodes)
+        start_mnesia(nodes, tmp_path)
+        share(one, other)
+        own.eval("{atomic, ok} = mnesia:change_table_copy_type(schema, node(), disc_copies)")
+        own.eval("{atomic, ok} = mnesia:create_table(kept, [{disc_copies, [node()]}]), mnesia:dirty_write({kept, a, 1})")
+        for options in ({}, MESH_ONLY):
+            result = heal(nodes, **options)
+            (reason,) = result["reasons"]
+            assert (result["verdict"], f"lacks {own.name}" in reason) == ("not_whole", True)
+
+        advice = re.findall(r"mnesia:\w+\(\S*(?: \[Member\])?\)", reason)
+        own.eval(", ".join([f'File = "{tmp_path}/copy"', f"Member = '{one.name}'", *advice]))
+        assert [heal(nodes, **options)["verdict"] for options in ({}, MESH_ONLY)] == ["whole"] * 2
+        assert "{kept,a,1}." in (tmp_path / "copy").read_text()
+
+        own.kill()
+        wait_whole([one, other])
+        assert f"has {own.name}, which the source does not list" in heal([one, other])["reasons"][0]
+        assert heal([one, other], **MESH_ONLY)["verdict"] == "whole"
 
 
 @pytest.mark.parametrize("options", [{}, MESH_ONLY], ids=["default", "mesh_only"])
@@ -276,9 +302,11 @@ def test_mnesia_partition_is_reported_until_the_advised_repair(tmp_path: Path, o
         other.eval("mnesia:dirty_write({kept, order, 1})")  # the operator gives up the side with the only copy
         assert other.eval(f'mnesia:dump_to_textfile("{tmp_path}/copy")') == "ok"
         other.eval("mnesia:stop()")
-        assert heal(nodes, **options)["verdict"] == healthy, "a stopped node is not a partition"
+        result = heal(nodes, **options)
+        assert result["verdict"] == ("whole" if options else "not_whole"), "a stopped node is not a partition"
+        assert options or f"{other.name}, where Mnesia is not running" in result["reasons"][0]
         assert other.eval("mnesia:start()") == "ok"
-        assert heal(nodes, **options)["verdict"] == healthy == ("whole" if options else "not_whole")
+        assert heal(nodes, **options)["verdict"] == healthy == "whole"
         assert other.eval("{mnesia:wait_for_tables([kept], 9000), mnesia:dirty_read(kept, order)}") == "{ok,[]}"
         assert "{kept,order,1}." in (tmp_path / "copy").read_text()
 

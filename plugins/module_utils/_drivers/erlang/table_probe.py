@@ -33,7 +33,7 @@ from ..common.beam.forms import (
 from ..common.beam.table_systems import COUCHDB, MNESIA, RABBITMQ
 
 _UNDEFINED = erlang_atom("undefined")
-_SHARED_MNESIA = "mnesia"
+_MNESIA_SCHEMA = "mnesia"
 _COUCHDB_NODES = "mem3_nodes"
 _UNKNOWN = "unknown"
 _NO_TABLE = "false"
@@ -87,11 +87,8 @@ _SIDE = erlang_if(
     ),
     EMPTY,
 )
-_SHARED_SCHEMA = erlang_tuple(erlang_atom(_SHARED_MNESIA), _OTHER_NODES, try_catch(_SIDE, EMPTY))
-_MNESIA = try_catch(
-    erlang_if(erlang_operator("=:=", _OTHER_NODES, EMPTY), erlang_atom(_NO_TABLE), _SHARED_SCHEMA),
-    erlang_atom(_NO_TABLE),
-)
+_SCHEMA = erlang_tuple(erlang_atom(_MNESIA_SCHEMA), _OTHER_NODES, try_catch(_SIDE, EMPTY))
+_MNESIA = try_catch(_SCHEMA, erlang_atom(_NO_TABLE))
 _COUCHDB_OR_MNESIA = erlang_if(
     erlang_operator("=:=", erlang_call("ets", "whereis", erlang_atom(_COUCHDB_NODES)), _UNDEFINED),
     _MNESIA,
@@ -116,9 +113,13 @@ def parse_table_report(answer: Any) -> Optional[EmbeddedDatabaseReport]:
     """
     if answer == _NO_TABLE:
         return None
-    if isinstance(answer, tuple) and len(answer) == 3 and answer[0] == _SHARED_MNESIA:
+    if isinstance(answer, tuple) and len(answer) == 3 and answer[0] == _MNESIA_SCHEMA:
         others, side = (parse_node_names(names, "Mnesia's db_nodes") for names in answer[1:])
-        return EmbeddedDatabaseReport(MNESIA, side=side, apart=others - side if side else frozenset())
+        if not side:  # Mnesia is starting or stopping
+            return EmbeddedDatabaseReport(MNESIA) if others else None
+        return EmbeddedDatabaseReport(
+            MNESIA, side=side, apart=others - side, is_ignored=not others, members=others | side, is_local=not others
+        )
     if isinstance(answer, tuple) and len(answer) == 2 and answer[0] == _COUCHDB_NODES:
         # The list is empty until the server has loaded it.
         members = parse_node_names(answer[1], "mem3:nodes()")

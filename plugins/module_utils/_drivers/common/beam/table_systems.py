@@ -34,32 +34,35 @@ MNESIA = EmbeddedDatabase(
     allows_connects=True,
     to_leave=(
         f"removing the node deletes the tables that only it holds, so first {_COPY} on it. Then stop Mnesia on it, and "
-        "run mnesia:del_table_copy(schema, Node) on another member"
+        "run mnesia:del_table_copy(schema, Node) on another member. If links alone define this cluster's membership, "
+        "set driver_config.mesh_only: true"
     ),
     to_connect=(
         "the node's missing connections can only be restored by leaving and rejoining. A restart can lose the records "
         f"that only this node has, so first {_COPY} on it. Then restart the node"
     ),
-    to_configure=(
-        "no node is pruned; if Erlang connections alone define this cluster's membership, set "
-        "driver_config.mesh_only: true"
-    ),
+    to_configure="",
     to_heal=(
         "each side misses the other's writes, and links do not repair that. Choose the side to keep. The others lose "
         f"what they wrote since the partition, so first {_COPY} on each of their nodes. Then run mnesia:stop() on all "
         "those nodes, and after that mnesia:start() on each"
+    ),
+    to_add=(
+        f"A node must give up its own tables to join, so first {_COPY} on it. Then run mnesia:stop(), "
+        "mnesia:delete_schema([node()]), mnesia:start() and mnesia:change_config(extra_db_nodes, [Member]) on it"
     ),
 )
 COUCHDB = EmbeddedDatabase(
     "CouchDB",
     allows_connects=True,
     to_leave=(
-        "To remove a node, first move its shards to other members, because it may have their only copy. Then send "
+        "to remove a node, first move its shards to other members, because it may have their only copy. Then send "
         "DELETE /_node/_local/_nodes/NODE?rev=REVISION to a member"
     ),
-    to_connect=(
+    to_connect="",
+    to_configure="",
+    to_add=(
         "A join makes one of two databases with the same name unreadable, so first check with GET /_all_dbs that one "
         "side has none. Then send PUT /_node/_local/_nodes/NODE with the body {} to the other side, for each empty node"
     ),
-    to_configure="",
 )

@@ -20,6 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms im
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import EmbeddedDatabaseReport
 
+A, B, C = (frozenset({f"{name}@x"}) for name in "abc")
 STATIC = {
     "topology": "queue",
     "strategy": "static",
@@ -35,7 +36,12 @@ STATIC = {
         ((Atom("mnesia"), [Atom("b@x")], []), EmbeddedDatabaseReport(MNESIA)),
         (
             (Atom("mnesia"), [Atom("b@x"), Atom("c@x")], [Atom("a@x"), Atom("b@x")]),
-            EmbeddedDatabaseReport(MNESIA, side=frozenset({"a@x", "b@x"}), apart=frozenset({"c@x"})),
+            EmbeddedDatabaseReport(MNESIA, side=A | B, apart=C, members=A | B | C),
+        ),
+        ((Atom("mnesia"), [], []), None),
+        (
+            (Atom("mnesia"), [], [Atom("a@x")]),
+            EmbeddedDatabaseReport(MNESIA, side=A, is_ignored=True, members=A, is_local=True),
         ),
         ([], EmbeddedDatabaseReport(RABBITMQ)),
         ([Atom("app@10.0.0.2")], EmbeddedDatabaseReport(RABBITMQ, frozenset({"app@10.0.0.2"}))),

@@ -97,15 +97,47 @@ def test_nodes_that_share_mnesia_may_be_connected_but_not_made_to_leave_and_rejo
     assert not has_cluster_settled(planned)
 
 
-@pytest.mark.parametrize("table", [RABBIT, SHARED])
-def test_fully_connected_nodes_are_not_converged_if_rabbitmq_or_mnesia_manages_their_membership(table) -> None:
-    planned = plan(discovered(1, 2), with_tables(mesh((1, 2)), {2: table}), AT_ONCE, TRANSITIVE)
+def test_fully_connected_nodes_are_not_converged_if_rabbitmq_manages_their_membership() -> None:
+    planned = plan(discovered(1, 2), with_tables(mesh((1, 2)), {2: RABBIT}), AT_ONCE, TRANSITIVE)
     assert not planned.actions
     assert not planned.converged
     (reason,) = planned.blockers
-    assert f"{table.system.name} keeps its own member table on {name(2)}" in reason
+    assert f"RabbitMQ keeps its own member table on {name(2)}" in reason
     # mesh_only would partition a RabbitMQ cluster, so it must not be advised there.
-    assert ("driver_config.mesh_only: true" in reason) == (table is SHARED)
+    assert "mesh_only" not in reason
+
+
+def schema(members, running=None, **fields):
+    """Return the report of a running Mnesia. The nodes' names are letters."""
+    side, is_local = frozenset(running or members), len(members) == 1
+    fields = {"is_ignored": is_local, "is_local": is_local, "members": frozenset(members), **fields}
+    return {"table": EmbeddedDatabaseReport(MNESIA, side=side, apart=frozenset(members) - side, **fields)}
+
+
+@pytest.mark.parametrize(
+    ("views", "fault"),
+    [
+        pytest.param({one: schema("abc") for one in "abc"}, "", id="one schema"),
+        pytest.param({one: schema(one) for one in "abc"}, "", id="only local schemas"),
+        pytest.param({one: schema("ab") for one in "ab"}, "", id="a node without Mnesia"),
+        pytest.param({"a": schema("a"), "b": schema("bc"), "c": schema("bc")}, "on b lacks a,", id="its own schema"),
+        pytest.param({"a": schema("abc", "a"), "c": schema("abc", "c")}, "has b, where Mnesia is not", id="stopped"),
+        pytest.param({one: schema("abc", "ab", is_ignored=True) for one in "ab"}, "", id="stopped, with mesh_only"),
+        pytest.param(
+            {"a": schema("abc", "ab"), "b": schema("abc", "ab"), "c": schema("c")},
+            "has c, where Mnesia runs by itself",
+            id="a lost disk",
+        ),
+        pytest.param({one: schema("abcd", "abc") for one in "abc"}, "has d, which the source", id="an unlisted node"),
+        pytest.param(
+            {"a": schema("abc"), "b": schema("ab"), "c": schema("abc")}, "differs from that on b.", id="a late list"
+        ),
+    ],
+)
+def test_nodes_of_a_shared_mnesia_schema_are_compared_with_the_source(views, fault) -> None:
+    planned = plan(listing("abc"), lettered("abc", **views), AT_ONCE, PAIRWISE)
+    found = [one for one in planned.blockers if "partitioned" not in one]
+    assert [fault in one for one in found] == [True] * bool(fault)
 
 
 @pytest.mark.parametrize("option", ["connect", "disconnect", "list_nodes"])
