@@ -17,6 +17,7 @@ from ..modules.maintenance import COMMAND
 from ..plugin_utils._actions.module_action import ModuleAction
 from ..plugin_utils._inventory.machines import all_hosts, describe_machines, discovered_node_name
 from ..plugin_utils._inventory.source_options import TopologyError
+from ..plugin_utils._rolling.changes import describe_progress, note_call, note_own_change
 from ..plugin_utils._runner.interruption import is_interrupted
 from ..plugin_utils._topology.batch import hosts_in_step
 
@@ -28,9 +29,23 @@ class ActionModule(ModuleAction):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result = super().run(tmp, task_vars)
+        if task_vars and "__rolling_step" not in task_vars:
+            self._note_progress(result, task_vars["inventory_hostname"])
         if is_interrupted() and not result.get("failed"):  # the next task would stop the member
             return {**result, "failed": True, "msg": "the task was interrupted. It is safe to run the play again"}
         return result
+
+    def _note_progress(self, result: Mapping[str, Any], host: str) -> None:
+        """Store what later calls need to tell whether the user's tasks have changed something since this call."""
+        if result.get("changed") and not (result.get("failed") or self._task.changed_when):
+            note_own_change(host)
+        if "members" in result and not result.get("failed"):
+            members = result["members"] if self._task.args.get("state") != "absent" else ()
+            note_call(self._key, {one["name"]: one["run_id"] for one in members})
+
+    @property
+    def _key(self) -> list[Any]:
+        return [self._task.args.get("topology"), self._task.args.get("node")]
 
     def _check_for_separate_records(self, variables: Mapping[str, Any]) -> None:
         """Warn if each server would keep its own record. Raise TopologyError if they could then stop together."""
@@ -52,7 +67,7 @@ class ActionModule(ModuleAction):
         Display().warning(f"{cause}, such as one that an earlier run has left. {remedy}")
 
     def _given_arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
-        """Add the arguments that come from the play: its process, its machines and its current batch."""
+        """Add the arguments that come from the play: its process, its machines, its batch and its progress."""
         self._check_for_separate_records(variables)
         ansible, node, known = parent_process(), str(self._task.args.get("node")), all_hosts(variables)
 
@@ -62,7 +77,10 @@ class ActionModule(ModuleAction):
         is_host = node in known
         hosts = [host for host in variables["ansible_play_hosts_all"] if host in known]
         batch = hosts_in_step(self._task, variables, self._templar)
+        # The other hosts of the play work on their own members.
+        others = {*variables["ansible_play_hosts_all"]} - {variables["inventory_hostname"]}
         return {
+            "progress": describe_progress(self._key, () if self._task.run_once else others),
             "holder": process_identity((ansible and ansible.pid) or os.getpid()),
             "machines": describe_machines([*hosts, *[node] * is_host], variables, self._templar),
             "batch": batch and [member_or_host(host) for host in batch],

@@ -14,6 +14,7 @@ from ansible import constants as C
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
+from ansible.template import trust_as_template
 from ansible.utils.display import Display
 
 from ..module_utils._config.values import parse_duration
@@ -28,6 +29,7 @@ from ..plugin_utils._inventory.escaping import escape_templates
 from ..plugin_utils._inventory.machines import all_hosts, find_discovered_hosts
 from ..plugin_utils._report.table import TableLine, wrap_text
 from ..plugin_utils._report.terminal import print_lines
+from ..plugin_utils._rolling.changes import count_changes, has_changed_since
 from ..plugin_utils._rolling.limit import check_limit
 from ..plugin_utils._rolling.planner import RollingPlanner
 from ..plugin_utils._rolling.report import RollingProgress
@@ -83,7 +85,8 @@ class ActionModule(ActionBase):
 
     def _plan_run(self) -> Result:
         self._validate_variables()
-        tasks = TaskFile(self._resolve("rolling_tasks"), self._resolve("topology_directory"), self._loader)
+        name, directory = self._resolve("rolling_tasks"), self._resolve("topology_directory")
+        tasks = TaskFile(name, directory, self._loader, lambda text: self._templar.template(trust_as_template(text)))
         check_limit(self._variables)
         read = []
         for action in (membership_info, nodes_info):
@@ -137,7 +140,7 @@ class ActionModule(ActionBase):
         except AnsibleConnectionFailure as error:
             visit["unreachable"] = truncate_to_one_line(str(error))
         else:
-            visit["started"] = True
+            visit.update(started=True, changes=count_changes())
         self._record_progress()
         return {} if visit.get("started") else self._describe_failure()
 
@@ -162,7 +165,8 @@ class ActionModule(ActionBase):
                 step = self._plan["steps"][len(self._visits) - 1]
                 visit["undo"] = self._maintain(step, not force, state="absent", force=force, wait_timeout=_UNDO_TIMEOUT)
         if self._visits:
-            self._maintain(self._plan["steps"][len(self._visits) - 1], False, rolling=STOPPED)
+            step = self._plan["steps"][len(self._visits) - 1]
+            self._maintain(step, False, rolling=STOPPED, progress=self._describe_tasks())
         return self._record_progress()
 
     def _stop(self) -> Result:
@@ -175,9 +179,17 @@ class ActionModule(ActionBase):
         if not self._visits:
             return True
         step = self._plan["steps"][len(self._visits) - 1]
-        end = self._visits[-1]["end"] = self._maintain(step, state="absent", **options)
+        end = self._visits[-1]["end"] = self._maintain(step, state="absent", progress=self._describe_tasks(), **options)
         self._record_progress()
         return not end.get("failed")
+
+    def _describe_tasks(self) -> Result:
+        """Return the option ``progress`` for the current maintenance."""
+        visit = self._visits[-1]
+        # This step's own change would count in the next step, so the answer is kept.
+        visit.setdefault("changed", bool(visit.get("started")) and has_changed_since(visit["changes"]))
+        run_ids = {one["name"]: one["run_id"] for one in visit["begin"].get("members", ())}
+        return {"changed": visit["changed"], "run_ids": run_ids}
 
     def _maintain(self, step: Result, shows_warnings: bool = True, **options: Any) -> Result:
         arguments = {
@@ -185,8 +197,10 @@ class ActionModule(ActionBase):
             "unit": self._resolve("rolling_unit"),
             "machines": self._plan["machines"],
             "leader_first": self._plan["leader_first"],
+            "expect_restart": self._resolve_flag("rolling_expect_restart", True),
             "wait_timeout": self._resolve("rolling_wait_timeout"),
             "take_over": self._resolve("rolling_take_over"),
+            "progress": {},  # the module's action plugin would count the changes of the whole run
             **options,
         }
         given = {name: value for name, value in arguments.items() if value not in (None, "")}  # as in an empty survey
@@ -231,6 +245,7 @@ class ActionModule(ActionBase):
         for name in ("rolling_wait_timeout", "rolling_expires_after"):
             if name in self._variables and self._resolve(name) != "":  # a survey's field was left empty
                 parse_duration(name, self._resolve(name))
+        self._resolve_flag("rolling_expect_restart", True)
         check_known_choice("rolling_unit", self._resolve("rolling_unit") or "member", ("member", "machine"))
 
     def _plan_steps(self, info: Result, nodes: list[Result]) -> Result:
@@ -238,7 +253,8 @@ class ActionModule(ActionBase):
         machines = describe_user_hosts(self._variables, self._templar)
         named = find_discovered_hosts(self._topology_name, self._variables)
         planner = RollingPlanner(self._topology_name, info, nodes, machines, all_hosts(self._variables), named)
-        by_machine, leader_first = self._resolve("rolling_unit") == "machine", self._is_leader_first()
+        by_machine = self._resolve("rolling_unit") == "machine"
+        leader_first = self._resolve_flag("rolling_leader_first", False)
         will_return = resolve_list("rolling_will_return", self._variables, self._templar)
         plan = {**planner.plan(skip, by_machine, leader_first, will_return), "skip": skip}
         if leader_first and not plan["leader_first"]:
@@ -259,11 +275,12 @@ class ActionModule(ActionBase):
             plan["host_advice"] = make_printable(describe_missing_hosts(without_host, self._variables, self._templar))
         return plan
 
-    def _is_leader_first(self) -> bool:
+    def _resolve_flag(self, name: str, default: bool) -> bool:
+        value = self._resolve(name)
         try:
-            return bool(boolean(self._resolve("rolling_leader_first") or False))
+            return default if value in (None, "") else bool(boolean(value))
         except TypeError:
-            raise OptionError("rolling_leader_first", "must be true or false") from None
+            raise OptionError(name, "must be true or false") from None
 
     @property
     def _progress(self) -> RollingProgress:
@@ -288,11 +305,6 @@ class ActionModule(ActionBase):
     def _print_report(self) -> None:
         print_lines([TableLine(line) for line in self._format_report()])
         set_exit_report(self._topology_name, [])
-        if missed := self._progress.missed_restarts():
-            self._warn(
-                f"the tasks did not restart {abbreviate_names(missed)}. If a restart is due, run again with a task "
-                "that always restarts: Ansible forgets the handlers of a failed run"
-            )
         for message in self._progress.describe_pending_restarts():
             self._warn(message)
 

@@ -70,6 +70,13 @@ options:
         than the work on one member takes. Each call with O(state=present) renews the record.
     type: str
     default: 1h
+  expect_restart:
+    description:
+      - If a task has reported a change since O(state=present), O(state=absent) waits until the member has restarted.
+        Set V(false) for tasks that need no restart, such as a reload.
+    type: bool
+    default: true
+    version_added: 2.0.0
   force:
     description:
       - With O(state=present), go on with a warning although the stop is not safe. This drops every check, also that
@@ -136,6 +143,11 @@ options:
     type: str
     choices: [running, stopped]
     version_added: 1.4.0
+  progress:
+    description: Set by the collection to what the play has done.
+    type: dict
+    default: {}
+    version_added: 2.0.0
 attributes:
   check_mode:
     support: full
@@ -298,6 +310,9 @@ def run_module(request: CommandRequest) -> ModuleResult:
         params["will_return"] or (),
         ClusterBefore(params["before"]["tolerance"], params["before"]["voters"] or ()) if params["before"] else None,
         params["rolling"] or "",
+        params["expect_restart"],
+        bool(params["progress"].get("changed")),
+        params["progress"].get("run_ids", {}),
     )
     locate_state(params["memory"], topology)  # other modules only warn about a relative path
     state = open_state(topology, params["memory"])
@@ -305,7 +320,8 @@ def run_module(request: CommandRequest) -> ModuleResult:
         raise OptionError("memory", state.store.problem)
     if maintenance.rolling == STOPPED:
         if not request.check_mode:
-            state.maintenance.abandon_records(maintenance.holder)
+            is_due = maintenance.tasks_changed and maintenance.expect_restart
+            state.maintenance.abandon_records(maintenance.holder, is_due, maintenance.is_machine)
         return ModuleResult({"changed": False})
     return run_maintenance(
         topology, maintenance, state, EventsFile(topology.name, params["events_file"], request.mask_secrets).append
@@ -326,6 +342,7 @@ COMMAND = Command(
         "wait_timeout": {"type": "str", "default": "10m"},
         "expires_after": {"type": "str", "default": "1h"},
         "force": {"type": "bool", "default": False},
+        "expect_restart": {"type": "bool", "default": True},
         "take_over": {"type": "bool", "default": False},
         "leader_first": {"type": "bool", "default": False},
         "will_return": {"type": "list", "elements": "str", "default": []},
@@ -334,6 +351,7 @@ COMMAND = Command(
         "holder": {"type": "str", "default": ""},
         "machines": {"type": "dict", "default": {}},
         "rolling": {"type": "str", "choices": [RUNNING, STOPPED]},
+        "progress": {"type": "dict", "default": {}},
         "batch": {"type": "list", "elements": "str"},
         "before": {
             "type": "dict",

@@ -15,6 +15,7 @@ from .._rules.stopping import StopDecision
 from .ownership import refuse_if_other_play_holds
 from .poll import ClusterPoll
 from .request import MaintenanceRequest
+from .restarts import is_restart_due
 from .selection import Selection
 from .session import Session
 from .waiting import POLL_SECONDS, format_obstacles
@@ -142,6 +143,8 @@ class Beginning:
                     holder=request.holder,
                     voter=poll.should_vote(name),
                     rolling=request.rolling,
+                    run_id=poll.records[name].run_id if name in poll.records else None,
+                    is_restart_due=is_restart_due(poll.records.get(name), request, name in members.target_names),
                 )
                 for name in members.names
             ]

@@ -15,6 +15,7 @@ from .._rules.tables.replaceable import ReplaceableMemberRules
 from .ownership import refuse_if_other_play_holds
 from .poll import ClusterPoll
 from .reconnect import Reconnector
+from .restarts import RestartWatch, describe_missing_restart
 from .selection import Selection
 from .session import Session
 from .waiting import POLL_SECONDS, format_obstacles
@@ -28,17 +29,17 @@ _FORCED_WAIT = 5.0
 
 
 async def end_maintenance(session: Session, reconnector: Reconnector, poll: ClusterPoll, members: Selection) -> None:
-    """Undo each hand-over as soon as the member responds, wait until all are back, and delete the records."""
+    """Undo each hand-over once the member has restarted, wait until all are back, and delete the records."""
     request, outcome, waiter = session.request, session.outcome, session.waiter
     if not members.own_records(poll.records):  # only the drain shows that a neighbour was in maintenance
         drained = poll.readiness.drained.difference(poll.records)
         members = outcome.members = members.including(name for name in members.neighbours if name in drained)
-    good_polls, back_at = 0, 0.0
+    good_polls, back_at, restarts = 0, 0.0, RestartWatch(session, poll, members)
     while True:
         obstacles = refuse_if_other_play_holds(members.own_records(poll.records), request, session.state)
         away = members.names
         if request.force or not obstacles:
-            causes = {name: await _return_to_service(session, reconnector, name, poll) for name in away}
+            causes = await _return_restarted_members(session, reconnector, restarts, poll, members)
             away = [name for name in away if causes[name]] or away
             details = [f"{name}: {causes[name]}" if len(away) > 1 else causes[name] for name in away if causes[name]]
             obstacles += [Refusal(detail, Reason.CHANGING) for detail in details]
@@ -69,6 +70,7 @@ async def end_maintenance(session: Session, reconnector: Reconnector, poll: Clus
             )
             raise waiter.timeout_error(subject, obstacles, consequence if members.own_records(poll.records) else "")
         poll, members = await session.read_again(members)
+    restarts.warn_of_unconfirmed(members)
     _delete_records(session, poll, members)
 
 
@@ -81,6 +83,17 @@ def _delete_records(session: Session, poll: ClusterPoll, members: Selection) -> 
         session.state.successors.record_members(poll.observation.member_table, poll.discovery.nodes, replaced)
         session.state.maintenance.replace_records(records)
     session.outcome.add_operation("clear")
+
+
+async def _return_restarted_members(
+    session: Session, reconnector: Reconnector, restarts: RestartWatch, poll: ClusterPoll, members: Selection
+) -> dict[str, str]:
+    """Return why each member is not back, or an empty string. A process that is still to restart gets no work."""
+    causes, missing = {}, await restarts.find_missing(poll, members)
+    for name in members.names:
+        cause = "" if missing.get(name) else await _return_to_service(session, reconnector, name, poll)
+        causes[name] = cause or (describe_missing_restart(missing[name]) if name in missing else "")
+    return causes
 
 
 async def _return_to_service(session: Session, reconnector: Reconnector, name: str, poll: ClusterPoll) -> str:

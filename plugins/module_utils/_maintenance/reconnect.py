@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
+from copy import copy
 from dataclasses import replace
-from typing import Iterable, Sequence
+from typing import Iterable, Optional, Sequence
 
 from .._drivers.base import Driver
 from .._model.errors import RoundAborted
@@ -22,15 +23,28 @@ from .._reconcile.executor import PlanExecutor
 from .._reconcile.gates import read_gates
 from .._reconcile.paths import find_broken_paths
 from .._results.record import RunRecord
+from .._state.safeguards.pause import PauseSwitch
 from .._state.topology_state import TopologyState
 
 _LOCK_TIMEOUT = 0.5
 
 
-class Reconnector:
-    """Applies the planner's actions that concern one member, and no others."""
+class _NoPause(PauseSwitch):
+    def pause_message(self, reread: bool = False) -> Optional[str]:
+        return None
 
-    def __init__(self, policy: Policy, driver: Driver, state: TopologyState) -> None:
+
+class Reconnector:
+    """Applies the planner's actions that concern one member, and no others.
+
+    :param ignores_pause: whether the user has stopped the member, whose return then only restores what was there.
+    """
+
+    def __init__(self, policy: Policy, driver: Driver, state: TopologyState, ignores_pause: bool) -> None:
+        self._pause = state.pause
+        if ignores_pause:
+            state = copy(state)
+            state.pause = _NoPause(state.store, None)
         self._policy = policy
         self._driver = driver
         self._state = state
@@ -42,10 +56,12 @@ class Reconnector:
         """Return the actions that connect a node of a mesh to the responding nodes, including refused ones."""
 
         def plan_links(observed: Observation, broken: Sequence[BrokenPath] = ()) -> list[Action]:
+            outsiders = _find_outsiders(name, observed) if self._pause.pause_message() else set()
             return [
                 action
                 for action in self._plan_without_prunes(discovery, observed, broken)
                 if name in (action.node, action.observer) and action.node in observed.views
+                if outsiders.isdisjoint((action.node, action.observer))
             ]
 
         def needs_no_rejoin(observed: Observation) -> bool:
@@ -99,6 +115,13 @@ class Reconnector:
     ) -> list[Action]:
         rules, connects = self._driver.rules, self._executor.connects.count_recent(observation)
         gates = read_gates(self._state, rules, discovery, observation, {} if rules.keeps_table else connects, broken)
-        # The one exemption: the member's own maintenance would block its return.
+        # The member's own maintenance would block its return.
         planned = plan(discovery, observation, self._policy, rules, gates=replace(gates, table_maintenance=None))
         return [action for action in planned.actions if PRUNE not in (action.kind, action.refused)]
+
+
+def _find_outsiders(returning: str, observation: Observation) -> set[str]:
+    """Return the other nodes that have no link although the mesh exists. A pause keeps them outside."""
+    views = observation.views
+    linked = {name for name, view in views.items() if view.connected_peers}
+    return views.keys() - linked - {returning} if linked else set()

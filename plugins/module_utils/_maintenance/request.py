@@ -17,7 +17,11 @@ class ClusterBefore(NamedTuple):
 
 
 class MaintenanceRequest(NamedTuple):
-    """The options of the module ``maintenance``, with durations in seconds."""
+    """The options of the module ``maintenance``, with durations in seconds.
+
+    ``tasks_changed``: whether a task has reported a change since this Ansible run began the maintenance.
+    ``run_ids``: each member's process at that time, for a maintenance whose record has expired or cannot be stored.
+    """
 
     node: str
     is_present: bool
@@ -34,3 +38,6 @@ class MaintenanceRequest(NamedTuple):
     will_return: Sequence[str] = ()
     before: Optional[ClusterBefore] = None
     rolling: str = ""
+    expect_restart: bool = True
+    tasks_changed: bool = False
+    run_ids: Mapping[str, Optional[str]] = MappingProxyType({})

@@ -36,6 +36,7 @@ from .end import end_maintenance
 from .poll import ClusterPoll, ClusterReader
 from .reconnect import Reconnector
 from .request import MaintenanceRequest
+from .restarts import record_processes
 from .selection import Selection, select_members
 from .session import Outcome, Session
 from .tolerance import restore_tolerance
@@ -110,11 +111,15 @@ class MaintenanceRun:
                     outcome.findings.append(Finding(cause, Code.STOP_RISK))
                 await Beginning(session).run(poll, members)
             else:
-                await end_maintenance(session, Reconnector(self._topology.policy, driver, state), poll, members)
+                has_begun = all(name in poll.records or name in request.run_ids for name in members.target_names)
+                reconnector = Reconnector(self._topology.policy, driver, state, ignores_pause=has_begun)
+                await end_maintenance(session, reconnector, poll, members)
             names = outcome.members.names
             for name, process in zip(names, await asyncio.gather(*map(driver.read_process, names))):
                 if process.run_id or name not in outcome.processes:  # otherwise keep what was read before a hand-over
                     outcome.processes[name] = process
+            if request.is_present and not request.check_mode:
+                await record_processes(session, outcome.poll, outcome.members)
         finally:
             state.lock.release()
             outcome.waited = session.waiter.elapsed

@@ -28,6 +28,7 @@ class Selection(NamedTuple):
     ``identities``: the fields by which each required member and each neighbour is recognised after a restart.
     ``current_names``: the name of each of these members in the latest poll.
     ``included``: the neighbours whose maintenance the call begins or ends too.
+    ``targets``: the required members that the user's tasks are for.
     """
 
     required: tuple[str, ...] = ()
@@ -36,11 +37,16 @@ class Selection(NamedTuple):
     identities: Mapping[str, MaintenanceRecord] = MappingProxyType({})
     current_names: Mapping[str, str] = MappingProxyType({})
     included: tuple[str, ...] = ()
+    targets: tuple[str, ...] = ()
 
     @property
     def names(self) -> list[str]:
         """The current names of the members whose maintenance the call begins or ends."""
         return [self.current_names[name] for name in (*self.required, *self.included)]
+
+    @property
+    def target_names(self) -> list[str]:
+        return [self.current_names[name] for name in self.targets]
 
     @property
     def subject(self) -> str:
@@ -89,7 +95,10 @@ def select_members(request: MaintenanceRequest, poll: ClusterPoll, placement: Pl
     batch = rules.members.intersection(set().union(*others)) if own.intersection(required) else frozenset()
     optional = tuple(name for name in neighbours if name not in required)
     identities = {name: records.get(name) or poll.describe_member(name) for name in (*required, *optional)}
-    return Selection(required, optional, batch, identities, {name: name for name in identities})
+    # The neighbours' records have the same ``called`` as the record of the member that was meant.
+    meant = [name for name in _matching_members(query, poll, matches) if name in named] or named
+    targets = required if request.is_machine else tuple(meant)
+    return Selection(required, optional, batch, identities, {name: name for name in identities}, targets=targets)
 
 
 def _recorded_members(query: str, records: Mapping[str, MaintenanceRecord]) -> list[str]:

@@ -29,7 +29,7 @@ class RollingProgress:
     :param visits: one entry for each step that has begun. ``begin`` and ``end`` are the results of the module
         ``maintenance``, and ``undo`` is its result for a maintenance that was ended without any task. ``started`` is
         set once a task may have run, ``unreachable`` is why the host failed before that, and ``failure`` is set if a
-        task failed.
+        task failed. ``changes`` is the result of ``count_changes`` before the tasks, and ``changed`` whether it rose.
     """
 
     def __init__(self, plan: Result, visits: Sequence[Result], check_mode: bool) -> None:
@@ -53,12 +53,6 @@ class RollingProgress:
                 rows.append(self._build_row(name, step["host"], outcome, visit, names.get(name, name)))
         left_out = self._plan["left_out"]
         return rows + [self._build_row(name, None, left_out[name], {}, name) for name in natural_sorted(left_out)]
-
-    def missed_restarts(self) -> list[str]:
-        """Return the members that did not restart although others did, or although their tasks were resumed."""
-        rows, resumed = self.rows(), self._plan["resumed"]
-        others_did = any(row["restarted"] for row in rows)
-        return [row["name"] for row in rows if row["restarted"] is False and (others_did or row["name"] in resumed)]
 
     def describe_pending_restarts(self) -> Iterator[str]:
         """Yield a message for the changed settings that members did not use after their tasks."""

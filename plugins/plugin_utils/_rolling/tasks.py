@@ -7,17 +7,16 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterator, Mapping
-from contextlib import suppress
+from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
-from ansible import constants as C
 from ansible.errors import AnsibleError
 from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.loader import action_loader, module_loader
 
 from ...module_utils._model.errors import OptionError
+from .delegation import DelegationCheck, find_role
 
 _MEMBER_HOST = re.compile(r"\{\{\s*rolling_node(\.host|\[.host.\])\s*\}\}")
 _BUILTIN = re.compile(r"^ansible\.(builtin|legacy)\.")
@@ -36,11 +35,6 @@ _CONNECTING_ACTIONS = (
     *("shell", "template", "unarchive", "uri"),
 )
 """The action plugins that are known to connect. A module without an action plugin always connects."""
-_ACTIONS_ON_MACHINE = re.compile(
-    r"service|systemd|systemd_service|sysvinit|supervisorctl|runit|reboot|shutdown|package|apt|apk|dnf5?|yum|zypper|pacman"
-)
-"""The modules that restart or upgrade something on the machine on which they run."""
-_PLACING_KEYWORDS = frozenset(("delegate_to", "connection", "local_action"))
 _MAX_DEPTH = 10
 
 
@@ -48,11 +42,12 @@ class TaskFile:
     """The file that ``rolling_tasks`` names.
 
     :param directory: the directory of the cluster file.
+    :param render: evaluates a template with the topology's variables.
     :raises OptionError: the file is missing, is not a list of tasks, names a role that Ansible would not find, or would
         restart something on the controller.
     """
 
-    def __init__(self, name: Any, directory: str | None, loader: DataLoader) -> None:
+    def __init__(self, name: Any, directory: str | None, loader: DataLoader, render: Callable[[str], Any]) -> None:
         if not name or not isinstance(name, str):
             raise OptionError("rolling_tasks", "must name one task file, as in -e rolling_tasks=restart.yml")
         directories = filter(None, (os.getcwd(), directory))
@@ -68,12 +63,7 @@ class TaskFile:
         if not self._tasks or not all(isinstance(one, dict) and "hosts" not in one for one in self._tasks):
             raise OptionError("rolling_tasks", f"{self.path} must be a list of tasks, not a playbook or an empty file")
         _check_roles_are_found(self._tasks, os.path.dirname(self.path))
-        if found := next(self._find_undelegated(self._tasks, Path(self.path), 0), None):
-            raise OptionError(
-                "rolling_tasks",
-                f"{found} has no delegate_to, so it would run on the controller. Nothing was changed. Add delegate_to: "
-                '"{{ rolling_node.host }}" to it, or to the apply of its include. For the controller, write localhost',
-            )
+        DelegationCheck(loader, render).check_file(Path(self.path))
 
     @property
     def may_have_handlers(self) -> bool:
@@ -90,23 +80,6 @@ class TaskFile:
             return next(self._find_connections(self._tasks, Path(self.path).parent, "", 0), False)
         except (AnsibleError, OSError, ValueError):
             return False
-
-    def _find_undelegated(self, tasks: Any, file: Path, depth: int) -> Iterator[str]:
-        """Describe each service, package or reboot task that nothing delegates, also in included files and roles."""
-        for task in tasks if isinstance(tasks, list) and depth <= _MAX_DEPTH else ():
-            # The keywords of a dynamic include do not reach its tasks.
-            if not isinstance(task, Mapping) or (_PLACING_KEYWORDS & task.keys() and not _is_dynamic_include(task)):
-                continue
-            for key, value in task.items():
-                written = value.get("module", "") if isinstance(value, Mapping) else value
-                action = (str(written).partition(" ")[0] if key == "action" else str(key)).rpartition(".")[2]
-                if key in ("block", "rescue", "always"):
-                    yield from self._find_undelegated(value, file, depth + 1)
-                elif _ACTIONS_ON_MACHINE.fullmatch(action):
-                    yield f"the task {str(task.get('name') or action)!r} in {file}"
-                for path in _find_included_files(action, value, file.parent):
-                    with suppress(AnsibleError, OSError):  # Ansible reports such a file if it gets there
-                        yield from self._find_undelegated(self._loader.load_from_file(str(path)), path, depth + 1)
 
     def _find_connections(self, tasks: Any, directory: Path, delegate: str, depth: int) -> Iterator[bool]:
         """Yield for each task that may have an effect whether it is certain to connect to the member's host.
@@ -134,22 +107,6 @@ class TaskFile:
                 yield bool(_MEMBER_HOST.fullmatch(host)) and (action in _CONNECTING_ACTIONS or _is_plain_module(key))
 
 
-def _is_dynamic_include(task: Mapping[str, Any]) -> bool:
-    return any(str(key).endswith(("include_tasks", "include_role")) for key in task)
-
-
-def _find_included_files(action: str, value: Any, directory: Path) -> list[Path]:
-    """Return the task files that an include or an import loads, unless it delegates them or a template names them."""
-    options = value if isinstance(value, Mapping) else {"file": value}
-    if not re.fullmatch("(include|import)_(tasks|role)", action) or _PLACING_KEYWORDS & {*(options.get("apply") or ())}:
-        return []
-    if action.endswith("tasks"):
-        return [directory / str(options.get("file"))]
-    role = _find_role(str(options.get("name")))
-    stems = [role / part / str(options.get(f"{part}_from", "main")) for part in ("tasks", "handlers")] if role else []
-    return [path for stem in stems for end in ("", ".yml", ".yaml") if (path := Path(f"{stem}{end}")).is_file()]
-
-
 def _find_action(task: Any) -> str:
     """Return the key of a task's action.
 
@@ -169,17 +126,12 @@ def _is_plain_module(name: str) -> bool:
     return not is_meta and bool(module_loader.has_plugin(name)) and not action_loader.has_plugin(name)
 
 
-def _find_role(name: str) -> Path | None:
-    searched = (*C.config.get_config_value("DEFAULT_ROLES_PATH"), os.getcwd())
-    return next((Path(one, name) for one in searched if os.path.isdir(os.path.join(one, name))), None)
-
-
 def _find_role_tasks(options: Mapping[str, Any]) -> Path:
     """Return the file with a role's first task.
 
     :raises ValueError: the role is not in a directory, or has dependencies or connection variables.
     """
-    role = _find_role(str(options.get("name")))
+    role = find_role(str(options.get("name")))
     if not role or options.keys() - {"name", "apply", "tasks_from", "public"}:
         raise ValueError("unknown role")
     for part in ("defaults", "vars", "meta"):
@@ -201,7 +153,7 @@ def _check_roles_are_found(tasks: Any, directory: str) -> None:
                 _check_roles_are_found(value, directory)
             elif str(key).endswith(("include_role", "import_role")) and isinstance(value, Mapping):
                 name = str(value.get("name"))
-                if not _find_role(name) and os.path.isdir(os.path.join(directory, "roles", name)):
+                if not find_role(name) and os.path.isdir(os.path.join(directory, "roles", name)):
                     raise OptionError(
                         "rolling_tasks",
                         f"Ansible does not find the role {name}, because it searches beside the playbook, not beside "

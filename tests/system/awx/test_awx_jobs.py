@@ -205,7 +205,8 @@ def test_operations_share_the_state_of_the_schedule_and_are_removed_with_it(tmp_
         launch("pause", **{"for": "0"})
         launch("")
         blank = dict.fromkeys(("rolling_wait_timeout", "rolling_expires_after", "rolling_will_return"), "")
-        rolled = launch("rolling", rolling_tasks="work.yml", rolling_leader_first="true", **blank)
+        answers = {"rolling_leader_first": "true", "rolling_expect_restart": "false", **blank}
+        rolled = launch("rolling", rolling_tasks="work.yml", **answers)
         assert "rolling_leader_first has no effect" in rolled
         assert sorted(done.read().split()) == sorted(node.address for node in chat)
         preview, status = jobs.launch_workflow("selfheal remove", lambda _job: pytest.fail("nothing needs approval"))

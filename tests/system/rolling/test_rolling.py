@@ -38,10 +38,12 @@ class Etcd:
     """The guide's files and a real cluster, whose members are killed as in a reboot and started without a wait.
 
     ``unsafe``: the members that were killed while another was not healthy. ``after_kill``: replaces a member's start.
+    ``restart``: what ``systemctl restart`` does.
     """
 
     def __init__(self, ansible: Ansible, members: Members, stack: ExitStack) -> None:
-        self.ansible, self.members = ansible, members
+        self.ansible, self.members, self.stack = ansible, members, stack
+        self.restart: Callable[[Member], object] = self.restart_now
         self.unsafe: list[str] = []
         self.after_kill: dict[str, Callable[[], object]] = {}
         for name, text in files(guide("rolling")).items():
@@ -49,14 +51,14 @@ class Etcd:
             if not name.startswith("host_vars/"):  # these hosts have no bastion
                 (ansible.home / name).write_text(content)
         (ansible.home / "hosts").write_text("[cluster_kv]\n[etcd:children]\ncluster_kv")
-        restarts = {f"kv.{member.name}": partial(self._restart, member) for member in members}
+        restarts = {f"kv.{member.name}": lambda member=member: self.restart(member) for member in members}
         self._restarted = stack.enter_context(service_hosts(ansible.home, restarts))
         for member in members[1:]:
             if member.leads():
                 member.call("maintenance/transfer-leadership", targetID=str(int(members[0].id, 16)))
         wait_until(members[0].leads, 10, "kv1 to lead")
 
-    def _restart(self, member: Member) -> None:
+    def restart_now(self, member: Member) -> None:
         others = [other for other in self.members if other is not member]
         if not member.ended() and not all(other.is_healthy() for other in others):
             self.unsafe.append(member.name)

@@ -30,6 +30,7 @@ INVENTORY = ("-i", "hosts", "-i", "app.cluster.yml")
 ROLLING = ("selfheal.cluster.rolling", *INVENTORY)
 MAINTENANCE = "selfheal.cluster.maintenance"
 RESTART = {"ansible.builtin.systemd_service": {"name": "service", "state": "restarted"}}
+NO_RESTART = ("-e", "rolling_expect_restart=false")
 ON_MEMBER = {"delegate_to": "{{ rolling_node.host }}"}
 ROLE = {
     "roles/etcd/tasks/main.yml": [
@@ -129,7 +130,7 @@ def test_unreachable_host_keeps_its_maintenance_only_if_a_task_may_have_run(etcd
     assert run.text.count("Connection refused") == 1
 
     site.write("local.yml", "- ansible.builtin.command: 'true'\n  vars: {ansible_become: false}")
-    site.ansible.playbook(*ROLLING, "-e", "rolling_tasks=local.yml rolling_skip=kv2,kv3").ok()
+    site.ansible.playbook(*ROLLING, "-e", "rolling_tasks=local.yml rolling_skip=kv2,kv3", *NO_RESTART).ok()
 
     site.write("restart.yml", json.dumps([stop_sshd(site, 1), {**RESTART, **ON_MEMBER}]))
     for outcome in ("the tasks did not finish", "host unreachable"):  # the second run continues the maintenance
@@ -217,7 +218,7 @@ def test_machines_with_two_redis_nodes_reboot_once_and_only_as_replicas() -> Non
             assert f"the maintenance of {', '.join(first)} has ended" in run.text
         # The host fails between its two members, so a task has run on it.
         site.write("reboot.yml", json.dumps([stop_sshd(site, 1)]))
-        run = site.ansible.playbook(*ROLLING, "-e", "rolling_tasks=reboot.yml rolling_skip=cache0,cache2")
+        run = site.ansible.playbook(*ROLLING, "-e", "rolling_tasks=reboot.yml rolling_skip=cache0,cache2", *NO_RESTART)
         assert (run.code, in_maintenance(site)) == (4, second), run.output
         assert [one for one in column(run.stdout, "OUTCOME").values() if "skip" not in one] == [
             "done",

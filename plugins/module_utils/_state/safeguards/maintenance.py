@@ -61,13 +61,15 @@ class MaintenanceRecords:
         if stored:
             self._store.state = stored
 
-    def abandon_records(self, holder: str) -> None:
-        """Store that a rolling restart has given up. Its members stay in maintenance."""
+    def abandon_records(self, holder: str, tasks_changed: bool = False, is_machine: bool = False) -> None:
+        """Store that a rolling restart has given up, and which restarts are due. Its members stay in maintenance."""
 
         def abandon(state: State) -> None:
-            own = {
-                name: one._replace(rolling=STOPPED) for name, one in state.maintenance.items() if one.holder == holder
-            }
+            own = {}
+            for name, one in state.maintenance.items():
+                if one.holder == holder:
+                    is_due = one.is_restart_due or (tasks_changed and (is_machine or name == one.called))
+                    own[name] = one._replace(rolling=STOPPED, is_restart_due=is_due)
             state.maintenance = {**state.maintenance, **own}
 
         self._store.update_or_fail(abandon)

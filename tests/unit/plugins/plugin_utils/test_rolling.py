@@ -110,13 +110,6 @@ def test_report_shows_what_restarted_and_resumes_with_the_members_new_names() ->
         "d kv.d - - - - the tasks failed",
     ]
     assert all(fact in progress.describe_stop() for fact in ("d stays in maintenance", "-e rolling_skip=e,b2,c"))
-    assert progress.missed_restarts() == ["c"]
-
-
-@pytest.mark.parametrize(("in_maintenance", "expected"), [("", []), ("b", ["b"])])
-def test_run_without_any_restart_warns_only_about_a_resumed_member(in_maintenance, expected) -> None:
-    visits = [{"begin": member("b", "1", "7.0"), "end": member("b", "1", "7.0")}]
-    assert RollingProgress(plan(in_maintenance=in_maintenance), visits, False).missed_restarts() == expected
 
 
 def test_member_is_not_done_while_its_restart_is_still_pending() -> None:

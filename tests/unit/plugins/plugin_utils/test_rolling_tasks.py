@@ -1,16 +1,18 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which task files of the playbook ``rolling`` are certain to begin on the member's host."""
+"""Which task files of the playbook ``rolling`` begin on the member's host, and which would act on the controller."""
 
 from __future__ import annotations
 
 import json
+from functools import reduce
 from pathlib import Path
 from typing import Any
 
 import pytest
 from ansible.parsing.dataloader import DataLoader
+from ansible.template import Templar, trust_as_template
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._rolling.tasks import TaskFile
 
@@ -25,14 +27,23 @@ FILES = {
     "with_handler/handlers/main.yml": [PLAIN],
     "dependent/tasks/main.yml": [PLAIN],
     "dependent/meta/main.yml": {"dependencies": ["power_on"]},
+    "wrapper/meta/main.yml": {"dependencies": ["wrapper", {"role": "dependent"}]},
+    "placed/meta/main.yml": {"dependencies": [{"role": "dependent", **HOST}]},
+    "deep/tasks/main.yml": [{"include_tasks": "setup/all.yml"}],
+    "deep/tasks/setup/all.yml": [{"include_tasks": "restart.yml"}],
+    "deep/tasks/restart.yml": [PLAIN],
 }
+
+
+def render(text: str) -> Any:
+    return Templar(variables={"known": "nested"}).template(trust_as_template(text))
 
 
 def task_file(directory: Path, tasks: list[Any]) -> TaskFile:
     for name, content in {**FILES, "tasks.yml": tasks}.items():
         (directory / name).parent.mkdir(parents=True, exist_ok=True)
         (directory / name).write_text(json.dumps(content))
-    return TaskFile("tasks.yml", None, DataLoader())
+    return TaskFile("tasks.yml", None, DataLoader(), render)
 
 
 @pytest.fixture(autouse=True)
@@ -69,7 +80,7 @@ def test_first_task_needs_the_host(tmp_path: Path, tasks: list[Any]) -> None:
         [{**RESTART, "vars": {"ansible_port": 2222}}],
         [{"set_fact": {"ansible_user": "admin"}}, RESTART],
         [{"block": [RESTART], "connection": "local"}],
-        [{"include_tasks": "{{ name }}.yml"}, RESTART],
+        [{"include_tasks": {"file": "{{ name }}.yml", "apply": HOST}}, RESTART],
         [{"import_tasks": "tasks.yml"}],
         [{"include_role": {"name": "other_user", "apply": HOST}}],
         [{"include_role": {"name": "dependent", "apply": HOST}}],
@@ -81,7 +92,7 @@ def test_tasks_may_work_although_the_host_is_unreachable(tmp_path: Path, tasks: 
 
 def test_only_tasks_that_load_other_files_may_have_handlers(tmp_path: Path) -> None:
     assert not task_file(tmp_path, [RESTART]).may_have_handlers
-    for task in ({"block": [{"import_role": {"name": "etcd"}}]}, {"action": "include_tasks nested.yml"}):
+    for task in ({"block": [{"import_role": {"name": "etcd"}}]}, {"action": "include_tasks handlers.yml"}):
         assert task_file(tmp_path, [task]).may_have_handlers
 
 
@@ -95,6 +106,23 @@ def test_only_tasks_that_load_other_files_may_have_handlers(tmp_path: Path) -> N
         [{"include_tasks": "nested.yml"}],
         [{"include_tasks": "nested.yml", **HOST}],
         [{"import_role": {"name": "with_handler"}}],
+        [{"include_role": "name=with_handler"}],
+        [{"include_role": {"name": "wrapper"}}],
+        [{"include_role": {"name": "deep"}}],
+        [{"include_role": {"name": "selfheal.cluster.schedule", "tasks_from": "systemd/stop"}}],
+        [{"include_tasks": "file=nested.yml"}],
+        [{"action": "include_tasks nested.yml"}],
+        [{"include_tasks": None, "args": {"file": "nested.yml"}}],
+        [{"include_tasks": "{{ known }}.yml"}],
+        [{"include_tasks": "{{ name }}.yml"}],
+        [reduce(lambda task, _level: {"block": [task]}, range(12), PLAIN)],
+        [{**PLAIN, "delegate_to": ""}],
+        [{**PLAIN, "connection": "ssh"}],
+        [{"action": "{{ ansible_facts.pkg_mgr }} name=etcd"}],
+        [{"action": {"module": "service", "name": "etcd"}}],
+        [{"command": "systemctl restart --no-block {{ unit }}"}],
+        [{"shell": {"cmd": "sync && sudo /sbin/shutdown -r +1"}}],
+        [{"command": {"argv": ["apt-get", "-y", "install", "etcd"]}}],
     ],
 )
 def test_restart_on_the_controller_is_refused(tmp_path: Path, tasks: list[Any]) -> None:
@@ -109,7 +137,13 @@ def test_restart_on_the_controller_is_refused(tmp_path: Path, tasks: list[Any]) 
         [{"command": "kubectl delete pod a"}, {"uri": {}, "vars": {"service": "etcd"}}, {"service_facts": None}],
         [{"include_tasks": {"file": "nested.yml", "apply": HOST}}],
         [{"import_role": {"name": "with_handler"}, **HOST}],
-        [{"include_tasks": "{{ name }}.yml"}],
+        [{"include_tasks": {"file": "{{ name }}.yml", "apply": {"delegate_to": "localhost"}}}],
+        [{"block": [{"include_tasks": "{{ name }}.yml"}, {"include_role": {"name": "deep"}}], **HOST}],
+        [{"include_role": {"name": "placed"}}],
+        [{**PLAIN, "connection": "local"}, {"local_action": "service name=haproxy"}],
+        [{"shell": "ssh {{ host | quote }} 'sync; reboot'"}, {"command": "systemctl -H kv1 restart etcd"}],
+        [{"command": "kubectl rollout restart sts/etcd"}, {"command": "./reboot-vm kv1"}],
+        [{"command": "systemctl is-active haproxy"}, {"command": {"argv": ["ssh", "kv1", "sync; reboot"]}}],
     ],
 )
 def test_task_that_is_meant_for_its_machine_is_accepted(tmp_path: Path, tasks: list[Any]) -> None:
