@@ -24,7 +24,9 @@ _MAX_PATHS_SHOWN = 3
 def find_pairs_to_be_linked(connects: Sequence[Action], observation: Observation) -> Iterator[tuple[str, str]]:
     """Yield each pair of nodes that the connects would link, except for hidden nodes and nodes that are down."""
     left_out = {name for name, view in observation.views.items() if view.hidden}
-    left_out.update(name for name, why in observation.unreachable.items() if why.is_down)
+    down = {name for name, why in observation.unreachable.items() if why.is_down}
+    # A node that rejects every new connection can still have its links.
+    left_out.update(down.difference(*(view.connected_peers for view in observation.views.values())))
     earlier: list[str] = []
     for island in _find_islands_to_merge(connects, observation):
         visible = [name for name in island if name not in left_out]

@@ -46,6 +46,15 @@ def kept_out(links, nodes, broken="", holds=(), is_mesh=True):
         (lettered("abx"), connects("x"), ""),
         (replace(lettered("ab"), unreachable={"x": Unreachable("timeout")}), connects("x"), "xa xb"),
         (replace(lettered("ab"), unreachable={"x": Unreachable("refused", is_down=True)}), connects("x"), ""),
+        (
+            replace(
+                lettered("ab"),
+                views={name: view for name, view in lettered("abc x").views.items() if name != "c"},
+                unreachable={"c": Unreachable("cookie rejected", is_down=True)},
+            ),
+            connects("x"),
+            "xa xb xc",
+        ),
     ],
 )
 def test_connect_links_whole_islands_except_for_hidden_and_down_nodes(seen, actions, pairs):
