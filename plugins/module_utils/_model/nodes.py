@@ -34,6 +34,9 @@ CLUSTER_IP_OF = "cluster_ip_of"
 MEMBER_NAME = "member_name"
 """The node attribute with the name that the node gets when it becomes a member."""
 
+PUBLISHED = "published"
+"""The node attribute of an unready pod whose Service lists it for its peers (``publishNotReadyAddresses``)."""
+
 EXTRA_SOURCE = "extra_source"
 """The node attribute with the position in ``extra_sources`` of the source that lists the node."""
 
@@ -127,6 +130,7 @@ class Discovery:
     ``is_generated``: whether a program or a plugin made the list, which may therefore change without an edit.
     ``notes``: messages for users that do not make the discovery partial.
     ``listings``: what each source lists, if the topology has several.
+    ``has_only_spares``: whether all problems are spare hosts, which block removals but are no fault of the cluster.
     """
 
     nodes: tuple[Node, ...]
@@ -140,6 +144,7 @@ class Discovery:
     notes: tuple[str, ...] = ()
     is_generated: bool = field(default=False, compare=False)
     listings: tuple[SourceListing, ...] = ()
+    has_only_spares: bool = False
 
     @classmethod
     def complete(cls, nodes: Sequence[Node], authoritative: bool = True) -> Discovery:
@@ -184,7 +189,7 @@ class Discovery:
             status=PARTIAL if problems and self.status == COMPLETE else self.status,
             problems=(*map(reword, self.problems), *_as_findings(problems, Code.DISCOVERY_PARTIAL)),
             authoritative=self.authoritative,
-            **details,
+            **{"has_only_spares": self.has_only_spares and not problems, **details},
         )
 
     @property
@@ -192,9 +197,19 @@ class Discovery:
         """The text of each problem."""
         return tuple(one.reason for one in self.problems)
 
+    @property
+    def is_faulty(self) -> bool:
+        """Whether the source needs a repair."""
+        return self.status != COMPLETE and not self.has_only_spares
+
     @cached_property
     def names(self) -> frozenset[str]:
         return frozenset(node.name for node in self.nodes)
+
+    @cached_property
+    def published(self) -> frozenset[str]:
+        """The names of the nodes that the source offers to their peers before they are ready."""
+        return frozenset(node.name for node in self.nodes if node.attributes.get(PUBLISHED) is True)
 
     def possible_sources(self, member: str) -> Sequence[SourceListing]:
         """Return the listings from which a member may be missing, judging by its basename. In doubt, that is all."""

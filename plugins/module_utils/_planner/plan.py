@@ -186,6 +186,12 @@ def _describe_unused_address_family(discovery: Discovery, observation: Observati
             f"the DNS name has A and AAAA records, and each record counts as a node, but no node of an {min(failing)} "
             f"record responds. If the nodes use only one address family, set config.types to [{min(used)}]"
         )
+    elif len(failing) == len(set(types.values())) == 1:
+        (listed,), other = failing, min({"A", "AAAA"} - failing)
+        yield (
+            f"the Service has A and AAAA records, and no node responds at an address of its {listed} records. If the "
+            f"nodes use the other address family, set config.types to [{other}]"
+        )
 
 
 def _desired_and_in_scope_nodes(discovery: Discovery, observation: Observation, policy: Policy) -> frozenset[str]:

@@ -10,7 +10,7 @@ from typing import AbstractSet, Iterable, Iterator
 
 from .._model.findings import NO_ANSWER_CODES, Code, Finding
 from .._model.member_table import DEAD, RUNS, UNSTARTED
-from .._model.nodes import COMPLETE, NOT_READY, TERMINATING
+from .._model.nodes import NOT_READY, TERMINATING
 from .._model.observation import Unreachable
 from .._model.plan import KEEP, PRUNE, REFUSE, Action
 from .._model.reasons import Reason, Verdict
@@ -145,7 +145,7 @@ class Examination:
 
     def _examine_cluster(self, has_sick_node: bool) -> Iterator[tuple[str, Symptom]]:
         faults = "; ".join(self._plan.blockers)
-        if self._discovery.status != COMPLETE:
+        if self._discovery.is_faulty:
             causes = "; ".join(self._discovery.reasons)
             text = f"the node list is incomplete, so no member is removed until the source is repaired: {causes}"
             yield SOURCE, Symptom(text, self._limit_with_lag)

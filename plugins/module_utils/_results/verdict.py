@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Optional
 
-from .._model.nodes import FAILED, PARTIAL, READY, Discovery
+from .._model.nodes import FAILED, READY, Discovery
 from .._model.observation import Observation
 from .._model.plan import KEEP, Plan
 from .._model.reasons import Reason, Verdict
@@ -97,6 +97,6 @@ def _is_cluster_split(discovery: Discovery, islands: Islands) -> bool:
 
 def _is_discovery_partial_or_node_unreachable(discovery: Discovery, observation: Observation) -> bool:
     """Return True if the discovery is partial or a ready node is unreachable."""
-    return discovery.status == PARTIAL or any(
+    return discovery.is_faulty or any(
         node.state == READY and node.name in observation.unreachable for node in discovery.nodes
     )

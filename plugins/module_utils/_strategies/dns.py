@@ -47,10 +47,19 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
 
 
 def discovery_from_records(config: Mapping[str, Any], result: QueryResult) -> Discovery:
-    """Turn the A and AAAA records of a query into a discovery."""
-    addresses = [address for answer in result.answers.values() for address in answer.records]
+    """Turn the A and AAAA records of a query into a discovery. A Kubernetes Service gives one node per pod."""
+    families, doubts = {rdtype: one.records for rdtype, one in result.answers.items() if one.records}, []
+    if len(families) > 1 and service_from_dns_name(result.name):
+        # A dual-stack Service lists each pod in both families, and DNS does not show which addresses belong together.
+        used, other = families
+        if len(families.pop(other)) > len(families[used]):
+            doubts.append(
+                f"DNS query {result.name}: some pods have an {other} record but no {used} record, and are left out. If "
+                f"that lasts, replace those pods, or set config.types to [{other}]"
+            )
+    addresses = [address for records in families.values() for address in records]
     nodes, left_out = nodes_from_addresses(config["node_basename"], addresses, partial(_nat64_prefixes, config, result))
-    return apply_node_host(ADDRESS_FIELDS, config, result.build_discovery(nodes, left_out))
+    return apply_node_host(ADDRESS_FIELDS, config, result.build_discovery(nodes, [*doubts, *left_out]))
 
 
 def nodes_from_addresses(

@@ -15,7 +15,7 @@ from .._model.names import build_node_name
 from .._model.nodes import ADDRESSES, Discovery, Node
 from .common.dns_node_hosts import apply_node_host
 from .common.resolver import QueryResult, RecordsAnswer, SrvRecord, query_records
-from .common.service_names import not_headless_message, service_from_dns_name
+from .common.service_names import no_ports_message, not_headless_message, service_from_dns_name
 
 _ROOT = "."
 # The SRV services of etcd's DNS discovery. The suffixes -ssl and a cluster name may follow.
@@ -44,10 +44,16 @@ def discovery_from_srv_result(config: Mapping[str, Any], result: QueryResult, op
     service, answer = service_from_dns_name(query), result.answers["SRV"]
     if service and any(normalize_host(record.target) == service for record in answer.records):
         return Discovery.failed([f"{option}: {not_headless_message(service)}"])
+    if service and not answer.records and _has_addresses(config, result, service):
+        return Discovery.failed([f"{option}: {no_ports_message(service)}"])
     nodes, left_out = nodes_from_srv_records(
         config["node_basename"], answer, several_ports=service is not None, query=query
     )
     return result.build_discovery(nodes, left_out)
+
+
+def _has_addresses(config: Mapping[str, Any], result: QueryResult, service: str) -> bool:
+    return any(result.send_follow_up_query("SRV", service, rdtype, config["tcp"]) for rdtype in ("A", "AAAA"))
 
 
 def nodes_from_srv_records(

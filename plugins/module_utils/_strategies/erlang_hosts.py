@@ -16,9 +16,9 @@ from typing import Any, Iterator, Mapping, Optional
 from .._io.text import decode_file
 from .._model.addresses import normalize_host
 from .._model.errors import DiscoveryError, OptionError
-from .._model.names import check_node_name
+from .._model.names import abbreviate_names, check_node_name
 from .._model.nodes import Discovery, Node
-from .common.basename_patterns import EpmdAnswer, query_epmds
+from .common.basename_patterns import EpmdAnswer, UnresolvedHost, query_epmds
 from .local_epmd import nodes_from_epmd_entries
 
 
@@ -33,21 +33,27 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
 
 
 def discovery_from_epmd_answers(answers: Mapping[str, EpmdAnswer]) -> Discovery:
-    """Combine the responses of each host's epmd into a discovery."""
+    """Combine the responses of each host's epmd into a discovery.
+
+    A name that does not resolve is usually kept for a future host. It may also be a member's, so it blocks removals.
+    """
     nodes: list[Node] = []
     reasons: list[str] = []
     for host, answer in answers.items():
-        if isinstance(answer, str):
+        if not isinstance(answer, str):
+            host_nodes, left_out = nodes_from_epmd_entries(host, host, answer)
+            nodes += host_nodes
+            reasons += [f"host {host}: {reason}" for reason in left_out]
+        elif not isinstance(answer, UnresolvedHost):
             reasons.append(f"host {host}: {answer}")
-            continue
-        host_nodes, left_out = nodes_from_epmd_entries(host, host, answer)
-        nodes += host_nodes
-        reasons += [f"host {host}: {reason}" for reason in left_out]
-    if not reasons:
-        return Discovery.complete(nodes)
+    spares = [host for host, answer in answers.items() if isinstance(answer, UnresolvedHost)]
+    has_only_spares = bool(spares) and not reasons
+    if spares:
+        names = abbreviate_names(spares)
+        reasons.append(f"no member is removed while the hosts file has names that do not resolve: {names}")
     if all(isinstance(answer, str) for answer in answers.values()):
         return Discovery.failed(reasons)
-    return Discovery.partial(nodes, reasons)
+    return Discovery.complete(nodes).derive(problems=reasons, has_only_spares=has_only_spares)
 
 
 _MAX_BYTES = 1024 * 1024

@@ -19,7 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.commo
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 from tests.harness.dns.nameserver import TTL, Nameserver, nameserver
-from tests.harness.erlang.beam import COOKIE, beams
+from tests.harness.erlang.beam import COOKIE, beam, beams
 from tests.harness.erlang.clusters import run_once
 from tests.harness.firewall import dropping
 from tests.harness.loopback import free_port
@@ -229,13 +229,45 @@ def test_dns64_addresses_are_not_extra_nodes() -> None:
         assert hosts(read(server.config)) == ["10.0.0.1"]
 
 
-def test_discovery_notes_when_the_record_count_reaches_the_bind9_limit(ns: Nameserver) -> None:
-    """The discovery stays complete. A server that rejects further records reports that only in its log."""
+def test_many_records_cause_no_warning(ns: Nameserver) -> None:
     many = [f"127.1.0.{n}" for n in range(1, 101)]
-    ns.set_addresses(APP, many[1:])
-    assert read(ns.config).notes == ()
     ns.set_addresses(APP, many)
     found = read(ns.config)
     assert hosts(found) == many
-    assert [note.partition(":")[0] for note in found.notes] == [f"DNS query {APP} A"]
-    assert "100 records may be at or over the nameserver's limit" in found.notes[0]
+    assert found.notes == ()
+
+
+@pytest.mark.parametrize(("strategy", "option"), [("kubernetes_dns", "service"), ("dns", "query")])
+def test_dual_stack_service_gives_one_node_per_pod(ns: Nameserver, strategy: str, option: str) -> None:
+    service, ipv4, ipv6 = "app.prod.svc.cluster.test", ["127.0.8.1", "127.0.8.2"], ["::1", "::2"]
+    config = {option: service, **ns.config}
+    ns.set_addresses(service, [*ipv4, *ipv6])
+    assert hosts(read(config, strategy)) == ipv4
+    assert hosts(read({**config, "types": ["AAAA", "A"]}, strategy)) == ipv6
+    ns.set_addresses(service, ipv6)
+    assert hosts(read(config, strategy)) == ipv6
+    ns.set_addresses(service, [ipv4[0], *ipv6])
+    found = read(config, strategy)
+    assert (found.status, found.names) == ("partial", {f"app@{ipv4[0]}"})
+    assert "some pods have an AAAA record but no A record" in found.reasons[0]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("address", ["127.0.0.1", "::1"])
+def test_healthy_dual_stack_service_is_whole(ns: Nameserver, address: str) -> None:
+    service = "app.prod.svc.cluster.test"
+    ns.set_addresses(service, ["127.0.0.1", "::1"])
+    with beam(f"app@{address}", address, port=free_port(address)) as node:
+
+        def run(**config: object) -> dict[str, object]:
+            config = {"service": service, "node_basename": "app", **ns.config, **config}
+            driver_config = {"cookie": COOKIE, "port": node.port}
+            return run_once(
+                parse_topology({"strategy": "kubernetes_dns", "config": config, "driver_config": driver_config})
+            )
+
+        result = run()
+        if address == "::1":
+            assert "set config.types to [AAAA]" in str(result["reasons"]), result
+            result = run(types=["AAAA"])
+        assert (result["verdict"], result["warnings"]) == ("whole", [])

@@ -189,3 +189,13 @@ def test_invalid_service_name_is_rejected(ns: Nameserver) -> None:
     config = {"service": "app.", "namespace": "prod", **ns.config}
     with pytest.raises(OptionError, match=r"config.service: 'app..prod.svc.cluster.local'"):
         read(config, "kubernetes_dns_srv")
+
+
+def test_service_without_ports_is_not_mistaken_for_an_empty_one(ns: Nameserver) -> None:
+    config = {"service": "app", "namespace": "prod", "cluster_domain": "cluster.test", **ns.config}
+    ns.replace(SERVICE, TXT=["no-pods"])
+    assert read(config, "kubernetes_dns_srv").status == COMPLETE
+    ns.set_addresses(SERVICE, ["127.0.8.1", "127.0.8.2"])
+    found = read(config, "kubernetes_dns_srv")
+    assert (found.status, "Add a named port to the Service" in found.reasons[0]) == (FAILED, True)
+    assert len(read({"service": SERVICE, **ns.config}, "kubernetes_dns").nodes) == 2

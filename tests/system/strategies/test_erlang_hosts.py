@@ -9,9 +9,10 @@ import os
 import socket
 from contextlib import ExitStack
 from pathlib import Path
+from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import (
@@ -25,7 +26,7 @@ from tests.harness.clock import within
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.erlang import beam
 from tests.harness.erlang.beam import is_whole
-from tests.harness.erlang.clusters import clear_link_events, lost_links
+from tests.harness.erlang.clusters import clear_link_events, lost_links, run_once
 from tests.harness.erlang.hosts import hosts, network
 from tests.harness.loopback import free_port, loopback_addresses
 from tests.harness.processes import output_of
@@ -136,7 +137,7 @@ def test_discovery_fails_if_hosts_are_unknown_or_run_no_epmd(tmp_path: Path) -> 
     with nameserver(address="127.0.0.1") as other:
         found = read(write(tmp_path, "127.0.0.1", "no-such-host.invalid"), epmd_port=other.port, timeout=2)
     assert (found.status, found.nodes, len(found.reasons)) == (FAILED, (), 2)
-    assert found.reasons[1].startswith("host no-such-host.invalid: host 'no-such-host.invalid'")
+    assert found.reasons[1].endswith("names that do not resolve: no-such-host.invalid")
 
 
 @pytest.mark.extended
@@ -177,3 +178,28 @@ def test_mesh_follows_the_hosts_file_and_an_unreachable_host_causes_no_prune(tmp
         assert ([pruned["node"] for pruned in result["pruned"]], result["converged"]) == ([leaving.name], True), result
         assert lost_links(staying, but=[leaving]) == {}
         wait_until(lambda: is_whole(staying), 30, "a whole mesh of those that stay")
+
+
+@pytest.mark.long
+@pytest.mark.isolated
+def test_spare_names_block_only_removals_and_take_one_line(tmp_path: Path) -> None:
+    first, (second, without_epmd) = "127.0.0.1", loopback_addresses(2)  # epmd always listens on the first
+    with beam.epmd(second) as port, ExitStack() as stack:
+        nodes = [stack.enter_context(beam.beam(f"app@{at}", at, port=None, epmd_port=port)) for at in (first, second)]
+
+        def run(*names: str) -> dict[str, Any]:
+            file = write(tmp_path, *names, "spare1.invalid", "spare2.invalid")
+            options = {
+                "strategy": "erlang_hosts",
+                "config": {"hosts_file": str(file), "epmd_port": port},
+                "driver_config": {"cookie": beam.COOKIE, "epmd_port": port},
+                "policy": {"scope": ["app@*"], "absent_for": 0, "prune_live": True, "max_prune": "100%"},
+            }
+            return run_once(parse_topology(options))
+
+        result = run(first, second)
+        assert (result["verdict"], result["converged"], is_whole(nodes)) == ("whole", True, True), result
+        (line,) = result["warnings"]
+        assert line.endswith("names that do not resolve: spare1.invalid, spare2.invalid")
+        assert run(first, second, without_epmd)["verdict"] == "not_whole"
+        assert ([one["reason"] for one in run(first)["refused"]], is_whole(nodes)) == (["partial"], True)

@@ -25,6 +25,10 @@ EpmdAnswer = Union[Sequence[Tuple[str, int]], str]
 """The node names and distribution ports that one epmd lists, or the reason why the query failed."""
 
 
+class UnresolvedHost(str):
+    """The reason why a query failed, if the host's name does not resolve."""
+
+
 def discover_with_pattern(config: Mapping[str, Any], discover: Callable[[Mapping[str, Any]], Discovery]) -> Discovery:
     """Discover the hosts, and then query each host's epmd for the nodes whose names match ``node_basename``.
 
@@ -57,7 +61,7 @@ async def query_epmds(hosts: Sequence[str], epmd_port: int, timeout: float) -> l
             try:
                 return await epmd.list_registered_nodes(host, epmd_port, timeout)
             except UnreachableError as error:
-                return str(error)
+                return UnresolvedHost(error) if error.finding.code == Code.NAME_NOT_RESOLVED else str(error)
 
     return await asyncio.gather(*map(query_one_epmd, hosts))
 

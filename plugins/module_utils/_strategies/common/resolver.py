@@ -43,8 +43,6 @@ _OPTIONAL_TIMEOUT = 1.0
 """The timeout, in seconds, of an extra query whose failure does not fail the discovery."""
 _CACHE_REFRESH_DELAY = 1.0
 """Seconds that a cache usually needs to refresh the records after it served a stale answer."""
-_BIND_RECORD_LIMIT = 100
-"""The default limit on records of one type per name in BIND 9.18.28 and newer (``max-records-per-type``)."""
 _MAX_ALIASES = 16
 _ALIAS_LOOP = f"more than {_MAX_ALIASES} CNAMEs in a row: the aliases form a loop"
 _RCODE_ADVICE = {
@@ -146,11 +144,7 @@ class QueryResult:
             return Discovery.failed(reasons)
         discovery = Discovery.partial(nodes, reasons) if reasons else Discovery.complete(nodes)
         ttls = (answer.ttl for answer in self.answers.values() if answer.ttl is not None)
-        return discovery.derive(
-            ttl=min(ttls, default=None),
-            answers=self._cacheable_answers(),
-            notes=self._record_limit_warnings(),
-        )
+        return discovery.derive(ttl=min(ttls, default=None), answers=self._cacheable_answers())
 
     def send_follow_up_query(self, answered: str, query: str, rdtype: str, tcp: bool) -> tuple[Any, ...]:
         """Send a follow-up query to a nameserver that has already answered in this discovery.
@@ -187,15 +181,6 @@ class QueryResult:
             )
             for rdtype, reply in self.received.items()
             if reply.answer.records or not holds_records
-        )
-
-    def _record_limit_warnings(self) -> tuple[str, ...]:
-        return tuple(
-            f"DNS query {self.name} {rdtype}: {len(answer.records)} records may be at or over the nameserver's limit. "
-            f"By default, BIND keeps serving the old zone when a name has more than {_BIND_RECORD_LIMIT} records of "
-            "one type, and reports this only in its log. Check max-records-per-type on every server of the zone"
-            for rdtype, answer in self.answers.items()
-            if len(answer.records) >= _BIND_RECORD_LIMIT
         )
 
 

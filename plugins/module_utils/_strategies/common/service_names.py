@@ -49,6 +49,14 @@ def not_headless_message(service: str, address: Optional[str] = None) -> str:
     return f"{where} is a ClusterIP Service (a virtual IP): use its headless Service, which has clusterIP: None"
 
 
+def no_ports_message(service: str) -> str:
+    """Return the error message for a Service that has pods but no SRV records."""
+    return (
+        f"the Service {service} has pods but no SRV records, because it lacks the port. Add a named port to the "
+        "Service, or use the strategy kubernetes_dns"
+    )
+
+
 def explain_missing_service(discovery: Discovery, result: QueryResult) -> Discovery:
     """Add the causes that are specific to Kubernetes to a discovery that failed because the name does not exist."""
     if discovery.status != FAILED or not result.is_name_missing:

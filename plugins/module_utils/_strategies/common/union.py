@@ -41,6 +41,7 @@ def unite(sources: Sequence[Source], discoveries: Sequence[Discovery]) -> Discov
         notes=tuple(dict.fromkeys(note for one in found for note in one.notes)),
         is_generated=any(one.is_generated for one in found),
         listings=listings,
+        has_only_spares=bool(problems) and not any(one.is_faulty for one in found),
     )
 
 
