@@ -10,12 +10,18 @@ from dataclasses import fields
 from typing import Any
 
 from ansible.errors import AnsibleFilterError
-from ansible.utils.display import Display
 
-from ..module_utils._config.policy_options import POLICY_SPEC, check_protect_patterns, parse_policy, policy_warnings
+from ..module_utils._config.policy_options import (
+    POLICY_SPEC,
+    check_protect_patterns,
+    check_scope_patterns,
+    parse_policy,
+)
+from ..module_utils._config.unused_options import find_unused_in_policy, refuse_unused
 from ..module_utils._model.errors import ClusterError
 from ..module_utils._model.nodes import FAILED, Discovery
 from ..module_utils._model.observation import Observation, Unreachable, View
+from ..module_utils._model.options import DriverOptions
 from ..module_utils._model.plan import KEEP, Plan
 from ..module_utils._model.policy import Policy
 from ..module_utils._planner.gates import NO_STORED_STATE
@@ -54,8 +60,8 @@ def membership_plan(
         # The caller's nodes may have names of any form, such as URLs.
         if not any("/" in name for name in discovery.names):
             check_protect_patterns(checked_policy.protect)
-        for warning in policy_warnings(checked_policy, "the filter membership_plan"):
-            Display().warning(f"topology {topology!r}: {warning}")
+            check_scope_patterns(checked_policy.scope)
+        refuse_unused(find_unused_in_policy(vars(checked_policy), "the filter membership_plan", DriverOptions()))
         discovery = _reject_failed_discovery(discovery)
         observation = _build_observation(
             _parse_names_by_member("views", views),

@@ -27,6 +27,7 @@ _RUNS = (
 )
 _COPIES = tuple(f"_state/copies/test_{name}.py" for name in ("copy_facts", "project_copies", "rule_for_copies"))
 _PATTERNS = {
+    "_config/unused_options.py": ("_config/test_unused_options.py",),
     "_model/revision.py": ("_planner/test_node_lists.py",),
     "_planner/*.py": ("_planner/test_*.py",),
     "_planner/list_order.py": ("_planner/test_node_lists.py",),

@@ -29,6 +29,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import TypeVar
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import get_declared_options
 from ansible_collections.selfheal.cluster.plugins.module_utils._maintenance.request import MaintenanceRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import lease
 
@@ -428,7 +429,9 @@ class Soak:
 
     def _default_options(self) -> Options:
         own = self._system.options()
-        shared = {"config": self._source.config, "driver_config": {}, "policy": _POLICY}
+        can_drain = "drain" in get_declared_options(self._system.driver).policy
+        policy = {**_POLICY, "drain": can_drain}
+        shared = {"config": self._source.config, "driver_config": {}, "policy": policy}
         return {key: {**values, **own.get(key, {})} for key, values in shared.items()}
 
 

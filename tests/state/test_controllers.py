@@ -37,7 +37,7 @@ def test_pause_and_approval_by_name_reach_every_controller(controller, memory, t
         dead = members[2].id
         members[0].wait_for_changes()
         members[2].kill()
-        policy = {"prune": False, "confirmation_interval": 0.1, "silent_is_dead": True}
+        policy = {"prune": False, "confirmation_interval": 0.1}
         chat = static_mesh(nodes, memory=memory)
         file = inventories.write(
             tmp_path, {"kv": etcd_topology(members[:2], memory=memory, policy=policy), "chat": chat}

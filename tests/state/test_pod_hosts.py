@@ -61,13 +61,15 @@ def test_pods_with_one_address_and_pods_of_all_namespaces_are_hosts(api, ansible
     assert list(ansible.inventory(service)["_meta"]["hostvars"]) == [f"chat.{api.namespace}.b"]
 
 
-def test_service_name_that_selects_no_pods_is_refused_and_a_manifest_is_not_listed(api, ansible):
+def test_service_name_selects_the_pods_and_a_manifest_is_not_listed(api, ansible):
     manifest = {"kubectl.kubernetes.io/last-applied-configuration": "the-cookie"}
     api.add_pod("a", "10.1.0.1", labels={"app": "chat"}, annotations=manifest)
+    api.add_pod("preview", "10.1.0.2")
+    api.add_service("chat", selector={"app": "chat"})
     config = {**api.auth, "lookup": "pods", "namespace": api.namespace, "service_name": "chat"}
-    refused = ansible.run("ansible-inventory", "--list", "-i", str(_file(ansible, config)))
-    assert "config.service_name: does not select pods" in refused.text
-    hosts = ansible.inventory(_file(ansible, {**config, "selector": "app=chat"}))["_meta"]["hostvars"]
+    refused = ansible.run("ansible-inventory", "--list", "-i", str(_file(ansible, {**config, "namespace": "*"})))
+    assert "config.service_name: needs one namespace" in refused.text
+    hosts = ansible.inventory(_file(ansible, config))["_meta"]["hostvars"]
     assert (len(hosts), "the-cookie" in str(hosts)) == (1, False)
 
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import replace
-from typing import Any, Collection, Iterable, Iterator, Mapping, Optional, Sequence
+from typing import Any, Iterable, Mapping, Optional, Sequence
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
@@ -135,6 +135,7 @@ def parse_policy_of_run(
         merged = parse_policy({**options, **changed}, config, may_omit_live_members, keeps_table, extra_configs)
         policy = replace(merged, written_scopes=policy.written_scopes)  # the run keeps the topology's state
     check_protect_patterns(policy.protect)
+    check_scope_patterns(policy.scope)
     return policy if remove is None else replace(policy, remove=tuple(split_list_items(remove, at_blanks=False)))
 
 
@@ -160,23 +161,10 @@ def _why_pattern_matches_nothing(pattern: str) -> Optional[str]:
     return why_host_is_invalid(loose.rpartition("@")[2]) if example == loose else None
 
 
-def policy_warnings(policy: Policy, driver_label: str, used: Collection[str] = ()) -> Iterator[str]:
-    """Yield a warning about each part of the policy that has no effect.
-
-    :param driver_label: the driver's name as messages show it.
-    :param used: the driver-specific policy keys, such as ``drain``, that have an effect with this driver.
-    """
-    unused = [
-        key
-        for key, option in POLICY_OPTIONS.items()
-        if option.is_driver_specific and key not in used and getattr(policy, key) != option.default
-    ]
-    if unused:
-        yield f"{', '.join(f'policy.{key}' for key in unused)}: has no effect with {driver_label} and can be removed"
-    for pattern in policy.scope:
+def check_scope_patterns(patterns: Iterable[str]) -> None:
+    """Raise :class:`OptionError` if a ``scope`` pattern cannot match any name."""
+    for pattern in patterns:
         if "://" in pattern:
-            yield "policy.scope: a URL never matches a member. Use a name, a host or host:port"
-        if " " in pattern:
-            yield (
-                f"policy.scope: {pattern!r} is read as one pattern that contains a space. Separate patterns with commas"
-            )
+            raise OptionError("policy.scope", "a URL never matches a member. Use a name, a host or host:port")
+        if " " in pattern.replace(" (", "("):  # etcd's members of one name are "name (id)"
+            raise OptionError("policy.scope", f"{pattern!r} contains a space. Separate patterns with commas")

@@ -35,8 +35,9 @@ from .._model.suggestions import did_you_mean
 from .._strategies import registry as strategies
 from .argument_errors import describe_argument_errors
 from .argument_spec import DEFAULT_DRIVER
-from .policy_options import parse_policy_of_run, policy_warnings
+from .policy_options import parse_policy_of_run
 from .sources import EXTRA_SOURCES, SOURCE_KEYS, map_sources, written_sources
+from .unused_options import find_unused_for_driver, find_unused_in_source, find_unused_ports, refuse_unused
 from .values import parse_duration, parse_time, split_list_items
 
 AUTO = "auto"
@@ -81,8 +82,9 @@ def parse_source(params: Mapping[str, Any]) -> Source:
     """
     name = params.get("topology") or "default"
     first, *extra = (_parse_one_source(name, prefix, one) for prefix, one in written_sources(params).items())
-    if first.config["allow_empty"] and not extra:
-        raise OptionError("config.allow_empty", "needs extra_sources. With one source, set policy.allow_empty instead")
+    for source in (first, *extra):
+        with options_under(source.prefix):
+            refuse_unused(find_unused_in_source(source, bool(extra)))
     return replace(first, extra=tuple(extra))
 
 
@@ -120,27 +122,29 @@ def parse_topology(params: Mapping[str, Any], uses_driver: bool = True) -> Topol
     if preset:
         _check_number_of_sources(f"driver {preset!r}", drivers.get_declared_options(preset), params)
     parts: list[Source] = []
-    overridden: list[str] = []
     for one in source.parts:
         with options_under(one.prefix):
-            nodes = _validate_source_nodes(driver, options, one) if uses_driver else ()
-            overridden += options.check_nodes(driver_config, nodes)
+            if uses_driver:
+                options.check_nodes(driver_config, _validate_source_nodes(driver, options, one))
+                refuse_unused(find_unused_ports(one, driver, driver_config))
             parts.append(_fit_source_to_driver(one, source, options, driver_config))
     source = replace(parts[0], extra=tuple(parts[1:]))
     may_omit = any(one.may_omit_live_members for one in strategies.get_capabilities(source))
     policy = parse_policy_of_run(
         params, source.config, may_omit, options.keeps_table, [one.config for one in source.extra]
     )
-    used = drivers.get_declared_options(preset or driver).policy
+    if uses_driver:
+        refuse_unused(find_unused_for_driver(params))
+    chosen = drivers.get_declared_options(preset or driver)
+    policy = replace(policy, joins_published=chosen.joins_published)
     return Topology(
         source,
         preset or driver,
-        drivers.get_declared_options(preset).select_declared_values(driver_config) if preset else driver_config,
-        policy if "handover_for" in used else replace(policy, handover_for=0.0),
+        chosen.select_declared_values(driver_config) if preset else driver_config,
+        policy if "handover_for" in chosen.policy else replace(policy, handover_for=0.0),
         **{call: _none_if_driver_default(options, call, params.get(call)) for call in CALLS},
         paused_until=parse_paused_until(params.get("paused_until")),
         overrides={key: params[key] for key in ("policy_override", "driver_override") if params.get(key)},
-        warnings=(*overridden, *policy_warnings(policy, f"driver {preset or driver!r}", used)),
     )
 
 

@@ -10,7 +10,7 @@ from typing import Any, Callable, Collection, Iterable, Iterator, Mapping, Optio
 
 from .display import Column, TableDisplay
 from .errors import OptionError
-from .names import check_basename, check_node_name
+from .names import abbreviate_names, check_basename, check_node_name
 from .nodes import EXTRA_SOURCE, Node
 from .policy import SECONDS_PER_DAY, Policy
 from .reasons import BaseOperation
@@ -111,21 +111,18 @@ def accept_any_source(config: Mapping[str, Any], strategy: str, options: Strateg
     """Accept any strategy. This is the default for a driver's ``check_source``."""
 
 
-def accept_any_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> Sequence[str]:
-    """Accept any nodes without a warning. This is the default for a driver's ``check_nodes``."""
-    return ()
+def accept_any_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> None:
+    """Accept any nodes. This is the default for a driver's ``check_nodes``."""
 
 
-def overridden_port_warnings(option: str, port: Optional[int], listed: Mapping[str, Optional[int]]) -> list[str]:
-    """Return a warning if the port in ``driver_config`` overrides ports that the source lists for individual nodes."""
+def refuse_overridden_ports(option: str, port: Optional[int], listed: Mapping[str, Optional[int]]) -> None:
+    """Raise :class:`OptionError` if the port in ``driver_config`` contradicts the port of a node in a static list."""
     names = [name for name, own in listed.items() if port and own not in (None, port)]
-    if not names:
-        return []
-    more = f" and {len(names) - 1} more" if len(names) > 1 else ""
-    return [
-        f"driver_config.{option} ({port}) overrides the port of {names[0]}{more} in config.nodes: set the port in "
-        "only one place"
-    ]
+    if names:
+        raise OptionError(
+            f"driver_config.{option}",
+            f"{port} would override the port of {abbreviate_names(names)} in config.nodes. Set the port in one place",
+        )
 
 
 def unsupported_for_any_config(config: Mapping[str, Any]) -> bool:
@@ -185,19 +182,20 @@ class DriverOptions(Options):
 
     ``erlang_names``: every node name must have the form ``<base>@<host>``.
     ``supported``: which of ``connect``, ``disconnect``, ``list_nodes`` and ``fence`` the user may set.
-    ``policy``: the driver-specific policy keys that the driver uses. Setting any other causes a warning.
+    ``policy``: the driver-specific policy keys that the driver uses. Setting any other is an error.
     ``conflicts``: maps each option to the options that cannot be combined with it.
     ``other_driver``: a legacy option whose value selects a different driver.
     ``builtin_calls``: values of ``connect``, ``disconnect`` and ``list_nodes`` that equal the driver's default
     behaviour. They are treated as unset.
     ``keeps_table``: the cluster keeps a member table, which determines membership.
     ``takes_extra_sources``: a topology may have several sources.
+    ``joins_published``: an unready pod is connected if its Service has ``publishNotReadyAddresses``.
     ``check_combination``: receives ``driver_config``, and raises :class:`OptionError` if its options conflict.
     ``step_timeout``: the seconds, beyond the option ``timeout``, for which a step may continue after an interruption.
     ``check_source``: receives ``driver_config`` and the strategy's name and options, and raises :class:`OptionError` if
     they are incompatible.
-    ``check_nodes``: receives ``driver_config`` and the nodes of a static list, and returns warnings or raises
-    :class:`OptionError`.
+    ``check_nodes``: receives ``driver_config`` and the nodes of a static list, and raises :class:`OptionError` if they
+    are incompatible.
     ``operations``, ``columns``: the driver's own membership operations, and its own columns in the member list.
     ``metrics``: the help text of each of its own metrics.
     ``display``: receives any driver's result key ``table`` and the members' display names, and returns additions to the
@@ -212,10 +210,11 @@ class DriverOptions(Options):
     builtin_calls: Mapping[str, list[Any]] = field(default_factory=dict)
     keeps_table: bool = False
     takes_extra_sources: bool = False
+    joins_published: bool = False
     step_timeout: float = 10.0
     check_combination: Callable[[dict[str, Any]], object] = return_config_unchanged
     check_source: Callable[[Mapping[str, Any], str, StrategyOptions], None] = accept_any_source
-    check_nodes: Callable[[Mapping[str, Any], Sequence[Node]], Sequence[str]] = accept_any_nodes
+    check_nodes: Callable[[Mapping[str, Any], Sequence[Node]], None] = accept_any_nodes
     operations: tuple[BaseOperation, ...] = ()
     columns: tuple[Column, ...] = ()
     metrics: Mapping[str, str] = field(default_factory=dict)
@@ -307,7 +306,7 @@ class Topology:
     ``connect``, ``disconnect``, ``list_nodes``: driver-specific overrides. None selects the built-in behaviour.
     ``paused_until``: the Unix time before which nothing is changed.
     ``overrides``: the run's options ``policy_override`` and ``driver_override``, which have been applied.
-    ``warnings``: messages about options that have no effect.
+    ``warnings``: messages about options of the run, such as ``watch``, that have no effect.
     """
 
     source: Source

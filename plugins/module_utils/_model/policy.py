@@ -78,7 +78,7 @@ class PolicyOption(NamedTuple):
     ``type``: a type of Ansible's argument specification, or ``DURATION``. A list has strings.
     ``limits``: the smallest and the largest valid value.
     ``may_be_unset``: whether Ansible fills in no default, so that the default can depend on the source and the driver.
-    ``is_driver_specific``: whether a driver must list the key in its options. With any other, the run warns.
+    ``is_driver_specific``: whether a driver must list the key in its options. With any other, it is an error.
     """
 
     type: str
@@ -102,6 +102,7 @@ class Policy:
     ``absent_for``, ``absent_for_live``: how long a dead or a running member must be unlisted before it is pruned. The
     option sets both. Their defaults differ if the source may list only some of its nodes.
     ``include_not_ready``: whether nodes that are not ready are connected. It comes from the strategy's config.
+    ``joins_published``: whether the nodes in ``Discovery.published`` are connected too. It comes from the driver.
     ``scope_of_nodes``: whether the scope is derived from the discovered nodes' basenames (the part before the ``@``).
     ``written_scopes``: for each source, the scope exactly as the user wrote it, or else the source's own default. It is
     part of the state directory's name.
@@ -131,6 +132,7 @@ class Policy:
     )
     absent_for_live: float = 0.0
     include_not_ready: bool = False
+    joins_published: bool = False
     scope_of_nodes: bool = False
     written_scopes: tuple[tuple[str, ...], ...] = field(default=((),), compare=False)
     remove: Optional[tuple[str, ...]] = None
@@ -148,7 +150,9 @@ class Policy:
         return replace(self, scope=tuple(sorted(found.union(self.scope))))
 
     def connects_if_not_ready(self, name: str, discovery: Discovery) -> bool:
-        """Return True if a source that lists the node has ``include_not_ready``."""
+        """Return True if a source that lists the node has ``include_not_ready``, or publishes it for its peers."""
+        if self.joins_published and name in discovery.published:
+            return True
         if not discovery.listings:
             return self.include_not_ready
         return any(one.include_not_ready and name in one.names for one in discovery.listings)

@@ -71,6 +71,7 @@ def _build_request(
             raise ValueError(f"{variable.removeprefix('topology_')}: {error}") from error
 
     arguments = {**arguments_from_host_variables(host.name, host.variables, command.spec, resolve), **added}
+    arguments = host.drop_unused_shared_keys(arguments, {})
     directory = host.resolve("topology_directory") or directory
     arguments = with_absolute_events_file(with_controller_paths(arguments, directory), directory)
     request = build_validated_request(arguments, command.spec, check_mode)

@@ -316,7 +316,7 @@ def _required_permissions(
     yield (resource.group, resource.plural), ("list", "watch") if watching else ("list",)
     # Pods are listed to check before a prune whether a member still runs, and to forward ports to unlisted members.
     yield ("", "pods"), ("list",)
-    if lookup != "pods":
+    if lookup != "pods" or config.get("service_name"):
         yield ("", "services"), ("list",)
     driver_config = _require_literal_dictionary(subject, options, "driver_config")
     if _require_literal_string(subject, "driver_config.transport", driver_config) == "port_forward":

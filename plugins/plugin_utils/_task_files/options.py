@@ -11,8 +11,9 @@ from ansible.errors import AnsibleActionFail
 from ansible.utils.display import Display
 
 from ...module_utils._config.argument_spec import DEFAULT_DRIVER
-from ...module_utils._config.policy_options import POLICY_SPEC, parse_policy_of_run, policy_warnings
+from ...module_utils._config.policy_options import POLICY_SPEC, parse_policy_of_run
 from ...module_utils._config.topology import check_driver_supports_options, parse_paused_until, parse_watch_option
+from ...module_utils._config.unused_options import find_unused_in_policy, refuse_unused
 from ...module_utils._drivers.tasks import OPTIONS
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._model.options import Topology
@@ -59,12 +60,13 @@ def next_step_from_options(
         validated = validate_options(topology, _OPTIONS_SPEC, options)
         rules = rules_from_facts_option(UserDeclaredClusterBehaviour(**validated.pop("facts")))
         check_driver_supports_options("task files", OPTIONS, validated)
+        refuse_unused(find_unused_in_policy(validated["policy"], "task files", OPTIONS))
         policy = parse_policy_of_run(
             {key: validated.pop(key) for key in ("policy", "policy_override", "remove")},
             source.config,
             get_declared_options(source.strategy).may_omit_live_members,
         )
-        unused = tuple(policy_warnings(policy, "task files"))
+        unused: tuple[str, ...] = ()
         if parse_watch_option(validated.pop("watch") or False):
             unused += (
                 "watch: has no effect with task files, because they cannot run in a continuous reconciliation loop. "

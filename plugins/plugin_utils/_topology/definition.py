@@ -23,6 +23,7 @@ from .._inventory.variables import OWN_VARIABLES_OPTION, TOPOLOGY, check_variabl
 from .arguments import arguments_from_host_variables
 from .in_process import connection_of
 from .layers import Layers, merge_by_key
+from .shared_keys import without_unused_shared_keys
 
 
 @dataclass(frozen=True)
@@ -122,7 +123,15 @@ class TopologyDefinition:
         arguments = {**given, **own} if are_defaults else {**own, **given}
         if "driver" not in spec:  # the nodes get the names that the topology's driver uses
             arguments |= discovery_options_with_defaults({**arguments, **self._options_of_driver()})
-        return arguments
+        return self.drop_unused_shared_keys(arguments, {} if are_defaults else layer)
+
+    def drop_unused_shared_keys(self, arguments: Mapping[str, Any], of_task: Mapping[str, Any]) -> dict[str, Any]:
+        """Return the arguments without the unused keys that neither the topology's definition nor the task sets."""
+        if not (arguments.get("policy") or arguments.get("driver_config")):
+            return dict(arguments)
+        definitions = [layer for layer in self.layers if "topology_strategy" in layer]
+        options = {} if "driver_config" in arguments else self._options_of_driver()
+        return without_unused_shared_keys(arguments, options, (*definitions, of_task))
 
     def _options_of_driver(self) -> dict[str, Any]:
         options = {}

@@ -44,7 +44,6 @@ topologies:
       scope: web@*, app@*
       protect: app@127.0.0.9, {nodes[2].name}
       confirmation_interval: 100ms
-      min_tolerance: 1
     fail_on: split, not_whole
     lock_timeout: 1 minute
     duration: PT1S
@@ -57,9 +56,9 @@ topologies:
     run = ansible.playbook(CONVERGE, "-i", "cluster.yml", "-e", "report_page=page.html report_refresh=1m").ok()
     assert is_whole(nodes)
     assert COOKIE not in run.output
-    facts = ("policy.min_tolerance", "cannot be watched", "report_pages")
-    # The loop notes its two findings when they appear, and its result warns of them.
-    assert ([run.text.count(fact) for fact in facts], run.text.count("[WARNING]")) == ([2, 2, 1], 3), run.output
+    facts = ("cannot be watched", "report_pages")
+    # The loop notes its finding when it appears, and its result warns of it.
+    assert ([run.text.count(fact) for fact in facts], run.text.count("[WARNING]")) == ([2, 1], 2), run.output
     assert 'content="60"' in (tmp_path / "page.html").read_text()
 
 

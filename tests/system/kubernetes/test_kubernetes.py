@@ -8,8 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 from tests.harness.kubernetes.api import KubeApi
 from tests.harness.kubernetes.double import any_kube_api
@@ -66,9 +68,10 @@ def test_node_names_follow_the_configured_naming_mode(api: KubeApi, lookup: str)
     api.add_pod("chat-0", "10.1.0.1", hostname="chat-0", labels={"app": "chat"})
     api.add_slice("chat-1", [api.endpoint("10.1.0.1", "chat-0", hostname="chat-0")], service="chat")
     api.add_endpoints("chat", [api.address("10.1.0.1", "chat-0", hostname="chat-0")])
+    api.add_service("chat", selector={"app": "chat"})
     names = {
-        mode: run_discovery(api, lookup=lookup, mode=mode, service_name="chat", cluster_domain="example.net").names
-        for mode in ("ip", "dns", "hostname")
+        mode: run_discovery(api, lookup=lookup, mode=mode, service_name="chat", cluster_domain=domain).names
+        for mode, domain in (("ip", None), ("dns", "example.net"), ("hostname", "example.net"))
     }
     assert names == {
         "ip": {"chat@10.1.0.1"},
@@ -239,7 +242,7 @@ def test_watch_reports_changes_only_in_its_namespace(api: KubeApi, lookup: str) 
         api.set_endpoints("chat", [], [api.address("10.1.0.1", "chat-0")])
         record.await_change()
         assert record.lines == []
-    assert states(run_discovery(api, lookup=lookup, service_name="chat")) == {"chat@10.1.0.1": "not_ready"}
+    assert states(run_discovery(api, lookup=lookup)) == {"chat@10.1.0.1": "not_ready"}
 
 
 def test_node_without_the_named_port_makes_the_discovery_partial(api: KubeApi) -> None:
@@ -260,3 +263,41 @@ def test_annotations_that_hold_a_pods_manifest_are_left_out(api: KubeApi) -> Non
     api.add_pod("chat-0", "10.1.0.1", annotations=kept | hidden)
     (node,) = run_discovery(api, lookup="pods").nodes
     assert node.attributes["annotations"] == kept
+
+
+def test_pod_lookup_lists_only_the_pods_of_the_service(api: KubeApi) -> None:
+    live = {"app": "chat", "track": "live"}
+    api.add_pod("chat-0", "10.1.0.1", labels=live, hostname="chat-0")
+    api.add_pod("chat-1", "10.1.0.2", labels={**live, "leaving": "true"}, hostname="chat-1")
+    api.add_pod("preview", "10.1.0.3", labels={"app": "chat"})
+    config = {"lookup": "pods", "service_name": "chat"}
+    assert run_discovery(api, **config).reasons == (
+        f"namespace {api.namespace!r} has no Service 'chat' (config.service_name)",
+    )
+    api.add_service("chat", selector=live)
+    assert run_discovery(api, **config).names == {"chat@10.1.0.1", "chat@10.1.0.2"}
+    assert run_discovery(api, **config, selector="!leaving").names == {"chat@10.1.0.1"}
+    assert len(run_discovery(api, **config, node_host="<hostname>.<service>, <ip>").names) == 2
+    named = run_discovery(api, **config, selector="!leaving", node_host="<hostname>.<service>, <ip>")
+    assert named.names == {"chat@chat-0.chat", "chat@10.1.0.3"}, "as for EMQX, whose replicants are in no such Service"
+
+    api.add_service("by-hand")
+    found = run_discovery(api, lookup="pods", service_name="by-hand")
+    assert (found.status, "has no selector" in found.reasons[0]) == ("failed", True)
+
+
+def test_unready_pods_of_a_service_that_publishes_them_are_connected_by_the_erlang_driver(api: KubeApi) -> None:
+    for service, is_published in (("chat", False), ("nodes", True)):  # as the controller writes the conditions
+        endpoint = api.endpoint("10.1.0.1", "chat-0", ready=is_published, serving=False)
+        api.add_slice(service, [endpoint], service=service)
+
+    def is_connected(driver: str = "erlang", **config: object) -> bool:
+        wanted = parse_topology({**params_of(api, lookup="endpoint_slices", **config), "driver": driver})
+        found = discover(wanted.source)
+        assert states(found) == {"chat@10.1.0.1": "not_ready"}
+        return wanted.policy.connects_if_not_ready("chat@10.1.0.1", found)
+
+    assert (is_connected(service_name="nodes"), is_connected()) == (True, True)
+    assert not is_connected(service_name="chat")
+    assert not is_connected(include_not_ready=False)
+    assert not is_connected("rabbitmq")

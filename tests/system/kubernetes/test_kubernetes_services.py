@@ -241,3 +241,13 @@ class TestRunningPodCrossCheck:
         found = run_discovery(two_of_three, 1, lookup="pods")
         assert (len(found.nodes), found.still_running) == (3, frozenset())
         assert {request.path.rsplit("/", 1)[-1] for request in two_of_three.requests} == {"pods"}
+
+
+def test_pod_lookup_by_service_needs_the_right_to_list_services(two_of_three: KubeDouble) -> None:
+    allow(two_of_three, "pods")
+    found = run_discovery(two_of_three, lookup="pods", service_name="chat")
+    assert (found.status, "Grant the account the verb list on services" in found.reasons[0]) == ("failed", True)
+    only_named = run_discovery(two_of_three, lookup="pods", service_name="chat", selector="app=chat", mode="hostname")
+    assert (only_named.status, len(only_named.nodes)) == ("complete", 3)
+    allow(two_of_three, "pods", "services")
+    assert len(run_discovery(two_of_three, lookup="pods", service_name="chat").nodes) == 3

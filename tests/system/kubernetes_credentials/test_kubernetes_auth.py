@@ -337,7 +337,7 @@ def test_failing_credential_plugin_is_reported_with_secrets_masked(api: KubeDoub
     ],
 )
 def test_invalid_kubernetes_name_is_rejected_before_any_request(api: KubeDouble, option: str, value: Any) -> None:
-    text = option_error(**api.auth, **{option: value})
+    text = option_error(**api.auth, mode="dns", **{option: value})
     assert f"config.{option}: " in text
     assert repr(value[-1] if isinstance(value, list) else value) in text
     assert api.requests == []

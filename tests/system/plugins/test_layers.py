@@ -143,3 +143,19 @@ def test_policy_of_a_server_is_refused_instead_of_ignored(ansible, nodes):
     check(ansible, [play(HEAL)], "-e", "topology_own_variables=topology_file").ok()
     fact = {"set_fact": {"topology_policy": {"protect": ["*"]}}}
     assert "is set for the host localhost" in check(ansible, [play(fact, HEAL, hosts="localhost")]).text
+
+
+@pytest.mark.long
+def test_key_for_other_drivers_is_accepted_from_a_group_and_refused_from_the_topology_itself(ansible, nodes):
+    drain = {"drain": True, "prune": False}
+    plays = [{"import_playbook": "selfheal.cluster.converge"}, play(HEAL, ROLE)]
+    prepare(ansible, nodes, {"group_vars/topologies.yml": {"topology_policy": drain}})
+    run = check(ansible, plays)
+    assert (refusals(run)[-1], "policy.drain" in run.text) == (["prune_off"], False)
+    refusal = "policy.drain: has no effect with driver 'erlang'"
+    of_task = {"selfheal.cluster.membership": {"topology": "chat", "policy": drain}}
+    assert refusal in check(ansible, [play(of_task)]).text
+    prepare(ansible, nodes, {}, {**OF_FILE, **drain})
+    for one in plays:
+        run = check(ansible, [one])
+        assert (run.code != 0, refusal in run.text) == (True, True)

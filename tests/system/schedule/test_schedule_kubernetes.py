@@ -205,8 +205,8 @@ def test_service_account_has_only_the_permissions_that_its_topologies_need(ansib
     schedule.topologies({lookup: topology(lookup) for lookup in LOOKUPS})
     schedule.run().ok()
     api, prod = control.cluster, control.real("prod")
-    api.add_pod("chat-0", "10.1.0.1", namespace=prod)
-    api.add_service("chat", namespace=prod)
+    api.add_pod("chat-0", "10.1.0.1", namespace=prod, labels={"app": "chat"})
+    api.add_service("chat", namespace=prod, selector={"app": "chat"})
     api.add_endpoints("chat", [api.address("10.1.0.1", "chat-0", namespace=prod)], namespace=prod)
     api.add_slice("chat-1", [api.endpoint("10.1.0.1", "chat-0", namespace=prod)], service="chat", namespace=prod)
 

@@ -136,3 +136,12 @@ def test_mesh_follows_pods_and_survives_losing_permission_to_list_them(ansible: 
         cluster.assert_fails(members, "403")
         api.heal()
         cluster.assert_converges(to=members, changed=False)
+
+
+@pytest.mark.long
+def test_pods_that_become_ready_only_after_their_join_are_joined(ansible: Ansible, tmp_path: Path) -> None:
+    with beams(2) as nodes, kube_api() as api:
+        config = {"service_name": "chat", "namespace": api.namespace, **api.auth}
+        pods = [api.endpoint(node.address, f"chat-{n}", serving=False) for n, node in enumerate(nodes)]
+        api.add_slice("chat-1", pods, service="chat")  # ready but not serving: publishNotReadyAddresses
+        Cluster(ansible, tmp_path, nodes, "kubernetes", discover=False, **config).assert_converges(to=nodes)

@@ -94,7 +94,7 @@ def test_computed_defaults_in_the_prose_are_those_of_the_code() -> None:
         "config.include_not_ready": [
             "kubernetes",
             config("kubernetes", lookup="pods")["include_not_ready"],
-            config("kubernetes")["include_not_ready"],
+            bool(config("kubernetes")["include_not_ready"]),
         ],
         "config.mode": [config("kubernetes")["mode"]],
         "config.verbatim": [

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from ..._model.options import DriverOptions
-from ..common.beam.options import BEAM_OPTIONS, check_transport_fits_strategy, warn_of_overridden_ports
+from ..common.beam.options import BEAM_OPTIONS, check_node_ports, check_transport_fits_strategy
 
 JOIN_TIMEOUT = 120.0
 """Seconds for a joining node to copy the whole database. An empty database takes about one second."""
@@ -16,5 +16,5 @@ OPTIONS = DriverOptions(
     step_timeout=2 * JOIN_TIMEOUT,
     policy=("accept_loss",),
     check_source=check_transport_fits_strategy,
-    check_nodes=warn_of_overridden_ports,
+    check_nodes=check_node_ports,
 )

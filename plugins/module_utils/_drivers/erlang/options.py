@@ -9,7 +9,7 @@ from typing import Sequence
 
 from ..._model.errors import OptionError
 from ..._model.options import CALLS, FENCE, DriverOptions, Option
-from ..common.beam.options import BEAM_OPTIONS, check_transport_fits_strategy, warn_of_overridden_ports
+from ..common.beam.options import BEAM_OPTIONS, check_node_ports, check_transport_fits_strategy
 
 
 def _check_basenames(option: str, basenames: Sequence[str]) -> None:
@@ -26,6 +26,7 @@ OPTIONS = DriverOptions(
     },
     erlang_names=True,
     takes_extra_sources=True,
+    joins_published=True,
     supported=(*CALLS, FENCE),
     policy=("handover_for",),
     conflicts={"preset": (*CALLS, FENCE, "mesh_only", "other_applications"), "disconnect": (FENCE,)},
@@ -37,5 +38,5 @@ OPTIONS = DriverOptions(
         "list_nodes": ["erlang", "nodes", ["connected"]],
     },
     check_source=check_transport_fits_strategy,
-    check_nodes=warn_of_overridden_ports,
+    check_nodes=check_node_ports,
 )

@@ -16,7 +16,7 @@ from ..._model.endpoints import HTTP, Endpoint, parse_endpoint
 from ..._model.errors import OptionError
 from ..._model.names import why_host_is_invalid
 from ..._model.nodes import Node, node_host
-from ..._model.options import overridden_port_warnings
+from ..._model.options import refuse_overridden_ports
 
 CLIENT_PORT, PEER_PORT = 2379, 2380
 _PEER_FORMS = "write a peer address as 10.0.1.4, [fd00::4]:2380 or https://kv4.example.net:2380, or as a list of these"
@@ -40,11 +40,11 @@ def check_peer_addresses(option: str, value: Mapping[Any, Any]) -> None:
         _parse_peer_endpoints(f"{option}[{str(name)!r}]", given)
 
 
-def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
-    """Check the nodes of a static list against ``driver_config``, and return warnings.
+def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> None:
+    """Check the nodes of a static list against ``driver_config``.
 
     :raises OptionError: a node has an ``http://`` URL although ``tls`` is set, two nodes have the same host and port,
-        or a peer address is malformed.
+        a peer address is malformed, or ``driver_config`` overrides a node's port.
     """
     seen: dict[tuple[str, int], Node] = {}
     for index, node in enumerate(nodes):
@@ -63,10 +63,8 @@ def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
             overrides = config["client_port"] and first.port != node.port
             remedy = "remove driver_config.client_port" if overrides else "list each member once"
             raise OptionError(option, f"{node.name!r} and {first.name!r} are both queried on port {port}: {remedy}")
-    return [
-        *overridden_port_warnings("client_port", config["client_port"], {node.name: node.known_port for node in nodes}),
-        *overridden_port_warnings("peer_port", config["peer_port"], {node.name: node.peer_port for node in nodes}),
-    ]
+    refuse_overridden_ports("client_port", config["client_port"], {node.name: node.known_port for node in nodes})
+    refuse_overridden_ports("peer_port", config["peer_port"], {node.name: node.peer_port for node in nodes})
 
 
 def _parse_peer_endpoints(option: str, given: Any) -> list[Endpoint]:

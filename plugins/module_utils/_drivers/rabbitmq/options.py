@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from ..._model.options import DriverOptions, Option
-from ..common.beam.options import BEAM_OPTIONS, check_transport_fits_strategy, warn_of_overridden_ports
+from ..common.beam.options import BEAM_OPTIONS, check_node_ports, check_transport_fits_strategy
 
 CHANGE_TIMEOUT = 300.0
 """Seconds to wait for a script that changes the cluster. A node without data joins in 3 to 9 seconds."""
@@ -17,5 +17,5 @@ OPTIONS = DriverOptions(
     policy=("accept_loss", "allow_new_cluster", "drain", "min_tolerance", "silent_is_dead"),
     keeps_table=True,
     check_source=check_transport_fits_strategy,
-    check_nodes=warn_of_overridden_ports,
+    check_nodes=check_node_ports,
 )

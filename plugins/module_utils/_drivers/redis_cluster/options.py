@@ -32,8 +32,8 @@ def node_client_port(node: Node, config: Mapping[str, Any]) -> int:
     return int(node.known_port or config["port"] or DEFAULT_PORT)
 
 
-def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
-    """Check the nodes of a static list against ``driver_config``, and return warnings.
+def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> None:
+    """Check the nodes of a static list against ``driver_config``.
 
     :raises OptionError: a node is given as a URL or with peer settings, or two entries have the same host and port.
     """
@@ -51,9 +51,6 @@ def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
         first = seen.setdefault((normalize_host(node_host(node)), node_client_port(node, config)), node)
         if first is not node:
             raise OptionError(option, f"{node.name!r} has the address and port of {first.name!r}: list each node once")
-    if config["port"] and nodes and all(node.known_port not in (None, config["port"]) for node in nodes):
-        return [f"driver_config.port ({config['port']}) has no effect, because every node has a port of its own"]
-    return []
 
 
 def _check_replica_count(option: str, value: int) -> None:

@@ -23,8 +23,9 @@ from ..._model.errors import DiscoveryError, OptionError
 from ..._model.names import abbreviate_names
 from ..._model.nodes import Discovery
 from .merge import PageContent, merge_pages, merge_services
+from .naming_options import selects_pods_by_service
 from .parse import NodeNamingRules, parse_page
-from .services import ApiReader, suggest_service_name, unlisted_live_pods
+from .services import ApiReader, read_pod_selector, suggest_service_name, unlisted_live_pods
 
 _DOMAIN = re.compile(r"[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?")
 
@@ -120,6 +121,7 @@ def naming_rules(config: Mapping[str, Any]) -> NodeNamingRules:
         selects,
         label,
         port_name=config.get("port_name"),
+        marks_published=config["include_not_ready"] is None,
     )
 
 
@@ -130,7 +132,7 @@ def read_namespace(reader: ApiReader, namespace: str) -> list[PageContent]:
     """
     connection, config = reader
     lookup, naming = config["lookup"], naming_rules(config)
-    listing = build_list_request(config, namespace)
+    listing = resolve_list_request(reader, namespace)
     page_contents = list_all_pages(connection, config, listing, lambda items: parse_page(lookup, items, naming))
     if lookup != "pods" and not any(page_content.objects for page_content in page_contents):
         raise DiscoveryError(_empty_namespace_reason(reader, namespace, listing.resource.plural))
@@ -157,6 +159,18 @@ def _empty_namespace_reason(reader: ApiReader, namespace: str, plural: str) -> s
     fields = reader.config["field_selector"]
     which = f" that config.field_selector {fields!r} selects" if fields else ""
     return f"namespace {namespace!r} has no {plural}{which}; check the namespace's name and that the Service exists"
+
+
+def resolve_list_request(reader: ApiReader, namespace: str) -> ListRequest:
+    """Return the request for the topology's objects. The pods of a Service are those that its selector matches.
+
+    :raises DiscoveryError: the Service's selector is needed, and cannot be read.
+    """
+    listing = build_list_request(reader.config, namespace)
+    if not selects_pods_by_service(reader.config):
+        return listing
+    selector = read_pod_selector(reader, namespace, reader.config["service_name"])
+    return replace(listing, label_selector=_join_selectors(selector, listing.label_selector))
 
 
 def build_list_request(config: Mapping[str, Any], namespace: str) -> ListRequest:

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import Iterable, NamedTuple, Optional, Sequence
 
-from ..._model.nodes import NOT_READY, OTHER_ADDRESSES, READY, TERMINATING, Node
+from ..._model.nodes import NOT_READY, OTHER_ADDRESSES, PUBLISHED, READY, TERMINATING, Node
 
 _STATE_RANK = {READY: 0, NOT_READY: 1, TERMINATING: 2}
 FQDN_SLICE_PROBLEM = "an EndpointSlice has host names (addressType FQDN) instead of IP addresses"
@@ -197,11 +197,12 @@ def _preferred_endpoint(endpoints: Sequence[Endpoint]) -> Endpoint:
     return best[0] if len(best) == 1 else min(best, key=lambda endpoint: repr(sorted(endpoint.node.attributes.items())))
 
 
-def _endpoint_preference_sort_key(endpoint: Endpoint) -> tuple[int, bool, str, str, str]:
+def _endpoint_preference_sort_key(endpoint: Endpoint) -> tuple[int, bool, bool, str, str, str]:
     node = endpoint.node
     return (
         _STATE_RANK[node.state],
         endpoint.is_ipv6,
+        PUBLISHED not in node.attributes,
         node.name,
         node.address or "",
         str(node.attributes["service_name"]),

@@ -42,6 +42,21 @@ def resolve_naming_options(config: dict[str, Any]) -> dict[str, Any]:
     return {**config, "mode": form}
 
 
+def names_contain(config: Mapping[str, Any], field: str) -> bool:
+    """Return True if the node names are built with this placeholder."""
+    return any(field in template.fields for template in parse_host_form(config["mode"]))
+
+
+def selects_pods_by_service(config: Mapping[str, Any]) -> bool:
+    """Return True if ``service_name`` chooses the pods of ``lookup: pods``.
+
+    If ``selector`` chooses them and the names contain the Service, it only names them. Some of those pods may be
+    outside the Service, as EMQX's replicants are.
+    """
+    only_names = config["selector"] and names_contain(config, "service")
+    return bool(config["lookup"] == "pods" and config["service_name"] and not only_names)
+
+
 def advise_on_host(config: Mapping[str, Any], node: Node, host: str) -> str:
     """Return the setting that would give a pod this host in its node name, or "" if the host is not the pod's."""
     attributes, address = node.attributes, node.address or ""

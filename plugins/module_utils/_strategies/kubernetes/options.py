@@ -28,8 +28,8 @@ def _check_option_combination(config: dict[str, Any]) -> dict[str, Any]:
     if config["node_basename"] and config["node_basename_label"]:
         raise OptionError("config.node_basename_label", "set node_basename or node_basename_label, not both")
     config = resolve_naming_options(config)
-    if config["include_not_ready"] is None:
-        return {**config, "include_not_ready": config["lookup"] == _PODS}
+    if config["include_not_ready"] is None and config["lookup"] == _PODS:
+        return {**config, "include_not_ready": True}
     return config
 
 

@@ -19,7 +19,7 @@ from ..._model.endpoints import parse_port
 from ..._model.errors import OptionError
 from ..._model.host_templates import MODES, HostTemplate, dashed_ip, parse_host_form
 from ..._model.names import check_name, is_basename
-from ..._model.nodes import NOT_READY, OTHER_ADDRESSES, READY, TERMINATING, Node
+from ..._model.nodes import NOT_READY, OTHER_ADDRESSES, PUBLISHED, READY, TERMINATING, Node
 from .merge import Endpoint, FqdnSlice, PageContent, UnnamedEndpoint
 
 OVER_CAPACITY = "endpoints.kubernetes.io/over-capacity"
@@ -51,6 +51,7 @@ class NodeNamingRules:
     ``label``: the label that holds the basename (the part of a node name before the ``@``).
     ``label_problem``: the error message if that label is missing or invalid.
     ``port_name``: the name of the port that the nodes listen on.
+    ``marks_published``: whether an unready pod that its Service publishes gets the attribute ``PUBLISHED``.
     """
 
     basename: Optional[str]
@@ -61,6 +62,7 @@ class NodeNamingRules:
     label: Optional[str] = None
     label_problem: Optional[str] = None
     port_name: Optional[str] = None
+    marks_published: bool = False
 
     def with_basename_from_labels(self, labels: Mapping[str, Any]) -> NodeNamingRules:
         """Return these rules with the basename read from an object's labels, if ``node_basename_label`` is set."""
@@ -245,6 +247,8 @@ def _read_endpoint_slice(slice_: Any, naming: NodeNamingRules, page_content: Pag
                 "serving": ready if serving is None else bool(serving),
                 "terminating": conditions.get("terminating") is True,
             }
+            if naming.marks_published and conditions.get("ready") is True and not ready:
+                attributes[PUBLISHED] = True
             # The API specifies that only the first address is used.
             _add_address(page_content, naming, endpoint["addresses"][0], attributes, target, port)
         except MALFORMED_OBJECT_ERRORS:

@@ -14,8 +14,9 @@ from typing import Any, Mapping, Optional
 from ..._kubernetes.auth import build_api_connection
 from ..._kubernetes.list_requests import ALL_NAMESPACES, list_all_pages
 from ..._model.errors import DiscoveryError, OptionError
-from .api_source import build_list_request, naming_rules, read_namespace, validate_kubernetes_names
+from .api_source import naming_rules, read_namespace, resolve_list_request, validate_kubernetes_names
 from .merge import PageContent
+from .naming_options import selects_pods_by_service
 from .parse import parse_page, public_annotations
 from .services import ApiReader
 
@@ -30,12 +31,8 @@ def list_running_pods(config: Mapping[str, Any], allows_all_namespaces: bool) ->
     """
     is_wide = allows_all_namespaces and config["namespace"] == ALL_NAMESPACES
     validate_kubernetes_names({**config, "namespace": None} if is_wide else config)
-    if config["lookup"] == "pods" and config["service_name"] and not (config["selector"] or config["field_selector"]):
-        raise OptionError(
-            "config.service_name",
-            "does not select pods with lookup 'pods', so tasks would run in all pods. Remove config.lookup, or set "
-            "config.selector",
-        )
+    if is_wide and selects_pods_by_service(config):
+        raise OptionError("config.service_name", "needs one namespace with lookup 'pods'. Remove config.lookup")
     reader = ApiReader(build_api_connection(config), config)
     found: dict[tuple[str, str], dict[str, Any]] = {}
     for namespace in reader.connection.namespaces(config):
@@ -55,7 +52,7 @@ def list_running_pods(config: Mapping[str, Any], allows_all_namespaces: bool) ->
 def _read_pods(reader: ApiReader, namespace: str) -> tuple[list[PageContent], dict[tuple[str, str], dict[str, Any]]]:
     """Return the endpoints that the source selects, and more attributes for each running pod."""
     config, running = reader.config, {}
-    listing = replace(build_list_request(config, namespace), needs_containers=True)
+    listing = replace(resolve_list_request(reader, namespace), needs_containers=True)
 
     def take(pods: list[Any]) -> PageContent:
         pods = [pod for pod in pods if (pod.get("status") or {}).get("phase") == "Running"]

@@ -1,10 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Lists Services and pods, for two optional features of the strategy ``kubernetes``.
+"""Queries of Services and their pods: a Service's selector, running pods that its EndpointSlices omit, and advice.
 
-One finds running pods that are missing from the EndpointSlices. The other suggests a Service name in error messages.
-Both need RBAC permission to list Services and pods, and are skipped without it.
+All need RBAC permission to list Services. The last two are skipped without it.
 """
 
 from __future__ import annotations
@@ -35,6 +34,10 @@ class Service(NamedTuple):
     labels: Mapping[str, str]
     selector: Mapping[str, str]
     families: Sequence[str]
+
+    @property
+    def label_selector(self) -> str:
+        return ",".join(f"{key}={value}" for key, value in self.selector.items())
 
 
 class ApiReader(NamedTuple):
@@ -75,6 +78,28 @@ class ApiReader(NamedTuple):
         return [one for page in kept for one in page]
 
 
+def read_pod_selector(reader: ApiReader, namespace: str, name: str) -> str:
+    """Return the label selector with which a Service chooses its pods.
+
+    :raises DiscoveryError: the Service cannot be read, does not exist, or has no selector.
+    """
+    instead = "remove config.service_name, and choose the pods with config.selector"
+    try:
+        services = reader.list_services(namespace, name)
+    except ApiError as error:
+        if error.status != _FORBIDDEN:
+            raise
+        raise DiscoveryError(
+            f"the Kubernetes account may not list services in namespace {namespace!r}, so the pods of Service {name!r} "
+            f"are unknown. Grant the account the verb list on services, or {instead}"
+        ) from None
+    if not services:
+        raise DiscoveryError(f"namespace {namespace!r} has no Service {name!r} (config.service_name)")
+    if not services[0].selector:
+        raise DiscoveryError(f"Service {namespace}/{name} has no selector. Remove config.lookup, or {instead}")
+    return services[0].label_selector
+
+
 def unlisted_live_pods(
     reader: ApiReader, naming: NodeNamingRules, services: Sequence[tuple[str, str]], listed: Discovery
 ) -> tuple[frozenset[str], list[str]]:
@@ -95,11 +120,8 @@ def unlisted_live_pods(
         try:
             for service in reader.list_services(namespace, owners[0] if len(owners) == 1 else None):
                 if service.name in owners and service.selector:
-                    labels = ",".join(f"{key}={value}" for key, value in service.selector.items())
-                    service_naming = naming.with_basename_from_labels(service.labels)
-                    names.update(
-                        reader.list_pods(namespace, labels, partial(_live_pod_node_names, service_naming, service))
-                    )
+                    take = partial(_live_pod_node_names, naming.with_basename_from_labels(service.labels), service)
+                    names.update(reader.list_pods(namespace, service.label_selector, take))
         except ApiError as error:
             if error.status != _FORBIDDEN:
                 raise

@@ -56,7 +56,7 @@ def cluster_file(options):
     [
         (with_extra({"strategy": "dns"}), "extra_sources[0].config.query: is required"),
         (with_extra(WORKER, pods(node_basename=None)), "extra_sources[1].config.node_basename: is required"),
-        (pods(allow_empty=True), "config.allow_empty: needs extra_sources"),
+        (pods(allow_empty=True), "config.allow_empty: has no effect without extra_sources"),
         ({"strategy": "dns", "config": {"query": "['a.test']"}}, "config.query: must be one name"),
         ({"strategy": "kubernetes_dns", "config": {"service": "a,b"}}, "config.service: must be one name"),
         (

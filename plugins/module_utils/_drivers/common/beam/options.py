@@ -14,9 +14,9 @@ from ...._model.options import (
     Option,
     StrategyOptions,
     duration_option,
-    overridden_port_warnings,
     port_option,
     positive_int_option,
+    refuse_overridden_ports,
 )
 from ..tls_config import TLS
 
@@ -48,6 +48,6 @@ def check_transport_fits_strategy(config: Mapping[str, Any], strategy: str, opti
         )
 
 
-def warn_of_overridden_ports(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
-    """Return a warning if the driver's option ``port`` overrides the ports in a static list of nodes."""
-    return overridden_port_warnings("port", config["port"], {node.name: node.known_port for node in nodes})
+def check_node_ports(config: Mapping[str, Any], nodes: Sequence[Node]) -> None:
+    """Raise :class:`OptionError` if the driver's option ``port`` overrides the ports in a static list of nodes."""
+    refuse_overridden_ports("port", config["port"], {node.name: node.known_port for node in nodes})

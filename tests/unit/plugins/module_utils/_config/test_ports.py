@@ -136,10 +136,10 @@ def test_invalid_endpoint_is_rejected_and_secrets_are_hidden(nodes: Any, options
 
 
 @pytest.mark.parametrize(("driver", "node", "option"), [("etcd", "a:1", "client_port"), ("erlang", "app@a:1", "port")])
-def test_driver_config_port_that_overrides_a_node_port_causes_a_warning(driver: str, node: str, option: str) -> None:
+def test_driver_config_port_that_overrides_a_node_port_is_refused(driver: str, node: str, option: str) -> None:
     assert topology([node], driver, driver_config={option: 1}).warnings == ()
-    (warning,) = topology([node], driver, driver_config={option: 2}).warnings
-    assert warning.startswith(f"driver_config.{option} (2) overrides the port of ")
+    with pytest.raises(OptionError, match=f"driver_config.{option}: 2 would override the port of "):
+        topology([node], driver, driver_config={option: 2})
 
 
 @pytest.mark.parametrize(

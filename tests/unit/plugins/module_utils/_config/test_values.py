@@ -131,10 +131,11 @@ def test_protect_option_accepts_an_etcd_member_name_followed_by_its_id():
     assert topology(driver="etcd", policy={"protect": ["kv2 (8e9e05c5)"]}).policy.protect == ("kv2", "(8e9e05c5)")
 
 
-def test_scope_pattern_with_a_space_is_not_split_and_causes_a_warning():
-    found = topology(policy={"scope": "web@ *"})
-    assert not found.policy.is_member_in_scope("app@10.0.0.1")
-    assert ["commas" in warning for warning in found.warnings] == [True]
+@pytest.mark.parametrize(("pattern", "problem"), [("web@ *", "commas"), ("https://kv1:2379", "a URL never matches")])
+def test_scope_pattern_that_can_match_nothing_is_an_error(pattern, problem):
+    with pytest.raises(OptionError, match=f"policy.scope: .*{problem}"):
+        topology(policy={"scope": pattern})
+    assert topology(driver="etcd", policy={"scope": "kv2 (8e9e*)"}).policy.is_member_in_scope("kv2 (8e9e05c5)")
 
 
 @pytest.mark.parametrize(
@@ -174,20 +175,3 @@ def test_unusual_but_valid_node_name_is_accepted(name):
 def test_protect_pattern_that_can_match_nothing_is_an_error(pattern):
     with pytest.raises(OptionError, match=r"policy.protect: .* cannot match any member.*app@10.0.0.\*"):
         topology(policy={"protect": [pattern]})
-
-
-@pytest.mark.parametrize(
-    ("driver", "unused"),
-    [
-        ("erlang", ["accept_loss", "drain", "min_tolerance", "silent_is_dead"]),
-        ("ejabberd", ["drain", "min_tolerance", "silent_is_dead"]),
-        ("etcd", ["silent_is_dead"]),
-        ("rabbitmq", []),
-    ],
-)
-def test_policy_keys_that_the_driver_does_not_use_give_one_warning(driver, unused):
-    policy = {"accept_loss": ["*"], "drain": True, "min_tolerance": 1, "silent_is_dead": True}
-    warnings = topology(driver=driver, policy=policy).warnings
-    assert len(warnings) == bool(unused)
-    assert [key for key in policy if f"policy.{key}" in "".join(warnings)] == unused
-    assert topology(driver=driver, policy={"prune": True}).warnings == ()

@@ -20,9 +20,9 @@ def channel(**config: object) -> GossipChannel:
     ("config", "text"),
     [
         ({}, "multicast group 233.252.1.32, port 45892, default interface"),
-        ({"if_addr": "0.0.0.0", "multicast_if": "0.0.0.0", "multicast_ttl": 0}, "default interface"),
+        ({"if_addr": "0.0.0.0", "multicast_if": "0.0.0.0"}, "default interface"),
         ({"multicast_addr": "239.1.1.1", "port": 4000}, "multicast group 239.1.1.1, port 4000"),
-        ({"multicast_if": "10.0.0.1", "multicast_ttl": 255}, "interface 10.0.0.1"),
+        ({"multicast_if": "10.0.0.1", "multicast_ttl": 1}, "interface 10.0.0.1"),
         ({"if_addr": "10.0.0.1"}, "interface 10.0.0.1"),
         ({"if_addr": "10.0.0.1", "multicast_if": "10.0.0.1"}, "interface 10.0.0.1"),
         (
