@@ -16,7 +16,6 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ..module_utils._private_api import hide_task_source
-from ..module_utils._state.storage.location import has_own_pause
 from ..plugin_utils._inventory.cluster_file import describe_late_hooks
 from ..plugin_utils._inventory.source_options import PluginError
 from ..plugin_utils._inventory.variables import OWN_VARIABLES_OPTION, warn_of_ignored
@@ -29,10 +28,11 @@ from ..plugin_utils._schedule.awx.steps import STEPS, run_step
 from ..plugin_utils._schedule.finder import find_project
 from ..plugin_utils._schedule.ignored_variables import describe_ignored_login, find_ignored_variables
 from ..plugin_utils._schedule.outdated_lists import describe_outdated_list, may_become_current
+from ..plugin_utils._schedule.pauses import ScheduledTopologies
 from ..plugin_utils._schedule.project import Controller
 
 _SPEC = {
-    "step": {"required": True, "choices": ["prepare", "check", "show_trial", "show", "alert", *STEPS]},
+    "step": {"required": True, "choices": ["prepare", "check", "show_trial", "record", "show", "alert", *STEPS]},
     "data": {"type": "dict", "default": {}},
 }
 _MACHINE_CONFIGS = ("~/.ansible.cfg", "/etc/ansible/ansible.cfg")
@@ -80,7 +80,12 @@ class ActionModule(ActionBase):
         if step == "show":
             Display().display(f"{self._subject}: {data['text'].rstrip()}")
             return {}
+        if step == "record":
+            self._read_topologies(self._resolve("__schedule_found").get("project")).keep_record(data["is_present"])
+            return {}
         if step == "show_trial":
+            if outcome := parse_trial_output(data["output"]):
+                self._read_topologies(self._resolve("__schedule_project")).refuse_unseen_pauses(outcome.unpaused)
             result = _judge_trial_and_lists({**self._resolve("__schedule_trial_options"), **data})
             self._warn(result.pop("warnings"))
             return result
@@ -96,8 +101,17 @@ class ActionModule(ActionBase):
         self._warn_of_ignored_settings()
         self._check()
         # AWX has the whole project.
-        needs_files = self._resolve("schedule_state") == "present" and self._resolve("schedule_backend") != "awx"
-        return {"ignores_errors": bool(self._task.ignore_errors), **(self._find_files() if needs_files else {})}
+        is_present = self._resolve("schedule_state") == "present"
+        found = self._find_files() if is_present and self._resolve("schedule_backend") != "awx" else {}
+        topologies = self._read_topologies(found.get("project"))
+        if is_present and (self._task.check_mode or not self._resolve("__schedule_can_try")):
+            topologies.refuse_unseen_pauses(None)
+        return {"ignores_errors": bool(self._task.ignore_errors), "record": topologies.record._asdict(), **found}
+
+    def _read_topologies(self, project: Mapping[str, Any] | None) -> ScheduledTopologies:
+        inventories = [*map(str, self._resolve("__schedule_local_inventories"))]
+        name, place = str(self._resolve("schedule_name")), str(self._resolve("__schedule_place"))
+        return ScheduledTopologies(name, place, inventories, project["topologies"] if project else ())
 
     def _warn_of_ignored_settings(self) -> None:
         def resolve(name: str) -> Any:
@@ -214,12 +228,6 @@ def _judge_trial(options: Mapping[str, Any]) -> list[str]:
         "missing, scheduled runs will fail"
         for name, text in outcome.mistakes.items()
     ] + outcome.describe_warnings()
-    warnings += (
-        f"topology {name!r}: you have paused it, but the schedule has another state and will not obey that pause. To "
-        "pause the schedule, set paused_until in the topology and install it again"
-        for name in outcome.unpaused
-        if has_own_pause(name)
-    )
     if outcome.unknown_user and options["has_tasks"]:
         warnings.append(
             f"the image has no user with the ID {outcome.unknown_user}, so hooks that use SSH will fail. Add the user "

@@ -15,12 +15,10 @@ author:
 description:
   - Pauses the topology O(topology) for the time O(for). Until the pause ends, runs still read the cluster, but refuse
     each change with the reason C(paused).
-  - The pause is stored in the state (O(memory)) of the machine where this task runs. So it does not stop a run that is
-    delegated to a bastion, or that runs on another controller, unless both share O(memory). To pause those runs too,
-    set O(paused_until) in the topology.
-  - The task fails in a job whose state ends with its container.
-  - Without a cluster file, give the same source, driver and C(policy.scope) as to M(selfheal.cluster.membership),
-    because they identify the state.
+  - The pause is stored in the state (O(memory)) of the machine where this task runs, and also stops the runs there that
+    have the same cluster in another state. The task fails if a schedule that is installed on that machine, or from it,
+    would not see the pause, and in a job whose state ends with its container.
+  - Runs on another controller see the pause only if they share O(memory). To pause them too, set O(paused_until).
 extends_documentation_fragment:
   - selfheal.cluster.discovery
   - selfheal.cluster.membership
@@ -28,6 +26,10 @@ extends_documentation_fragment:
   - selfheal.cluster.attributes.action_group
   - selfheal.cluster.attributes.in_process
 options:
+  cluster_file:
+    description: Set by the collection to the cluster file's path.
+    type: path
+    version_added: 2.0.0
   for:
     description:
       - The length of the pause, such as V(90s), V(30m), V(2h) or V(1d). V(0) ends the pause.
@@ -103,7 +105,6 @@ paused:
 
 import getpass
 import os
-import re
 import socket
 
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
@@ -111,11 +112,14 @@ from ..module_utils._config.topology import parse_topology
 from ..module_utils._config.values import parse_duration
 from ..module_utils._io.awx_job import current_awx_job
 from ..module_utils._model.errors import OptionError
+from ..module_utils._model.findings import Code
 from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, CommandRequest, run_as_module
+from ..module_utils._state.safeguards.pause import describe_pause
+from ..module_utils._state.safeguards.pause_change import PauseChange
+from ..module_utils._state.storage import schedules
 from ..module_utils._state.storage.backend import StateError
 from ..module_utils._state.storage.clock import format_utc
-from ..module_utils._state.storage.location import SCHEDULE_DIRECTORIES
 from ..module_utils._state.storage.records import Pause
 from ..module_utils._state.topology_state import open_state
 
@@ -126,13 +130,13 @@ _MAX_PAUSE_SECONDS = 999_999_999 * 86400
 def run_module(request: CommandRequest) -> ModuleResult:
     params = request.params
     topology = parse_topology(params, uses_driver=False)
-    state = open_state(topology, params["memory"])
-    location = state.location
+    state = open_state(topology, params["memory"], cluster_file=params["cluster_file"])
+    location, backend, state.store.only_reads = state.location, state.store.backend, None
     if state.why_temporary:
         raise OptionError("memory", f"a pause would not reach the next job: {state.why_temporary}")
     if state.store.is_out_of_reach:
         raise StateError(f"the pause was not changed: {state.store.problem}")
-    if not location:
+    if not (location and backend):
         problem = "; ".join(state.problems) or "this topology has no state directory in which to store the pause"
         raise OptionError("memory", f"{problem}. Set memory to a directory, or set paused_until in the topology.")
     pause = None
@@ -142,24 +146,25 @@ def run_module(request: CommandRequest) -> ModuleResult:
         seconds = parse_duration("for", params["for"], most=_MAX_PAUSE_SECONDS)
         if seconds:
             pause = Pause(state.store.clock().wall + seconds, str(request.mask_secrets(params["why"])), _current_user())
-    changed = pause is not None or state.pause.is_stored
+    change = PauseChange(state.pause, state.store, backend, pause)
+    changed = change.is_needed
     if request.check_mode:
         state.store.state.pause = pause  # only in memory, to predict the result
     elif changed:
-        state.pause.set_or_clear_pause(pause)
-    paused = state.pause.pause_message()
+        change.apply()
+    paused = state.pause.pause_message() or (change.remaining and describe_pause(change.remaining))
     runs = (
         f"the runs on every controller that use {location.rpartition('/')[0]}"
         if state.store.is_remote
-        else _describe_local_runs(os.path.dirname(location))
+        else _describe_local_runs(os.path.dirname(location), change.schedules)
     )
     outcome = f"is paused: {paused}" if paused else "is not paused"
     scheduled = state.store.state.scheduled
-    others = (
-        "No scheduled run has used this state. To pause runs that use another, set paused_until in the topology"
-        if scheduled is None
-        else f"A scheduled run last used this state at {format_utc(state.store.clock().to_unix_time(scheduled))}"
-    )
+    others = "To pause runs that use another state, set paused_until in the topology"
+    if scheduled is not None:
+        others = f"A scheduled run last used this state at {format_utc(state.store.clock().to_unix_time(scheduled))}"
+    elif not change.schedules:
+        others = f"No scheduled run has used this state. {others}"
     values = {
         "changed": changed,
         "folder": None if state.store.is_remote else location,
@@ -167,14 +172,14 @@ def run_module(request: CommandRequest) -> ModuleResult:
         "paused": paused,
         "msg": f"Topology {topology.name!r} {outcome}. This applies to {runs}. {others}.",
     }
-    return ModuleResult(values, state.problems)
+    return ModuleResult(values, [one.reason for one in state.findings if one.code != Code.STATE_NOT_SHARED])
 
 
-def _describe_local_runs(directory: str) -> str:
-    """Name the schedule that owns a state directory, or else the directory."""
-    for pattern in SCHEDULE_DIRECTORIES:
-        if found := re.fullmatch("([^/]+)".join(map(re.escape, pattern.split("{}"))), directory):
-            return f"the schedule {found[1]!r} on {socket.gethostname()}"
+def _describe_local_runs(directory: str, notified: list[str]) -> str:
+    """Name the schedules that see a state directory's pause, or else the directory."""
+    names = [one for one in schedules.list_schedules() if directory in schedules.list_state_directories(one)]
+    if names or notified:
+        return " and ".join(map(schedules.describe_local_schedule, notified or names))
     return f"runs on {socket.gethostname()} that use the state directory {directory}"
 
 
@@ -191,6 +196,7 @@ def _current_user() -> str:
 COMMAND = Command(
     {
         **TOPOLOGY_SPEC,
+        "cluster_file": {"type": "path"},
         "for": {"type": "str"},
         "why": {"type": "str", "default": ""},
         "state": {"type": "str", "default": "present", "choices": ["present", "absent"]},

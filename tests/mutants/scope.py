@@ -25,6 +25,7 @@ _RUNS = (
         for name in ("fail_on", "harm", "named_removals", "obstacles", "reconciler", "round*", "runs", "source_reader")
     ),
 )
+_PAUSES = ("_state/safeguards/test_lock_and_pause.py", "_state/safeguards/test_pause_elsewhere.py")
 _COPIES = tuple(f"_state/copies/test_{name}.py" for name in ("copy_facts", "project_copies", "rule_for_copies"))
 _PATTERNS = {
     "_config/unused_options.py": ("_config/test_unused_options.py",),
@@ -56,7 +57,10 @@ _PATTERNS = {
     "_state/safeguards/holds.py": ("_state/safeguards/test_holds.py",),
     "_state/storage/lease.py": ("_state/storage/test_lease.py",),
     "_state/storage/lock.py": ("_state/safeguards/test_lock_and_pause.py",),
-    "_state/safeguards/pause.py": ("_state/safeguards/test_lock_and_pause.py",),
+    "_state/safeguards/pause.py": _PAUSES,
+    "_state/safeguards/other_pauses.py": _PAUSES,
+    "_state/safeguards/pause_change.py": _PAUSES,
+    "_state/storage/namesakes.py": _PAUSES,
     "_strategies/common/dns_node_hosts.py": ("_strategies/test_dns_node_hosts*.py",),
     "_strategies/common/union.py": ("_planner/test_several_sources.py",),
 }

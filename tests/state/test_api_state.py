@@ -16,6 +16,9 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.request_guard import RequestBlockedError
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import share_instances
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import NodeListSnapshot
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import lease
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.backend import StateError
@@ -122,7 +125,11 @@ def test_damaged_object_is_reported_with_the_command_that_resets_it(api, memory,
     runs = five(memory)
     runs.converge(FIVE)
     api.write("PATCH", "configmaps", None, NAME, patch)
-    assert refusals(runs.converge(FIVE[:4])) == {FIVE[4]: "no_memory"}
+    if "immutable" in patch:
+        assert refusals(runs.converge(FIVE[:4])) == {FIVE[4]: "no_memory"}
+    else:
+        with pytest.raises(RoundAborted, match="so nothing was changed"):
+            runs.converge(FIVE[:4])
     assert cause in " ".join(runs.warnings)
     assert f"kubectl --namespace {api.namespace} delete configmap {NAME}" in " ".join(runs.warnings)
     api.write("DELETE", "configmaps", None, NAME)
@@ -267,7 +274,7 @@ def test_object_of_format_1_opens_whole(api, memory, relay):
 
 
 @pytest.mark.parametrize("is_same_cluster", [False, True])
-def test_swap_of_sources_in_two_clusters_reports_the_pause_that_stays_behind(api, memory, relay, is_same_cluster):
+def test_swap_of_sources_in_two_clusters_obeys_the_pause_that_stays_behind(api, memory, relay, is_same_cluster):
     def open_with(*relays):
         config = {"node_basename": "app", "selector": "app=chat", "namespace": api.namespace}
         first, other = ({"strategy": "kubernetes", "config": {**config, "host": one.url}} for one in relays)
@@ -279,8 +286,8 @@ def test_swap_of_sources_in_two_clusters_reports_the_pause_that_stays_behind(api
         assert open_with(second, relay).problems == []
         open_with(relay, second).pause.set_or_clear_pause(Pause(time.time() + 3600, "upgrade"))
         swapped = open_with(second, relay)
-        assert bool(swapped.pause.pause_message()) == is_same_cluster
-        assert [one.code for one in swapped.findings] == ([] if is_same_cluster else ["paused_elsewhere"])
+        swapped.pause.read_other_states(Discovery.complete([]), Observation({}))
+        assert (bool(swapped.pause.pause_message()), swapped.problems) == (True, [])
         second.is_down = True
         restored = open_with(relay, second)
         assert (bool(restored.pause.pause_message()), restored.problems) == (True, [])

@@ -88,7 +88,6 @@ class Code(StringEnum):
     SCHEDULE_BEHIND = "schedule_behind"
     SCHEDULE_FAILING = "schedule_failing", "the schedule fails or is blocked"
     SCHEDULE_OVERDUE = "schedule_overdue", "the schedule has stopped running"
-    PAUSED_ELSEWHERE = "paused_elsewhere"
     STATE_UNUSABLE = "state_unusable", "the stored state cannot be used"
     STATE_UNAVAILABLE = "state_unavailable"
     STATE_RESET = "state_reset"

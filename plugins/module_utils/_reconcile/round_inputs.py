@@ -119,6 +119,10 @@ class RoundInputs:
         if discovery.status == FAILED:
             self._record.discovery = discovery
             raise RoundAborted(f"discovery failed, {self._record.abort_message_suffix}: {'; '.join(discovery.reasons)}")
+        if self._state.store.is_lost and self._state.converges:
+            self._record.discovery = discovery
+            outcome, problem = self._record.abort_message_suffix, self._state.store.problem
+            raise RoundAborted(f"the damaged state may hold a pause, {outcome}: {problem}")
         if stale_schedule := self._state.copies.describe_stale_schedule(discovery, self._driver.rules.is_mesh):
             self._record.add_finding(stale_schedule)
         self._last.nodes = discovery.nodes or self._last.nodes
@@ -142,9 +146,7 @@ class RoundInputs:
         self._state.absence.record_members(observation)
         self._state.never_listed.record(discovery, observation)
         self._state.cluster.record_fork(discovery, observation)
-        if self._state.may_lack_name or self._state.has_namesake:
-            for finding in self._state.pause.describe_pauses_of_same_cluster(observation, self._state.may_lack_name):
-                self._record.add_finding(finding)
+        self._state.pause.read_other_states(discovery, observation)
         return observation
 
     async def observe_last_members(

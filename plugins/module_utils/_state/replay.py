@@ -14,7 +14,7 @@ from typing import Any, Callable, Iterator, Optional, Sequence, TypeVar, cast
 from .._model.findings import Code, Finding
 from .._model.options import Topology
 from .storage import clock
-from .storage.backend import Change, Lock, StateBackend, StateError, StoredState
+from .storage.backend import Change, Lock, LostStateError, StateBackend, StateError, StoredState
 from .storage.clock import ClockReading
 from .storage.schema import State, decode_state, encode_state
 from .topology_state import TopologyState, open_state
@@ -74,13 +74,15 @@ class _ReplayedBackend(StateBackend):
             try:
                 return {"value": access(), "warnings": [*self._warnings]}
             except StateError as error:
-                return {"problem": [str(error), error.is_temporary], "warnings": [*self._warnings]}
+                problem = [isinstance(error, LostStateError), str(error), error.is_temporary]
+                return {"problem": problem, "warnings": [*self._warnings]}
 
         result = self._replay.run_once_and_cache(access_and_serialize)
         for cause, code in result["warnings"]:
             self.warn(Finding(cause, Code(code)))
         if "problem" in result:
-            raise StateError(*result["problem"])
+            is_lost, *arguments = result["problem"]
+            raise (LostStateError if is_lost else StateError)(*arguments)
         return cast(T, result["value"])
 
     def clock(self) -> ClockReading:
@@ -109,6 +111,9 @@ class _ReplayedBackend(StateBackend):
 
     def list_states(self, exact: bool) -> Iterator[StoredState]:
         return self._backend.list_states(exact)
+
+    def open_other(self, location: str, topology: str) -> StateBackend:
+        return self._backend.open_other(location, topology)
 
     def _access_state(self, access: Callable[[], Optional[State]], now: ClockReading) -> Optional[State]:
         def access_and_encode() -> Optional[str]:

@@ -36,7 +36,8 @@ from .safeguards.successors import Successors
 from .storage.backend import Lock, StateBackend, StateError
 from .storage.clock import ClockReading, iso_time, now
 from .storage.jobs import RunContext, detect_run_context, ends_with_container, topologies_to_make_current
-from .storage.location import StateLocation, describe_unseen_records, locate_state
+from .storage.location import StateLocation, describe_unseen_maintenance, locate_state
+from .storage.namesakes import ListedCluster
 from .storage.store import StateStore
 
 _NO_STATE = "This run shares no state with earlier or later runs, so policy.max_prune counts only its own prunes"
@@ -50,8 +51,7 @@ class TopologyState:
     """All state that is kept between the runs of a topology.
 
     ``findings``: the problems with the state.
-    ``may_lack_name``: whether the run changes a topology that is in no cluster file, and may be named after a host.
-    ``has_namesake``: see ``StateLocation``.
+    ``converges``: whether the run may change the cluster.
     ``why_temporary``: in a one-off job whose state ends with its container, a message that has the fix.
 
     :param backend: without one, the state ends with the process.
@@ -70,7 +70,7 @@ class TopologyState:
     ) -> None:
         self.findings: list[Finding] = []
         self.lock_timeout = lock_timeout
-        self.may_lack_name = self.has_namesake = False
+        self.converges = False
         self.store = StateStore(topology.name, backend, clock, self.warn)
         self.why_temporary = self._describe_temporary_state(backend, context.job)
         self.lock = backend.create_lock() if backend else Lock()
@@ -80,7 +80,7 @@ class TopologyState:
         self.schedule = ScheduleHealth(self.store, context.is_scheduled)
         self.absence = AbsenceTracker(self.store, topology, context, self.why_temporary, self.copies, self.replicas)
         self.claims = OtherTopologyNodeFinder(backend, self.store, self.warn)
-        self.pause = PauseSwitch(self.store, topology.paused_until)
+        self.pause = PauseSwitch(self.store, ListedCluster(topology, None), [backend] if backend else [])
         self.holds = Holds(self.store)
         self.maintenance = MaintenanceRecords(self.store)
         self.prune_budget = PruneBudget(self.store)
@@ -168,23 +168,27 @@ def open_state(
     :param cluster_file: the path of the file that defines the topology.
     :raises OptionError: the option is an invalid URL.
     """
+    cluster = ListedCluster(topology, cluster_file)
     try:
-        location = locate_state(memory, topology, clock)
+        location = locate_state(memory, topology, clock, cluster)
         findings = findings_with_code(Code.STATE_NOT_SHARED, *location.warnings)
     except StateError as error:
         location, findings = StateLocation(None), (error.to_finding(_NO_STATE),)
-    backend = location.backend
+    backend = location.backend and wrap(location.backend)
+    neighbours = [backend, *(other for other, _place in location.alternatives)] if backend else []
     job, is_scheduled = detect_run_context()
     context = RunContext("" if loops else job, converges and is_scheduled)
     copy = identify_copy(cluster_file, is_scheduled, loops)
     if (to_make_current := topologies_to_make_current()) is not None:
-        return _open_state_for_trial(topology, backend and wrap(backend), copy, topology.name in to_make_current)
-    state = TopologyState(topology, backend and wrap(backend), lock_timeout, context, clock, copy)
-    state.may_lack_name = converges and not cluster_file and not loops
-    state.has_namesake = location.has_namesake
+        state = _open_state_for_trial(topology, backend, copy, topology.name in to_make_current)
+        state.pause = PauseSwitch(state.store, cluster, neighbours)
+        return state
+    state = TopologyState(topology, backend, lock_timeout, context, clock, copy)
+    state.pause, state.converges = PauseSwitch(state.store, cluster, neighbours), converges
+    state.store.label = cluster.label if cluster.is_confirmed else ""
     if backend and not converges:
         state.store.only_reads = read_definition(cluster_file, topology.name)
-    for finding in (*findings, *describe_unseen_records(location, state.store.state)):
+    for finding in (*findings, *describe_unseen_maintenance(location, state.store.state)):
         state.warn(finding)
     log.debug("state is %s", f"in {state.location}" if state.location else "not stored")
     return state

@@ -54,6 +54,13 @@
   ansible.builtin.include_tasks: "{{ 'stop_at_failure.yml' if __schedule_found.ignores_errors else __schedule_tasks }}"
   when: __schedule_found is not failed
 
+- name: Record on the controller which schedule a pause must reach
+  selfheal.cluster.schedule_step:
+    step: record
+    data:
+      is_present: "{{ schedule_state == 'present' }}"
+  when: not ansible_check_mode and __schedule_found is not failed
+
 - name: Show where the job and its output are
   selfheal.cluster.schedule_step:
     step: show

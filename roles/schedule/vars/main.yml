@@ -27,6 +27,11 @@ __schedule_awx_cache: "{{ __schedule_durations.schedule_awx_cache | round(0, 'ce
 __schedule_awx_update_timeout: "{{ __schedule_durations.schedule_awx_update_timeout | round(0, 'ceil') | int }}"
 __schedule_given_inventories: "{{ schedule_inventories.split(',') | map('trim') | select if schedule_inventories is string else schedule_inventories }}"
 __schedule_given_files: "{{ schedule_files.split(',') | map('trim') | select if schedule_files is string else schedule_files }}"
+__schedule_local_inventories: "{{ schedule_backend == 'awx' and schedule_awx_inventories or __schedule_given_inventories }}"
+# With its name, this identifies a schedule
+__schedule_place: >-
+  {{ 'AWX' if schedule_backend == 'awx' else 'namespace ' ~ schedule_kubernetes_namespace if schedule_backend == 'kubernetes'
+     else 'host ' ~ inventory_hostname }}
 __schedule_project: "{{ __schedule_found.project }}"
 
 __schedule_has_trial: "{{ schedule_trial | bool and not ansible_check_mode }}"
@@ -89,6 +94,9 @@ __schedule_has_remote_tmp: >-
 __schedule_marker: "# Made by the role selfheal.cluster.schedule, which overwrites it."
 __schedule_directory: "/etc/selfheal/{{ schedule_name }}"
 __schedule_trial_directory: "/etc/selfheal-{{ schedule_name }}.trial"
+# What all users of the host may know: the schedule's topologies, and their pauses
+__schedule_record: "/etc/selfheal-{{ schedule_name }}.json"
+__schedule_notices: "/etc/selfheal-{{ schedule_name }}.pauses"
 __schedule_copy: "{{ __schedule_trial_directory if __schedule_is_trial else __schedule_directory }}"
 # The unit's directory in /run
 __schedule_runtime: "selfheal-{{ schedule_name }}{{ '.trial' if __schedule_is_trial else '' }}"

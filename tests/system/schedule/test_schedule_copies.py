@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -78,25 +77,7 @@ def test_list_without_git_becomes_current_once_it_omits_no_running_member(tmp_pa
         assert "chat whole" in scheduled_run(schedule)
 
 
-def test_installation_warns_of_a_pause_that_the_schedule_does_not_see(tmp_path: Path) -> None:
-    with scheduler(tmp_path, **OPTIONS) as schedule, beams(2) as nodes:
-        topology = topology_of_nodes(nodes)
-        schedule.host.write(tmp_path / "cookie", COOKIE, 0o600)
-        schedule.ansible.environment["CHAT_COOKIE_FILE"] = str(tmp_path / "cookie")
-        file = schedule.inventory(advised=topology, forgotten=topology)
-        schedule.ansible.playbook("selfheal.cluster.pause", "-i", str(file), "-e", "for=1h").ok()
-        advised = {**topology, "paused_until": "2100-01-01T00:00:00Z"}
-        schedule.inventory(advised=advised, forgotten=topology, running=topology)
-        assert re.findall(r"'(\w+)': you have paused it", schedule.apply().ok().text) == ["forgotten"]
-
-        shared = {**topology, "memory": str(tmp_path / "ansible" / "selfheal.cluster")}
-        schedule.inventory(advised=advised, forgotten=shared)
-        assert WARNING not in schedule.apply().ok().output
-        assert "paused" in scheduled_run(schedule)
-        assert not is_whole(nodes)
-
-
-def test_runs_by_hand_report_a_failing_schedule_and_a_pause_under_another_name(tmp_path: Path) -> None:
+def test_runs_by_hand_report_a_failing_schedule_and_obey_a_pause_under_another_name(tmp_path: Path) -> None:
     wrong = {**OPTIONS, "trial": False, "secrets": {"CHAT_COOKIE": "the-cookie-before-the-rotation"}}
     with scheduler(tmp_path, **wrong) as schedule, beams(2) as nodes:
         topology = topology_of_nodes(nodes)
@@ -122,9 +103,9 @@ def test_runs_by_hand_report_a_failing_schedule_and_a_pause_under_another_name(t
         by_hand("pause", "-e", "for=1h").ok()
         variables = {f"topology_{key}": value for key, value in topology.items()}
         play = {"hosts": "localhost", "gather_facts": False, "roles": ["selfheal.cluster.converge"], "vars": variables}
-        assert "set topology_name: chat" in schedule.ansible.playbook([play]).ok().text
+        assert "for topology 'chat', which has the same nodes" in schedule.ansible.playbook([play], "-v").ok().text
         named = schedule.ansible.playbook([play], "-e", "topology_name=chat", "-v").ok().text
-        assert ("no changes are made until" in named, "set topology_name" in named) == (True, False)
+        assert ("no changes are made until" in named, "has the same nodes" in named) == (True, False)
 
 
 def test_trial_announces_the_removal_of_a_replaced_node(tmp_path: Path) -> None:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A new order of a topology's sources keeps its pause, or says that the pause is not seen."""
+"""A new order of a topology's sources keeps its pause."""
 
 from __future__ import annotations
 
@@ -25,10 +25,6 @@ def pause(topology, memory):
     open_state(topology, memory).pause.set_or_clear_pause(Pause(time.time() + 3600, "upgrade"))
 
 
-def unseen_pauses(topology, memory):
-    return [one.reason for one in open_state(topology, memory).findings if one.code == "paused_elsewhere"]
-
-
 @pytest.mark.parametrize("is_check", [True, False])
 def test_new_first_source_that_was_tried_alone(is_check, tmp_path):
     with beams(2) as nodes:
@@ -40,19 +36,18 @@ def test_new_first_source_that_was_tried_alone(is_check, tmp_path):
         run_once(before, memory=memory)
         converge(trial, is_check, 5, state=open_state(trial, memory, converges=not is_check))
         assert len(list(tmp_path.glob("chat-*"))) == 2
-        assert unseen_pauses(after, memory) == []
         pause(before, memory)
-        assert len(unseen_pauses(after, memory)) == (0 if is_check else 1)
-        result = run_once(after if is_check else restored, memory=memory)
-        assert (result["changed"], [one["reason"] for one in result["refused"]]) == (False, ["paused"])
+        for order in (after, restored):
+            result = run_once(order, memory=memory)
+            assert (result["changed"], [one["reason"] for one in result["refused"]]) == (False, ["paused"])
 
         # The topology stays in its state, whatever runs with one source alone.
         run_once(trial, memory=memory)
-        assert open_state(after if is_check else restored, memory).pause.pause_message()
+        assert run_once(after, memory=memory)["memory"]["paused"]
 
 
 @pytest.mark.parametrize("is_same_cluster", [True, False])
-def test_replaced_source_reports_the_earlier_pause_of_its_own_cluster(is_same_cluster, tmp_path):
+def test_replaced_source_obeys_the_earlier_pause_of_its_own_cluster(is_same_cluster, tmp_path):
     with beams(2) as nodes:
         options, memory = {"driver_config": {"cookie": COOKIE, "port": nodes[0].port}}, str(tmp_path)
         before = with_sources({"strategy": "static", "config": {"nodes": [nodes[0].name]}}, **options)
@@ -60,6 +55,4 @@ def test_replaced_source_reports_the_earlier_pause_of_its_own_cluster(is_same_cl
         after = with_sources({"strategy": "command", "config": config}, **options)
         run_once(before, memory=memory)
         pause(before, memory)
-        assert ("Pause it again" in str(run_once(after, memory=memory)["warnings"])) == is_same_cluster
-        pause(after, memory)
-        assert "Pause it again" not in str(run_once(after, memory=memory)["warnings"])
+        assert bool(run_once(after, memory=memory)["memory"]["paused"]) == is_same_cluster

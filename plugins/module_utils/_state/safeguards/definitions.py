@@ -22,10 +22,16 @@ _PARSE_LOCK = threading.Lock()
 
 def read_definition(path: Optional[str], topology: str) -> Optional[Definition]:
     """Return how a cluster file on this machine defines the topology, or None if it does not or cannot be read."""
-    options = (_read_topologies(path) or {}).get(topology) if path else None
+    options = (read_topologies(path) or {}).get(topology) if path else None
     if not path or not isinstance(options, Mapping):
         return None
     return Definition(socket.gethostname(), path, _hash_options(options))
+
+
+def defines_topology(path: str, topology: str) -> Optional[bool]:
+    """Return whether a cluster file has a topology of this name, or None if the file cannot be read."""
+    topologies = read_topologies(path)
+    return None if topologies is None else topology in topologies
 
 
 def is_withdrawn(definition: Definition, topology: str) -> bool:
@@ -39,7 +45,7 @@ def is_withdrawn(definition: Definition, topology: str) -> bool:
             return True
     except (OSError, ValueError):
         return False
-    topologies = _read_topologies(definition.path)
+    topologies = read_topologies(definition.path)
     if topologies is None:
         return False
     options = topologies.get(topology)
@@ -56,7 +62,7 @@ def _hash_options(options: Mapping[str, Any]) -> str:
     return hashlib.sha256(json.dumps(identity, default=str, skipkeys=True).encode()).hexdigest()[:16]
 
 
-def _read_topologies(path: str) -> Optional[Mapping[str, Any]]:
+def read_topologies(path: str) -> Optional[Mapping[str, Any]]:
     """Return the topologies of a cluster file, or None if the file is unreadable, invalid or encrypted."""
     try:
         status = os.stat(path)

@@ -35,6 +35,10 @@ class StateError(ClusterError):
         return Finding(f"{self}. {consequence}", Code.STATE_UNAVAILABLE if self.is_temporary else Code.STATE_UNUSABLE)
 
 
+class LostStateError(StateError):
+    """The state is damaged. It may have held a pause, so a person must reset it."""
+
+
 class StoredState(NamedTuple):
     """The state of any topology in the same directory or namespace.
 
@@ -135,6 +139,10 @@ class StateBackend(ABC):
         :param exact: whether a cached list is not enough.
         :raises StateError: some states may be missing.
         """
+
+    @abstractmethod
+    def open_other(self, location: str, topology: str) -> StateBackend:
+        """Return the back end of a state that :meth:`list_states` has yielded."""
 
     @abstractmethod
     def create_lock(self) -> Lock:

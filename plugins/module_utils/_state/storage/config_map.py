@@ -112,6 +112,9 @@ class StateConfigMap(StateBackend):
                 location, age = f"{namespace.location}/{name}", partial(self._age, found)
                 yield StoredState(location, document.encode(), age, namespace.delete_command(name))
 
+    def open_other(self, location: str, topology: str) -> StateBackend:
+        return StateConfigMap(self._object.namespace, topology)
+
     def _restart_timers_if_restored(self, state: State, now: ClockReading) -> bool:
         metadata = self._object.read_metadata()
         if not is_restored_object(state, metadata, STATE_KEY, _parse_time(metadata["creationTimestamp"]), now):

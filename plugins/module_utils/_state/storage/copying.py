@@ -103,3 +103,5 @@ def _merge_states(old: State, state: State) -> None:
         state.cluster = old.cluster or state.cluster  # the newer state may have accepted an empty cluster
         state.changed = max((at for at in (old.changed, state.changed) if at is not None), default=None)
     state.pause, state.maintenance = max(pauses, default=None), maintenance
+    if state.pause == old.pause:
+        state.paused_cluster = old.paused_cluster

@@ -11,6 +11,7 @@ import pwd
 import re
 import shlex
 import stat
+from contextlib import suppress
 
 from ..._model.options import Topology
 from .backend import StateError
@@ -18,7 +19,7 @@ from .clock import now
 from .identity import hash_topology, hash_topology_on_any_controller
 from .schema import decode_state
 
-STATE_FILE = "state.json"
+STATE_FILE, COPY_FILE = "state.json", "state.copy.json"
 MAX_STATE_BYTES = 64 * 1024 * 1024
 _UNSAFE_CHARACTERS = re.compile(r"[^A-Za-z0-9_.-]+")
 
@@ -50,9 +51,13 @@ def list_directories_by_source(configured: str, topology: Topology) -> list[str]
 
 
 def read_state(folder: str) -> bytes:
-    """Return the content of a topology's state file, or raise OSError."""
+    """Return the content of a topology's state file, or of its copy if the file was cut short, or raise OSError."""
     with open(os.path.join(folder, STATE_FILE), "rb") as file:
-        return file.read(MAX_STATE_BYTES)
+        content = file.read(MAX_STATE_BYTES)
+    if not content.endswith(b"}"):
+        with suppress(OSError), open(os.path.join(folder, COPY_FILE), "rb") as file:
+            return file.read(MAX_STATE_BYTES)
+    return content
 
 
 def _rank(folder: str, topology: Topology) -> tuple[bool, bool]:

@@ -14,10 +14,10 @@ from functools import partial
 from typing import Callable, ContextManager, Iterator, Optional
 
 from ..._model.findings import Code, Finding
-from .backend import Change, Lock, StateBackend, StateError, StoredState
+from .backend import Change, Lock, LostStateError, StateBackend, StateError, StoredState
 from .clock import ClockReading, format_utc
 from .clock import now as local_time
-from .directory import MAX_STATE_BYTES, STATE_FILE, create_directory, read_state
+from .directory import COPY_FILE, MAX_STATE_BYTES, STATE_FILE, create_directory, read_state
 from .lock import FileLock
 from .private_files import NEW_SUFFIX, hold_file_lock, open_private, replace_file, set_modification_time
 from .restores import describe_restore, identify_file, is_restored_file, may_be_from_a_snapshot
@@ -45,7 +45,13 @@ class StateFiles(StateBackend):
         self.group = os.path.dirname(folder)
         self._clock = clock
         self._owner = owner
-        self._path = os.path.join(folder, STATE_FILE)
+        self._path, self._copy = os.path.join(folder, STATE_FILE), os.path.join(folder, COPY_FILE)
+
+    @classmethod
+    def of_any_user(cls, folder: str, clock: Callable[[], ClockReading]) -> StateFiles:
+        """Open an existing directory, which root may use on behalf of its owner, or raise OSError."""
+        owner = os.lstat(folder).st_uid
+        return cls(folder, clock, None if owner == os.geteuid() else owner)
 
     def clock(self) -> ClockReading:
         return self._clock()
@@ -54,38 +60,40 @@ class StateFiles(StateBackend):
         return FileLock(self.location, format_utc(self.clock().wall), self._owner)
 
     def read(self, now: ClockReading) -> Optional[State]:
-        """Return the stored state. A damaged file counts as missing."""
-        try:
-            with open(self._path, "rb") as file:
-                state = self._decode(file.read(MAX_STATE_BYTES), now)
-                if state:
-                    self._restart_doubtful_timers(state, file.fileno(), now)
-                return state
-        except (FileNotFoundError, NotADirectoryError):
-            return None
-        except OSError as error:
-            raise StateError(f"state file {self._path} (option memory) cannot be read: {error.strerror}") from error
-
-    def _decode(self, content: bytes, now: ClockReading) -> Optional[State]:
-        try:
-            return decode_state(content, now) if content else None
-        except DamagedStateError:
-            is_cut = len(content) >= MAX_STATE_BYTES
-            problem = f"exceeds the limit of {MAX_STATE_BYTES >> 20} MiB" if is_cut else "is damaged"
-            self.warn(
-                Finding(
-                    f"state file {self._path} (option memory) {problem}. Its content is discarded, and the absence "
-                    "timers of missing members restart from zero. If you had set a pause or begun a maintenance, do "
-                    "that again",
-                    Code.STATE_RESET,
-                )
+        """Return the stored state, from its copy if the state file is damaged or missing."""
+        problems = []
+        for path in (self._path, self._copy):
+            try:
+                with open(path, "rb") as file:
+                    content = file.read(MAX_STATE_BYTES)
+                    state = decode_state(content, now)
+                    if path == self._path:
+                        self._restart_doubtful_timers(state, file.fileno(), now)
+                        return state
+            except (FileNotFoundError, NotADirectoryError):
+                continue
+            except OSError as error:
+                raise StateError(f"state file {path} (option memory) cannot be read: {error.strerror}") from error
+            except NewerVersionError as error:
+                raise StateError(
+                    f"state file {path} (option memory) was written by a newer selfheal.cluster ({error}). Update the "
+                    "collection, or use another directory"
+                ) from error
+            except DamagedStateError:
+                is_cut = len(content) >= MAX_STATE_BYTES
+                problems.append(f"exceeds the limit of {MAX_STATE_BYTES >> 20} MiB" if is_cut else "is damaged")
+                continue
+            state.reset_polls()  # a write may have failed between the two files
+            if problems:
+                cause = f"state file {self._path} (option memory) {problems[0]}, so its copy is used"
+                self.warn(Finding(f"{cause}. The absence timers of missing members restart", Code.STATE_RESET))
+            return state
+        if problems:
+            raise LostStateError(
+                f"state file {self._path} (option memory) {problems[0]}, and has no usable copy. To reset the state, "
+                f"which also ends a pause and all maintenance, run `{_delete_command(self.location)}`"
             )
-            return None
-        except NewerVersionError as error:
-            raise StateError(
-                f"state file {self._path} (option memory) was written by a newer selfheal.cluster ({error}). Update "
-                "the collection, or use another directory"
-            ) from error
+        return None
 
     def _restart_doubtful_timers(self, state: State, file: int, now: ClockReading) -> None:
         """Discard the polls if later runs may have seen what the file does not show."""
@@ -109,7 +117,10 @@ class StateFiles(StateBackend):
                 state = self.read(now) or State()
                 change(state)
                 state.container = self._create_next_file()
-                replace_file(self._path, encode_state(state, now), synced, self._owner)
+                content, is_paused = encode_state(state, now), bool(state.pause and state.pause.until > now.wall)
+                replace_file(self._path, content, synced, self._owner)
+                # A power loss can empty both files if neither was flushed.
+                replace_file(self._copy, content, synced or is_paused, self._owner)
             return state
         except StateError:
             self._mark_file_as_outdated()
@@ -153,7 +164,13 @@ class StateFiles(StateBackend):
                 continue  # its first run has not written it yet
             except OSError:
                 content = None
-            yield StoredState(folder, content, partial(self._age, folder), f"rm -r {shlex.quote(folder)}")
+            yield StoredState(folder, content, partial(self._age, folder), _delete_command(folder))
+
+    def open_other(self, location: str, topology: str) -> StateBackend:
+        try:
+            return StateFiles.of_any_user(location, self._clock)
+        except OSError as error:
+            raise StateError(f"state directory {location} cannot be opened: {error.strerror}") from error
 
     def _age(self, folder: str) -> float:
         try:
@@ -189,3 +206,7 @@ class StateFiles(StateBackend):
     def _mark_file_as_outdated(self) -> None:
         with contextlib.suppress(OSError):
             set_modification_time(self._path, _OUTDATED_MTIME, self._owner)
+
+
+def _delete_command(folder: str) -> str:
+    return f"rm -r {shlex.quote(folder)}"

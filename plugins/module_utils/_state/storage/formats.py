@@ -43,6 +43,7 @@ from .records import (
     MaintenanceRecord,
     MemberProcess,
     Pause,
+    PausedCluster,
     PendingChange,
     Replica,
     Report,
@@ -179,6 +180,7 @@ _COMMIT = record(Commit, TEXT, COUNT, FLAG)
 LIST_OF_COPY = record(NodeList, NODE_LIST, TEXT, NUMBER, TEXTS, FLAG, list_of(_COMMIT, tuple), optional(_COMMIT), FLAG)
 LIST_OWNER = record(ListOwner, TEXT, TEXT, TEXT, NODE_LIST, NODE_LIST)
 PAUSE = record(Pause, NUMBER, TEXT, TEXT)
+PAUSED_CLUSTER = record(PausedCluster, TEXT, TEXT, TEXT, TEXT, TEXT, map_of(optional(TEXT)))
 PENDING_CHANGE = record(PendingChange, TEXT, TEXT, TEXT, TIME, TEXT, TEXT)
 PROCESS = record(
     MemberProcess, TEXT, plain(lambda address: str(address) if address else None), plain(_check_port), optional(NUMBER)

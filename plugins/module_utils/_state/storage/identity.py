@@ -7,10 +7,11 @@ from __future__ import annotations
 
 import hashlib
 import json
+import os
 from typing import Any, Collection, Sequence
 
 from ..._model.options import Source, Topology
-from ..._strategies.registry import get_declared_options
+from ..._strategies.registry import get_capabilities, get_declared_options
 
 _ACCESS_OPTIONS = ("host", "context")
 """The options of a source that can differ between two controllers of the same cluster."""
@@ -29,6 +30,16 @@ def hash_topology(topology: Topology, source: int = 0) -> str:
 def hash_topology_on_any_controller(topology: Topology) -> str:
     """Return a digest that covers all sources, but does not depend on how a controller reaches them."""
     return _hash(topology, 0, topology.source.extra, _ACCESS_OPTIONS)
+
+
+def hash_sources(topology: Topology) -> str:
+    """Return a digest of where the topology's nodes come from, whatever its name, driver and scope."""
+    identity = [
+        [one.strategy, [one.config.get(name) for name in (*options.source, "kubeconfig")]]
+        + [os.environ.get("KUBECONFIG")] * options.uses_kubernetes_api
+        for one, options in zip(topology.source.parts, get_capabilities(topology.source))
+    ]
+    return hashlib.sha256(json.dumps(identity).encode()).hexdigest()[:16]
 
 
 def _hash(topology: Topology, main: int, extra: Sequence[Source], without: Collection[str]) -> str:

@@ -33,7 +33,9 @@ def open_private(path: str, owner: Optional[int] = None) -> int:
         return _open(name, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, folder)
 
 
-def replace_file(path: str, content: bytes, synced: bool = False, owner: Optional[int] = None) -> None:
+def replace_file(
+    path: str, content: bytes, synced: bool = False, owner: Optional[int] = None, mode: Optional[int] = None
+) -> None:
     """Replace a file atomically. With ``synced``, the new content is on the disk when this returns."""
     with _locate(path, owner) as (name, folder):
         new = f"{name}{NEW_SUFFIX}"
@@ -41,6 +43,8 @@ def replace_file(path: str, content: bytes, synced: bool = False, owner: Optiona
             with open(new, "wb", opener=lambda one, flags: _open(one, flags & ~os.O_TRUNC, folder)) as file:
                 file.truncate()
                 file.write(content)
+                if mode:
+                    os.fchmod(file.fileno(), mode)
                 if synced:
                     file.flush()
                     os.fsync(file.fileno())

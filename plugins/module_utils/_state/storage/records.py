@@ -16,6 +16,22 @@ class Pause(NamedTuple):
     by: str = ""
 
 
+class PausedCluster(NamedTuple):
+    """The cluster for which a pause was set.
+
+    ``label``, ``file``: the cluster file's label (see ``namesakes.py``) and path, if there is one.
+    ``definition``: a digest of the topology as that file has it. ``sources``: a digest of its sources alone.
+    ``nodes``: the addresses of the listed nodes, by name.
+    """
+
+    label: str
+    file: str
+    definition: str
+    sources: str
+    driver: str
+    nodes: Mapping[str, Optional[str]]
+
+
 class MaintenanceRecord(NamedTuple):
     """The record of a member in maintenance, which expires at the Unix time ``until``.
 

@@ -34,6 +34,7 @@ from .records import (
     MaintenanceRecord,
     MemberProcess,
     Pause,
+    PausedCluster,
     PendingChange,
     Replica,
     Report,
@@ -171,6 +172,8 @@ class State:
     """The IDs of the members that a run added and that have not started yet."""
 
     pause: Optional[Pause] = _optional(formats.PAUSE)
+    paused_cluster: Optional[PausedCluster] = _optional(formats.PAUSED_CLUSTER)
+    """Whose pause that is. Release 1 stores none."""
     maintenance: dict[str, MaintenanceRecord] = _stored(formats.MAINTENANCE, dict, key=_SEVERAL_KEYS)
     """The records of the members in maintenance, by name, with Unix times."""
     holds: list[Hold] = _stored(
@@ -197,6 +200,8 @@ class State:
     """The ID of the one-off job that created the state, if a job did."""
     copied: str = _stored(TEXT, str)
     """A digest of the state file that was last copied into this state."""
+    files: list[str] = _stored(list_of(TEXT), list)
+    """The labels of the cluster files and schedules that the state belongs to, if the list of nodes is written."""
     only_read: Optional[Definition] = _optional(formats.DEFINITION, merge=lambda stored, own: own and stored)
     """The topology's definition, as long as all runs came from that file and only read the cluster."""
     container: dict[str, str] = _stored(map_of(TEXT), dict, compare=False)

@@ -13,7 +13,7 @@ from typing import Any, Callable, Dict, Mapping, Optional
 
 from ..._kubernetes.config_maps import ConfigMap, ConflictError
 from .address import object_name
-from .backend import StateError
+from .backend import LostStateError, StateError
 from .clock import ClockReading, now
 from .namespace import LABELS, StateNamespace
 
@@ -90,8 +90,8 @@ class StateObject:
             is_temporary=True,
         )
 
-    def damaged_error(self, problem: str = "is damaged") -> StateError:
-        return StateError(
+    def damaged_error(self, problem: str = "is damaged", kind: type[StateError] = LostStateError) -> StateError:
+        return kind(
             f"the state in {self.location} (option memory) {problem}. To reset the state, which also ends a pause "
             f"and all maintenance, run `{self.namespace.delete_command(self.name)}`"
         )
@@ -108,7 +108,8 @@ class StateObject:
         if stored.get("immutable"):
             raise self.damaged_error(
                 "cannot be written, because its ConfigMap is immutable. If an admission policy sets that field, exempt "
-                "the ConfigMap first"
+                "the ConfigMap first",
+                StateError,
             )
         metadata = stored["metadata"]
         metadata = {

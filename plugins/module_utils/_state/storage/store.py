@@ -8,11 +8,12 @@ from __future__ import annotations
 from typing import Callable, Optional
 
 from ..._model.findings import Finding
-from .backend import Change, StateBackend, StateError
+from .backend import Change, LostStateError, StateBackend, StateError
 from .clock import ClockReading
 from .records import Definition
 from .schema import State
 
+_KEPT_LABELS = 32
 _UNWRITABLE_CONSEQUENCE = (
     "Until this is fixed, this run's state is not shared with other runs, and the absence timers of missing members "
     "restart from zero"
@@ -28,6 +29,7 @@ class StateStore:
 
     ``backend``: None while it is unusable.
     ``problem``: the last error that made the back end unusable.
+    ``label``: the run's cluster file or schedule, if the state is to remain this file's (see ``namesakes.py``).
     ``has_missed_updates``: whether the last :meth:`read_latest_state` failed.
     ``is_remote``, ``write_delay``: see :class:`StateBackend`.
     ``only_reads``: the topology's definition, if this run comes from a cluster file and only reads the cluster.
@@ -42,7 +44,8 @@ class StateStore:
     ) -> None:
         self.clock = backend.clock if backend else clock
         self.backend = backend
-        self.problem = ""
+        self.problem = self.label = ""
+        self._is_lost = False
         self.is_remote = bool(backend and backend.is_remote)
         self.write_delay = backend.write_delay if backend else 0.0
         self.has_missed_updates = False
@@ -65,6 +68,11 @@ class StateStore:
     def is_out_of_reach(self) -> bool:
         """Whether other runs may have stored a pause, a claim or an intent that this run cannot see."""
         return (self.is_remote or self._is_unreadable) and not self.backend
+
+    @property
+    def is_lost(self) -> bool:
+        """Whether the state is damaged, so that no run may change the cluster until a person resets it."""
+        return self._is_lost and not self.backend
 
     @property
     def is_unusable(self) -> bool:
@@ -104,6 +112,8 @@ class StateStore:
             elif self._has_unwritten:
                 stored.merge_unsaved_state(self.state)
             self._record_kind_of_run(stored)
+            if self.label and self.label not in stored.files:
+                stored.files = [*stored.files, self.label][-_KEPT_LABELS:]
             change(stored)
 
         if self.backend:
@@ -134,10 +144,11 @@ class StateStore:
 
         The state starts from the stored state if that is still readable, plus the updates that could not be written.
         """
-        self.backend, self.problem = None, str(error)
+        self.backend, self.problem, self._is_lost = None, str(error), isinstance(error, LostStateError)
         stored = None if self.is_remote else self.read_latest_state()
         self._is_unreadable = self.has_missed_updates
-        self._warn(error.to_finding(_UNREADABLE_CONSEQUENCE if self.is_out_of_reach else _UNWRITABLE_CONSEQUENCE))
+        consequence = _UNREADABLE_CONSEQUENCE if self.is_out_of_reach else _UNWRITABLE_CONSEQUENCE
+        self._warn(error.to_finding("Until then, runs change nothing" if self._is_lost else consequence))
         if not self._has_unwritten:
             # Discard the polls: while the back end is unusable, no run can record that a node is listed again.
             self.state = stored or self.state

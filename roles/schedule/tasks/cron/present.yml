@@ -40,6 +40,11 @@
         __schedule_own_files:
           run: "{{ lookup('ansible.builtin.template', 'cron/run.j2') }}"
 
+- name: Publish the schedule's topologies
+  ansible.builtin.import_tasks: ../host/publish.yml
+  vars:
+    __schedule_notice_owner: "{{ schedule_cron_user }}"
+
 - name: Create the parent of all schedules' home directories
   ansible.builtin.file:
     path: "{{ __schedule_home | dirname }}"

@@ -8,10 +8,10 @@
     path: "{{ __schedule_directory | dirname if __schedule_directory | dirname in __schedule_facts.last else __schedule_directory }}"
     state: absent
 
-- name: Remove the files of an interrupted trial
+- name: Remove the public files, and the files of an interrupted trial
   ansible.builtin.file:
     path: "{{ __schedule_item }}"
     state: absent
-  loop: "{{ __schedule_facts.trial }}"
+  loop: "{{ [__schedule_record, __schedule_notices] + __schedule_facts.trial }}"
   loop_control:
     loop_var: __schedule_item

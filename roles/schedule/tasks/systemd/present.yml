@@ -37,6 +37,11 @@
     lock: "{{ __schedule_directory }}"
   register: __schedule_installed
 
+- name: Publish the schedule's topologies
+  ansible.builtin.import_tasks: ../host/publish.yml
+  vars:
+    __schedule_notice_owner: "{{ schedule_systemd_user | default('root') }}"
+
 - name: Write the units
   ansible.builtin.template:
     src: "systemd/{{ __schedule_item | splitext | last | replace('.', '') }}.j2"

@@ -384,6 +384,7 @@ def test_unreadable_state_file_of_another_topology_blocks_prunes_for_a_day(tmp_p
     other.inspect(names(1, 5))
     file = other.folder / "state.json"
     file.write_bytes(damage(file.read_bytes()))
+    (other.folder / "state.copy.json").write_bytes(file.read_bytes())
     result = one.converge(names(1, 2, 3), check=True)
     assert refusals(result) == {name(4): "claimed", name(5): "claimed"}
     assert f"{other.folder} (option memory) is damaged" in " ".join(one.warnings)

@@ -12,7 +12,7 @@ import subprocess
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import share_instances
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards import claims
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.safeguards import claims, other_pauses
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import files
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
@@ -33,9 +33,11 @@ def test_fleet_status_reads_the_state_file_of_each_topology_only_once(tmp_path, 
         files.StateFiles, "list_states", lambda own, exact: listings.append(own) or list_states(own, exact)
     )
     monkeypatch.setattr(claims, "_INDEX_LIFETIME", 3600)
+    monkeypatch.setattr(other_pauses, "_CACHE_LIFETIME", 3600)
     with share_instances():
         assert [refusals(runs.inspect(FOUR)) for runs in fleet] == [{name(5): "unconfirmed"}] * len(fleet)
-    assert len(listings) == 1
+    # Once for the claims, and once for the pauses.
+    assert [one.group for one in listings].count(str(tmp_path / "memory")) == 2
 
 
 def test_outdated_cache_of_other_topologies_state_does_not_allow_pruning_their_nodes(tmp_path):

@@ -245,30 +245,34 @@ def store_with(read: object, is_remote: bool = True) -> StateStore:
     return StateStore("chat", backend, Clock(), pytest.fail)
 
 
+def switch_for(store: StateStore) -> PauseSwitch:
+    return PauseSwitch(store, Mock(topology=Mock(paused_until=None)), ())
+
+
 def test_pause_of_another_run_is_seen_when_the_state_is_read_again() -> None:
-    pause = PauseSwitch(store_with(State(pause=Pause(Clock()().wall + 1))), None)
-    assert (pause.pause_message(), pause.is_stored) == (None, False)
-    assert (bool(pause.pause_message(reread=True)), pause.is_stored) == (True, True)
+    pause = switch_for(store_with(State(pause=Pause(Clock()().wall + 1))))
+    assert pause.pause_message() is None
+    assert pause.pause_message(reread=True)
 
 
 @pytest.mark.parametrize("is_remote", [True, False])
 def test_state_that_cannot_be_read_again_counts_as_a_pause(is_remote) -> None:
-    pause = PauseSwitch(store_with(StateError("timeout"), is_remote), None)
+    pause = switch_for(store_with(StateError("timeout"), is_remote))
     assert (bool(pause.pause_message(reread=True)), pause.pause_message()) == (True, None)
 
 
 def test_state_that_was_already_out_of_reach_is_no_pause_so_that_connects_go_on() -> None:
     store = store_with(StateError("timeout"))
     store.backend = None
-    assert PauseSwitch(store, None).pause_message(reread=True) is None
+    assert switch_for(store).pause_message(reread=True) is None
 
 
 def test_pause_is_stored_durably_or_refused() -> None:
     store = store_with(None)
-    PauseSwitch(store, None).set_or_clear_pause(Pause(1.0))
+    switch_for(store).set_or_clear_pause(Pause(1.0))
     _change, _now, is_synced = store.backend.update.call_args.args
     assert is_synced
-    pause = PauseSwitch(StateStore("chat", None, Clock(), pytest.fail), None)
+    pause = switch_for(StateStore("chat", None, Clock(), pytest.fail))
     with pytest.raises(StateError, match="no state directory"):
         pause.set_or_clear_pause(Pause(1.0))
-    assert not pause.is_stored
+    assert not pause.pause_message()

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Lost, damaged or unusable state never shortens a removal delay or fails a run."""
+"""Lost, damaged or unusable state never shortens a removal delay or ends a pause."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ import json
 import operator
 import os
 import pwd
+import subprocess
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from types import SimpleNamespace
@@ -22,11 +23,12 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import parse_duration
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.records import Pause
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.simulation.cluster import Cluster
-from tests.harness.simulation.runs import Runs, pruned, refusals
+from tests.harness.simulation.runs import Runs, RunsWithMemory, pruned, refusals
 
 from ..._planner.plans import discovered, mesh, name, names
 
@@ -64,7 +66,7 @@ def test_absent_member_is_pruned_at_the_next_poll_if_the_state_file_is_intact(ru
 def test_corrupt_state_file_is_reported_and_resets_the_absence_timers(runs: Runs, content: bytes) -> None:
     (runs.folder / "state.json").write_bytes(content)
     assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}
-    assert ("is damaged" in " ".join(runs.warnings)) == bool(content)
+    assert "is damaged, so its copy is used" in " ".join(runs.warnings)
     runs.converge(names(1, 2, 3, 4))
     assert "is damaged" not in " ".join(runs.warnings)
 
@@ -286,13 +288,30 @@ def test_node_is_connected_while_the_state_file_is_unreadable(runs: Runs, monkey
     assert runs.converge(FIVE)["verdict"] == "whole"
 
 
-@pytest.mark.parametrize(("options", "removed"), [({}, [name(5)]), ({"paused_until": "2099-01-01T00:00:00Z"}, [])])
-def test_only_a_pause_in_the_cluster_file_survives_a_damaged_state_file(tmp_path: Path, options, removed) -> None:
-    runs = Runs(tmp_path, Cluster(FIVE), **options)
+@pytest.mark.parametrize("file", ["state.json", "state.copy.json"])
+@pytest.mark.parametrize("damage", [lambda path: os.truncate(path, 40), lambda path: os.truncate(path, 0), os.unlink])
+def test_pause_survives_damage_to_either_file(tmp_path: Path, file, damage) -> None:
+    runs = Runs(tmp_path, Cluster(FIVE))
+    runs.converge(FIVE)
     runs.open_state().pause.set_or_clear_pause(Pause(runs.clock.now.wall + 7200))
-    (runs.folder / "state.json").write_text("{")
-    assert pruned(runs.converge(names(1, 2, 3, 4))) == removed
-    assert "If you had set a pause" in " ".join(runs.warnings)
+    damage(runs.folder / file)
+    assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "paused"}
+    assert (runs.folder / "state.json").read_bytes() == (runs.folder / "state.copy.json").read_bytes()
+
+
+@pytest.mark.parametrize("damage", [lambda path: os.truncate(path, 40), os.unlink])
+def test_run_changes_nothing_and_fails_without_a_usable_copy_until_the_printed_command_is_run(tmp_path, damage) -> None:
+    runs = RunsWithMemory(str(tmp_path / "my state"), Cluster(FIVE))
+    runs.converge(FIVE)
+    (file,) = tmp_path.glob("*/*/state.json")
+    os.truncate(file, 40)
+    damage(file.with_name("state.copy.json"))
+    runs.cluster.isolate(name(4))
+    for _run in range(2):
+        with pytest.raises(RoundAborted, match="so nothing was changed") as failure:
+            runs.converge(FIVE)
+    subprocess.run(str(failure.value).split("`")[1], shell=True, check=True)
+    assert runs.converge(FIVE)["connected"]
 
 
 def test_unwritten_state_is_written_once_the_file_is_usable_again(runs: Runs, monkeypatch) -> None:
@@ -436,7 +455,13 @@ def test_state_files_are_private_and_hold_no_secret(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), driver="erlang", driver_config=driver_config)
     runs.converge(names(1, 2, 3, 4))
     files = [path for path in (tmp_path / "memory").rglob("*") if path.is_file()]
-    assert {path.name for path in files} == {"state.json", "state.lock", "turn.lock", "changes.jsonl"}
+    assert {path.name for path in files} == {
+        "state.json",
+        "state.copy.json",
+        "state.lock",
+        "turn.lock",
+        "changes.jsonl",
+    }
     assert all(path.stat().st_mode & 0o777 == 0o600 for path in files)
     assert runs.folder.stat().st_mode & 0o777 == runs.folder.parent.stat().st_mode & 0o777 == 0o700
     assert not any(b"oatmeal" in path.read_bytes() for path in files)

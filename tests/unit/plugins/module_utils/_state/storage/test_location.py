@@ -5,11 +5,12 @@
 
 from __future__ import annotations
 
+import json
 import os
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import jobs, location
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage import jobs, schedules
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.storage.address import (
     KubernetesAddress,
     object_name,
@@ -117,8 +118,8 @@ def test_job_without_lasting_state_makes_a_removal_that_needs_no_time(tmp_path, 
 def scheduled(tmp_path, monkeypatch):
     """Return the runs of a schedule that is installed on this host and has run once."""
     (tmp_path / "etc/nightly").mkdir(parents=True)
-    monkeypatch.setattr(location, "SCHEDULES", str(tmp_path / "etc"))
-    monkeypatch.setattr(location, "SCHEDULE_DIRECTORIES", (f"{tmp_path}/{{}}",))
+    monkeypatch.setattr(schedules, "SCHEDULES", str(tmp_path / "etc"))
+    monkeypatch.setattr(schedules, "SCHEDULE_DIRECTORIES", (f"{tmp_path}/{{}}",))
     monkeypatch.setenv("ANSIBLE_HOME", str(tmp_path / "home"))
     monkeypatch.delenv("SELFHEAL_CLUSTER_MEMORY", raising=False)
     runs = RunsWithMemory(str(tmp_path / "nightly"), Cluster(FIVE))
@@ -145,23 +146,14 @@ def test_run_by_hand_says_why_it_cannot_use_the_state_of_the_schedule(scheduled,
     assert warnings(topology="web") == ""
     assert "another source, driver or scope" in warnings(policy={"scope": ["*"]})
     monkeypatch.setattr(os, "listdir", refuse)
-    assert "run the playbook as its user or as root" in warnings()
+    assert "Run the playbook as its user or as root" in warnings()
 
 
-@pytest.mark.parametrize(
-    ("file", "text", "warns"),
-    [
-        ("prod/app.cluster.yml", "topologies:\n  other: {}\n  web:\n    strategy: dns\n", True),
-        ("app.yaml", '{"topologies": {"web": {}}}', True),
-        ("app.cluster.yml", "$ANSIBLE_VAULT;1.1;AES256\n", True),
-        ("app.cluster.yml", "topologies:\n  old-web: {vars_from: web}\n", False),
-        ("hosts.yml", "web:\n  hosts:\n", False),
-        ("vault.yml", "$ANSIBLE_VAULT;1.1;AES256\n", False),
-    ],
-)
-def test_schedule_that_has_not_run_is_reported_only_for_its_own_topologies(scheduled, tmp_path, file, text, warns):
-    path = tmp_path / "etc/new" / file
-    path.parent.mkdir(parents=True)
-    path.write_text(text)
+@pytest.mark.parametrize(("topologies", "warns"), [(["chat", "web"], True), (["old-web"], False), (None, True)])
+def test_schedule_that_has_not_run_is_reported_only_for_its_own_topologies(scheduled, tmp_path, topologies, warns):
+    (tmp_path / "etc/new").mkdir()
+    if topologies:
+        record = schedules.ScheduleRecord("new", "host localhost", topologies, [])
+        (tmp_path / "etc-new.json").write_text(json.dumps(record._asdict()))
     problems = RunsWithMemory(None, scheduled.cluster, topology="web").open_state().problems
     assert ["has not run yet" in problem for problem in problems] == [True] * warns

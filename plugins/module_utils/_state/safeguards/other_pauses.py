@@ -1,0 +1,109 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Finds the pauses that other states have for a cluster. A pause belongs to the cluster, whichever state stores it.
+
+A topology gets another state if its name, source, scope or ``memory`` is edited, and if another user runs it.
+"""
+
+from __future__ import annotations
+
+import time
+from contextlib import suppress
+from typing import AbstractSet, Hashable, Iterable, Iterator, NamedTuple, Optional, Sequence
+
+from ..._io.sharing import get_shared_instance
+from ..storage import schedules
+from ..storage.backend import StateBackend, StateError
+from ..storage.clock import ClockReading
+from ..storage.location import list_directories_of_host
+from ..storage.records import Pause, PausedCluster
+from ..storage.schema import State, decode_state
+from .claims import have_different_addresses, share_most_nodes
+
+_PAUSED = b'"pause":['
+"""Only the states that contain this are parsed."""
+_CACHE_LIFETIME = 1.0
+
+
+class StoredPause(NamedTuple):
+    """An unexpired pause and its state. ``group`` is the back end that listed it, or None for a schedule's notice."""
+
+    pause: Pause
+    state: State
+    location: str
+    group: Optional[StateBackend]
+
+
+class SeenCluster(NamedTuple):
+    """What a run knows of its own cluster. ``id`` is None until the run has read the cluster."""
+
+    topology: str
+    listed: PausedCluster
+    is_written: bool
+    members: AbstractSet[str] = frozenset()
+    id: Optional[str] = None
+
+
+def list_pauses(backends: Sequence[StateBackend], now: ClockReading) -> Iterator[StoredPause]:
+    """Yield the pauses in the groups of these back ends, in this host's default directories, and in its notices."""
+    cache = get_shared_instance(_PausedStatesCache) or _PausedStatesCache()
+    for backend in {one.group: one for one in (*list_directories_of_host(), *reversed(backends))}.values():
+        yield from _parse_pauses(cache.read(backend), backend, now)
+    for path in (one for name in schedules.list_schedules() for one in schedules.list_notices(name)):
+        with suppress(OSError):
+            yield from _parse_pauses([(str(path), path.read_bytes())], None, now)
+
+
+def _parse_pauses(
+    states: Iterable[tuple[str, bytes]], group: Optional[StateBackend], now: ClockReading
+) -> Iterator[StoredPause]:
+    for location, content in states:
+        try:
+            state = decode_state(content, now)
+        except ValueError:
+            continue
+        if state.pause and state.pause.until > now.wall:
+            yield StoredPause(state.pause, state, location, group)
+
+
+def is_same_cluster(own: SeenCluster, other: State) -> bool:
+    """Return True if the pause in another state applies to this run's cluster."""
+    paused, listed = other.paused_cluster, own.listed
+    nodes = {**(paused.nodes if paused else {}), **other.nodes}
+    is_elsewhere = have_different_addresses(listed.nodes, nodes)
+    if other.topology != own.topology:
+        # Other systems run on the same hosts, and their nodes may have the same names.
+        has_other_id = other.cluster and other.cluster.id and own.id not in (None, other.cluster.id)
+        has_other_members = other.members and own.members and not share_most_nodes(own.members, set(other.members))
+        is_other_system = has_other_id or has_other_members or (paused and paused.driver != listed.driver)
+        return share_most_nodes(listed.nodes.keys(), nodes.keys()) and not (is_other_system or is_elsewhere)
+    if paused:
+        is_same_file, has_same_sources = listed.file and listed.file == paused.file, listed.sources == paused.sources
+        # An unchanged file with other sources is a template, which can describe several clusters.
+        if is_same_file and (has_same_sources or listed.definition != paused.definition):
+            return True
+        if has_same_sources and not own.is_written:
+            return True
+    known = {*nodes, *other.members}
+    return not known or not (is_elsewhere or known.isdisjoint({*listed.nodes, *own.members}))
+
+
+class _PausedStatesCache:
+    """The states with a pause in each group, so that the topologies of one process do not all read every state."""
+
+    def __init__(self) -> None:
+        self._read: dict[Hashable, tuple[float, list[tuple[str, bytes]]]] = {}
+
+    def read(self, backend: StateBackend) -> list[tuple[str, bytes]]:
+        known = self._read.get(backend.group)
+        if not known or time.monotonic() - known[0] > _CACHE_LIFETIME:
+            known = time.monotonic(), []
+            with suppress(StateError):
+                states = backend.list_states(exact=False)
+                known[1].extend((one.location, one.content) for one in states if one.content and _PAUSED in one.content)
+            self._read[backend.group] = known
+        return known[1]
+
+    def close(self) -> None:
+        self._read.clear()

@@ -1,0 +1,109 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Gives separate states to clusters whose topologies have the same name and options, but other written node lists.
+
+That is the case with ``staging/`` and ``production/``. A state belongs to the cluster files that have used it, whatever
+they list later. Another file shares it if it lists one of its nodes, as a second checkout does.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import re
+from contextlib import suppress
+from functools import cached_property
+from pathlib import Path
+from typing import Mapping, Optional, Sequence
+
+from ..._model.errors import ClusterError
+from ..._model.options import Topology
+from ..._strategies import registry as strategies
+from .clock import now
+from .directory import read_state
+from .jobs import SCHEDULE_VARIABLE, detect_run_context
+from .schema import State, decode_state
+
+_REMOTE = re.compile(rb"(?m)^\s*url\s*=.*?([^/:\s]+?)(?:\.git)?/?\s*$")
+
+
+def label_file(path: Optional[str]) -> str:
+    """Return a name for a cluster file that is the same in all clones of its git repository, or else its path."""
+    if not path:
+        return ""
+    for top in Path(path).parents:
+        if os.path.exists(top / ".git"):
+            remote = None
+            with suppress(OSError):
+                remote = _REMOTE.search((top / ".git/config").read_bytes())
+            return f"{Path(path).relative_to(top)} of {os.fsdecode(remote[1]) if remote else top.name}"
+    return path
+
+
+class ListedCluster:
+    """The cluster that a run's topology lists.
+
+    ``label``: names the run's cluster file, or its schedule. It is empty if the run has neither.
+    ``is_written``: whether the nodes are in the project, so that equal options can list different clusters.
+    ``is_confirmed``: whether :meth:`find_state` has shown the state to be this cluster's, so it may store the label.
+    """
+
+    def __init__(self, topology: Topology, file: Optional[str]) -> None:
+        self.topology, self.file, self.is_confirmed = topology, file or "", False
+        self.is_written = all(one.may_be_written for one in strategies.get_capabilities(topology.source))
+        schedule = os.environ.get(SCHEDULE_VARIABLE)
+        self.label = f"the schedule {schedule!r}" if schedule else label_file(file)
+
+    @cached_property
+    def nodes(self) -> Mapping[str, Optional[str]]:
+        """The addresses of the listed nodes by name. It takes one discovery, and is empty if that fails."""
+        try:
+            return {node.name: node.address for node in strategies.discover(self.topology.source).nodes}
+        except ClusterError:
+            return {}
+
+    def find_state(self, folder: str, owners: Sequence[str] = ()) -> Optional[str]:
+        """Return the folder that has this cluster's state: the given one or a namesake's. None if all have others.
+
+        :param owners: more labels to which the given folder belongs.
+        """
+        if not self.is_written:
+            return folder
+        parent, name = os.path.split(folder)
+        namesakes: list[str] = []
+        with suppress(OSError):
+            namesakes = sorted(os.path.join(parent, one) for one in os.listdir(parent) if one.startswith(f"{name}."))
+        if not (self.label or namesakes):
+            return folder
+        states = {one: _read(one) for one in (folder, *namesakes)}
+        known = {one: {*state.nodes, *state.members} for one, state in states.items()}
+        found = next((one for one, state in states.items() if self.label in state.files), None)
+        if not found and (self.label in owners or not (known[folder] or states[folder].files or namesakes or owners)):
+            found = folder
+        found = found or next((one for one in states if not known[one].isdisjoint(self.nodes)), None)
+        if found:
+            self.is_confirmed = True
+            return found
+        return folder if not (self.nodes and self.label) or self._may_own(states[folder], owners) else None
+
+    def name_new_state(self, folder: str) -> str:
+        """Return a folder beside the given one, which has the state of another cluster."""
+        self.is_confirmed = True
+        return f"{folder}.{hashlib.sha256(os.fsencode(self.label)).hexdigest()[:8]}"
+
+    def _may_own(self, state: State, owners: Sequence[str]) -> bool:
+        """Judge a state that has no node of this cluster. Release 1 stored no labels, but who gave the last list."""
+        if state.files or owners:
+            return False
+        if not state.node_lists:
+            return True
+        last = state.node_lists[-1]
+        return f"{self.file} on " in last.by or (last.is_scheduled and detect_run_context().is_scheduled)
+
+
+def _read(folder: str) -> State:
+    try:
+        return decode_state(read_state(folder), now())
+    except (OSError, ValueError):
+        return State()

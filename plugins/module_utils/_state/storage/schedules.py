@@ -1,0 +1,108 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What runs by hand can know of installed schedules: their topologies, and on their own host, their states.
+
+Only its user can read a schedule's state. Each schedule on a host therefore has a public record too, and a public
+notice of each pause. The controller that installs a schedule elsewhere keeps a record in its own home.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import socket
+from contextlib import suppress
+from pathlib import Path
+from typing import Iterator, NamedTuple, Optional, Sequence
+
+SCHEDULES = "/etc/selfheal"
+SCHEDULE_DIRECTORIES = ("/var/lib/selfheal-{}/memory", "/var/lib/selfheal/{}/.ansible/selfheal.cluster")
+"""The state directories of the schedules that the role ``schedule`` installs for systemd and for cron."""
+_NOTICE_SUFFIX = ".pause"
+
+
+class ScheduleRecord(NamedTuple):
+    """An installed schedule.
+
+    ``place``: its back end and its host or namespace, in words.
+    ``topologies``: the names of its topologies. ``files``: the labels of the cluster files that it was installed from.
+    """
+
+    name: str
+    place: str
+    topologies: Sequence[str]
+    files: Sequence[str]
+
+
+def ansible_home() -> str:
+    return os.environ.get("ANSIBLE_HOME") or "~/.ansible"
+
+
+def list_schedules() -> list[str]:
+    """Return the names of the schedules on this host."""
+    try:
+        return sorted(entry.name for entry in list(os.scandir(SCHEDULES)) if entry.is_dir())
+    except OSError:
+        return []
+
+
+def list_state_directories(schedule: str) -> list[str]:
+    return [pattern.format(schedule) for pattern in SCHEDULE_DIRECTORIES]
+
+
+def notice_directory(schedule: str) -> Path:
+    return Path(f"{SCHEDULES}-{schedule}.pauses")
+
+
+def read_public_record(schedule: str) -> Optional[ScheduleRecord]:
+    """Return the record of a schedule on this host, or None if release 1 installed it."""
+    return _read_record(Path(f"{SCHEDULES}-{schedule}.json"))
+
+
+def list_notices(schedule: str) -> list[Path]:
+    """Return the notices of pauses that a schedule on this host has. Each is a state that has only its pause."""
+    with suppress(OSError):
+        return sorted(filter(Path.is_file, notice_directory(schedule).glob(f"*{_NOTICE_SUFFIX}")))
+    return []
+
+
+def notice_path(schedule: str, location: str) -> Path:
+    """Return the file for the notice of the pause in the state at ``location``."""
+    return notice_directory(schedule) / f"{_digest(location)}{_NOTICE_SUFFIX}"
+
+
+def record_path(name: str, place: str) -> Path:
+    """Return the file in which this controller keeps the record of a schedule that it has installed elsewhere."""
+    return _records_directory() / f"{name}-{_digest(place)}.json"
+
+
+def list_records_of_other_places() -> Iterator[tuple[Path, ScheduleRecord]]:
+    """Yield the records of the schedules that this user has installed, except those on this host."""
+    with suppress(OSError):
+        for path in sorted(_records_directory().glob("*.json")):
+            record = _read_record(path)
+            here = record and read_public_record(record.name)
+            if record and not (here and here.place == record.place):
+                yield path, record
+
+
+def describe_local_schedule(schedule: str) -> str:
+    return f"the schedule {schedule!r} on {socket.gethostname()}"
+
+
+def _records_directory() -> Path:
+    return Path(os.path.expanduser(ansible_home()), "selfheal.schedules")
+
+
+def _read_record(path: Path) -> Optional[ScheduleRecord]:
+    try:
+        stored = json.loads(path.read_bytes())
+        return ScheduleRecord(*(stored[field] for field in ScheduleRecord._fields))
+    except (OSError, ValueError, TypeError, KeyError):
+        return None
+
+
+def _digest(text: str) -> str:
+    return hashlib.sha256(os.fsencode(text)).hexdigest()[:16]

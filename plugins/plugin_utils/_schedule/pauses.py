@@ -1,0 +1,82 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Keeps a schedule from ignoring a pause: one that is in force now, and later ones on this controller."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from ...module_utils._state.safeguards.definitions import read_topologies
+from ...module_utils._state.safeguards.other_pauses import list_pauses
+from ...module_utils._state.safeguards.pause import describe_pause
+from ...module_utils._state.storage import schedules
+from ...module_utils._state.storage.address import SCHEME
+from ...module_utils._state.storage.clock import iso_time, now
+from ...module_utils._state.storage.files import StateFiles
+from ...module_utils._state.storage.namesakes import label_file
+from .._inventory.raw_text import is_cluster_file
+from .._inventory.source_options import PluginError
+
+
+class ScheduledTopologies:
+    """The topologies of a schedule, as its cluster files on this controller have them.
+
+    :param inventories: the schedule's inventory files and directories.
+    :param names: the names of its topologies, if they are known. An encrypted file does not show them.
+    """
+
+    def __init__(self, name: str, place: str, inventories: Sequence[str], names: Sequence[str]) -> None:
+        files = [path for one in inventories for path in _find_cluster_files(Path(os.path.abspath(one)))]
+        self._written: dict[str, Mapping[str, Any]] = {
+            str(key): options if isinstance(options, Mapping) else {}
+            for path in files
+            for key, options in (read_topologies(path) or {}).items()
+        }
+        self.record = schedules.ScheduleRecord(name, place, sorted({*names, *self._written}), [*map(label_file, files)])
+
+    def refuse_unseen_pauses(self, unpaused: Collection[str] | None) -> None:
+        """Raise ``PluginError`` if this controller has a pause for a topology that the schedule would not pause.
+
+        :param unpaused: the topologies that a trial found not paused, or None without a trial.
+        """
+        directories = {os.path.expanduser(str(one.get("memory"))) for one in self._written.values()}
+        backends = [StateFiles(os.path.join(one, "any")) for one in directories if os.path.isabs(one)]
+        pauses = [one for one in list_pauses(backends, now()) if one.state.topology in self.record.topologies]
+        if unpaused is None:
+            here = schedules.read_public_record(self.record.name)
+            notices = schedules.list_notices(self.record.name) if here and here.place == self.record.place else []
+            seen = {one.state.topology for one in pauses if Path(one.location) in notices}
+            seen.update(name for name, one in self._written.items() if {"paused_until", "memory"} & one.keys())
+            unpaused = set(self.record.topologies) - seen
+        for pause, state, _location, _group in pauses:
+            paused = state.paused_cluster
+            if state.topology in unpaused and (not paused or paused.label in ("", *self.record.files)):
+                raise PluginError(
+                    f"topology {state.topology!r} is paused: {describe_pause(pause)}. The schedule would not see that "
+                    f'pause, so it was not installed. End the pause, or set paused_until: "{iso_time(pause.until)}" '
+                    "in the topology"
+                )
+
+    def keep_record(self, is_present: bool) -> None:
+        """Write or delete this controller's record, by which ``pause`` knows of a schedule with another state."""
+        path = schedules.record_path(self.record.name, self.record.place)
+        shared = {name for name, one in self._written.items() if str(one.get("memory")).startswith(SCHEME)}
+        apart = [name for name in self.record.topologies if name not in shared]
+        try:
+            if is_present and apart:
+                path.parent.mkdir(0o700, parents=True, exist_ok=True)
+                path.write_text(json.dumps(self.record._replace(topologies=apart)._asdict()))
+            else:
+                path.unlink(missing_ok=True)
+        except OSError as error:
+            raise PluginError(f"the schedule's record {path} cannot be written: {error.strerror}") from error
+
+
+def _find_cluster_files(inventory: Path) -> Iterator[str]:
+    paths = sorted(inventory.rglob("*")) if inventory.is_dir() else [inventory]
+    return (str(path) for path in paths if is_cluster_file(str(path)) and path.is_file())

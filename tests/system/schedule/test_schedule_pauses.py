@@ -1,0 +1,113 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A schedule obeys a pause. Otherwise, the pause or the installation fails."""
+
+from __future__ import annotations
+
+import json
+import re
+import shlex
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from tests.harness.ansible.command import Ansible
+from tests.harness.ansible.inventories import static, write
+from tests.harness.erlang.beam import COOKIE, beams, is_whole
+from tests.harness.paths import COLLECTIONS
+from tests.harness.schedule.machine import ANSIBLE_PLAYBOOK, AS_NOBODY
+from tests.harness.schedule.role import Scheduler, scheduler
+
+RUN = "/etc/selfheal/selfheal/run"
+OUTPUT = "/var/lib/selfheal/selfheal/output"
+HOME = "/var/lib/ann"
+FILE = f"{HOME}/app.cluster.yml"
+pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
+
+
+def write_file(schedule: Scheduler, nodes, file=FILE, name="chat", **options):
+    chat = static(*(one.name for one in nodes), driver_config={"cookie": COOKIE, "port": nodes[0].port}, **options)
+    schedule.host.write(file, json.dumps({"plugin": "selfheal.cluster.nodes", "topologies": {name: chat}}))
+
+
+def as_user(schedule: Scheduler, playbook: str, *arguments: str, file=FILE) -> tuple[bool, str]:
+    variables = {"HOME": HOME, "ANSIBLE_REMOTE_TEMP": f"{HOME}/tmp", "ANSIBLE_COLLECTIONS_PATH": COLLECTIONS}
+    environment = ["env", "-i", "PATH=/usr/bin:/bin", "LC_ALL=C.UTF-8", *(f"{k}={v}" for k, v in variables.items())]
+    command = [ANSIBLE_PLAYBOOK, "-i", file, f"selfheal.cluster.{playbook}", *arguments]
+    done = schedule.host.run(*AS_NOBODY, *environment, *command)
+    return done.returncode == 0, " ".join(done.stdout.split())
+
+
+def as_root(schedule: Scheduler, duration: str):
+    schedule.ansible.playbook("selfheal.cluster.pause", "-i", FILE, "-e", f"for={duration}").ok()
+
+
+def is_schedule_paused(schedule: Scheduler) -> bool:
+    schedule.host.run(RUN)
+    return "no changes are made until" in " ".join(schedule.host.read(OUTPUT).split())
+
+
+def test_ordinary_user_beside_the_cron_job_of_root(tmp_path: Path) -> None:
+    with scheduler(tmp_path, backend="cron", cron_user="root", inventories=[FILE]) as schedule, beams(2) as nodes:
+        schedule.host.run("install", "-d", "-o", "nobody", HOME)
+        write_file(schedule, nodes)
+        schedule.apply().ok()
+        succeeded, output = as_user(schedule, "pause", "-e", "for=2h")
+        assert not succeeded
+        assert "Run the playbook as root or as the schedule's user" in output
+        write_file(schedule, nodes, f"{HOME}/web.cluster.yml", "web")
+        assert as_user(schedule, "pause", "-e", "for=1s", file=f"{HOME}/web.cluster.yml")[0]
+
+        as_root(schedule, "2h")  # before the schedule's first run
+        assert is_schedule_paused(schedule)
+        assert "no changes are made until" in as_user(schedule, "converge")[1]
+        assert not as_user(schedule, "pause", "-e", "for=0")[0]
+
+        write_file(schedule, nodes, policy={"scope": ["*"]})
+        schedule.apply(schedule_trial=None).ok()
+        assert is_schedule_paused(schedule)
+        assert not is_whole(nodes)
+        as_root(schedule, "0")
+        assert not is_schedule_paused(schedule)
+        assert is_whole(nodes)
+
+
+@pytest.mark.parametrize("trial", [True, False])
+def test_installation_during_a_pause_fails_until_the_file_has_the_pause(tmp_path: Path, trial: bool) -> None:
+    options = {"backend": "cron", "cron_user": "nobody", "inventories": [FILE], "trial": trial}
+    with scheduler(tmp_path, **options) as schedule, beams(2) as nodes:
+        write_file(schedule, nodes)
+        as_root(schedule, "2h")
+        refused = schedule.apply()
+        assert (bool(refused.code), schedule.host.exists("/etc/cron.d/selfheal")) == (True, False)
+        write_file(schedule, nodes, paused_until=re.findall(r"set paused_until: \W*([\dTZ:-]+)", refused.text)[0])
+        schedule.apply().ok()
+        assert is_schedule_paused(schedule)
+        assert not is_whole(nodes)
+
+
+def test_pause_fails_on_the_controller_that_has_installed_a_schedule_elsewhere(tmp_path: Path) -> None:
+    ansible = Ansible(tmp_path)
+    (tmp_path / "staging").mkdir()
+    file, staging = write(tmp_path, {"chat": static("a@a")}), write(tmp_path / "staging", {"chat": static("b@b")})
+    options = {"backend": "kubernetes", "inventories": [str(file)], "kubernetes_namespace": "ops"}
+    options.update(kubernetes_output=str(tmp_path / "manifests"), kubernetes_image="selfheal:test")
+
+    def install():
+        variables = json.dumps({f"schedule_{name}": value for name, value in options.items()})
+        return ansible.playbook("selfheal.cluster.schedule", "-e", variables)
+
+    def pause(path):
+        return ansible.playbook("selfheal.cluster.pause", "-i", str(path), "-e", "for=2h")
+
+    pause(staging).ok()
+    install().ok()
+    refused = pause(file)
+    assert refused.code
+    assert "the schedule 'selfheal' (namespace ops) would not see the pause" in refused.text
+    pause(staging).ok()
+    subprocess.run(shlex.split(re.findall(r"run `(rm [^`]+)`", refused.text)[0]), check=True)
+    pause(file).ok()
+    assert "so it was not installed" in install().text
