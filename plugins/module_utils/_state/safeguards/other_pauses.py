@@ -78,15 +78,18 @@ def is_same_cluster(own: SeenCluster, other: State) -> bool:
         has_other_members = other.members and own.members and not share_most_nodes(own.members, set(other.members))
         is_other_system = has_other_id or has_other_members or (paused and paused.driver != listed.driver)
         return share_most_nodes(listed.nodes.keys(), nodes.keys()) and not (is_other_system or is_elsewhere)
-    if paused:
-        is_same_file, has_same_sources = listed.file and listed.file == paused.file, listed.sources == paused.sources
-        # An unchanged file with other sources is a template, which can describe several clusters.
-        if is_same_file and (has_same_sources or listed.definition != paused.definition):
-            return True
-        if has_same_sources and not own.is_written:
-            return True
+    if paused and has_same_origin(own, paused, bool(listed.file) and listed.file == paused.file):
+        return True
     known = {*nodes, *other.members}
     return not known or not (is_elsewhere or known.isdisjoint({*listed.nodes, *own.members}))
+
+
+def has_same_origin(own: SeenCluster, paused: PausedCluster, is_same_file: bool) -> bool:
+    """Return True if the run's list succeeds the paused one, even if all its nodes are new."""
+    if own.listed.sources == paused.sources:
+        return is_same_file or not own.is_written
+    # An unchanged file with other sources is a template, which can describe several clusters.
+    return is_same_file and own.listed.definition != paused.definition
 
 
 class _PausedStatesCache:

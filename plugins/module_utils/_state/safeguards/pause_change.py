@@ -19,7 +19,7 @@ from ..storage.records import Pause, PausedCluster
 from ..storage.schema import State, encode_state
 from ..storage.store import StateStore
 from .definitions import defines_topology
-from .other_pauses import StoredPause, is_same_cluster
+from .other_pauses import StoredPause, has_same_origin, is_same_cluster
 from .pause import PauseSwitch, describe_pause
 
 _USE_FILE = "or set paused_until in the topology and install the schedule again"
@@ -80,9 +80,9 @@ class PauseChange:
     def _check_owner(self, pause: Pause, paused: Optional[PausedCluster]) -> None:
         """Protect the pause of another cluster that has the same state, as in a shared Kubernetes namespace."""
         own = self._seen.listed
-        if not paused or paused.label == own.label or not paused.nodes or own.nodes.keys() & paused.nodes.keys():
+        if not paused or not paused.nodes or own.nodes.keys() & paused.nodes.keys():
             return
-        if paused.sources != own.sources or self._cluster.is_written:
+        if not has_same_origin(self._seen, paused, paused.label == own.label):
             raise StateError(
                 f"the state in {self._backend.location} has a pause that was set for other nodes"
                 f"{f', with {paused.label}' if paused.label else ''}: {describe_pause(pause)}. It was not changed. If "
