@@ -69,6 +69,15 @@ def build_anonymous_greeting() -> bytes:
     return _build_greeting(_FLAGS | _NAME_ME, 0, _OWN_HOST)
 
 
+def build_named_greeting() -> bytes:
+    """Return a first frame, without its length, for a test that logs in. Hash rings leave out its name."""
+    return _build_greeting(_FLAGS, _draw_creation(), *draw_own_names(1))
+
+
+def _draw_creation() -> int:
+    return int.from_bytes(os.urandom(4), "big") | 4
+
+
 def _build_greeting(flags: int, creation: int, name: str) -> bytes:
     encoded = name.encode()
     return struct.pack(">cQIH", b"N", flags, creation, len(encoded)) + encoded
@@ -97,7 +106,7 @@ class Handshake:
         self._step = self._on_status
         self._began = monotonic()
         self.own_name = own_name
-        self.creation = int.from_bytes(os.urandom(4), "big") | 4
+        self.creation = _draw_creation()
         self.peer_creation = 0
         self.done = False
 

@@ -24,6 +24,7 @@ from ..base import OutcomeCallback
 from ..common.beam.driver import BeamDriver
 from ..common.beam.paths import find_broken_paths
 from .connector import ErlangConnector
+from .logins import find_members_that_reject_logins
 from .members import ErlangMembers
 from .mfa import parse_mfa
 from .pruner import ErlangPruner
@@ -85,8 +86,12 @@ class ErlangDriver(BeamDriver):
         """Test the paths, except those to a silent member. A member that the driver has not read is tested too."""
         pings = self._nodes.pings
         running = frozenset(pings.answering - self._nodes.views.keys())
-        tested = filter(pings.silent_to_all.isdisjoint, pairs)
-        return await find_broken_paths(self._nodes, tested, running, self._nodes.working_paths)
+        tested = list(filter(pings.silent_to_all.isdisjoint, pairs))
+        paths, logins = await asyncio.gather(
+            find_broken_paths(self._nodes, tested, running, self._nodes.working_paths),
+            find_members_that_reject_logins(self._nodes, tested),
+        )
+        return [*paths, *logins]
 
     async def read_incarnations(self, nodes: Sequence[Node]) -> Mapping[str, str]:
         return await self._nodes.read_incarnations(nodes)

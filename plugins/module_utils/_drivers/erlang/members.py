@@ -9,7 +9,7 @@ import asyncio
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
-from typing import Any, Callable, Mapping, Optional, Sequence
+from typing import Any, Callable, Collection, Mapping, Optional, Sequence
 
 from ..._erldist.calls import RemoteCall
 from ..._erldist.errors import BadRpc, ConnectionLost
@@ -48,6 +48,7 @@ class ErlangMembers(BeamMembers):
     ``pings``: what the members reported, in the last observation, about the linked nodes that gave no peer list.
     ``views``: the last observation's views. ``pruned``: the members that were made to leave since.
     ``working_paths``: the directions between two nodes that have passed a test since.
+    ``logged_in``: the nodes that have accepted a new connection from the driver in this round.
 
     :param list_nodes: the custom function that lists peers, if any.
     """
@@ -61,6 +62,7 @@ class ErlangMembers(BeamMembers):
         self.views: Mapping[str, View] = {}
         self.pruned: set[str] = set()
         self.working_paths: set[tuple[str, str]] = set()
+        self.logged_in: set[str] = set()
         self._earlier_failures: Mapping[str, Unreachable] = {}
         self._has_own_links = list_nodes is None
         self._uptimes: Mapping[str, float] = {}
@@ -86,6 +88,8 @@ class ErlangMembers(BeamMembers):
     ) -> Observation:
         """Read the nodes' peer lists and, if a node may have to join, what decides when and through which member."""
         self.pings, self._earlier_failures = PeerPings(self._try_call, self.pings.silent), self._unreachable
+        if retry_unreachable:
+            self.logged_in = set()
         observation = await super().observe(desired, in_scope, retry_unreachable)
         views, silent = observation.views, _NONE
         unread = observation.members.intersection(observation.unreachable) - self._desired.keys()
@@ -98,6 +102,12 @@ class ErlangMembers(BeamMembers):
             silent = frozenset(self.pings.silent)
         self.views, self.pruned, self.working_paths, self._last_attempts = views, set(), set(), {}
         return replace(observation, views=views, silent_members=silent, uptimes=self._uptimes, skipped=self._skipped)
+
+    async def find_answering_peers(self, names: Collection[str]) -> set[str]:
+        """Return those of the nodes that respond to a member's ping now."""
+        pings = PeerPings(self._try_call, _NONE)
+        await pings.ping(names, self.views)
+        return pings.answering
 
     async def why_member_cannot_reach(self, member: str, name: str) -> Optional[Failed]:
         """Return why a member cannot reach a node that the driver cannot reach, or None if it may be able to."""
@@ -204,7 +214,10 @@ class ErlangMembers(BeamMembers):
             return None
 
     async def _read_view(self, node: Node, slots: asyncio.Semaphore) -> View:
+        is_new = not self.is_responding(node.name)
         view = await super()._read_view(node, slots)
+        if is_new:
+            self.logged_in.add(node.name)
         connection = self._connections.get(node.name)
         if self._retries and connection and not self._is_watched(node.name):
             await connection.call_all([build_call_to_report_lost_links(connection.pid)], self.timeout)

@@ -5,7 +5,7 @@
 
 A node finds the port as its own ``net_kernel`` would, opens a TCP connection, and closes it. A ping or a distribution
 connect cannot serve as a test, because it would create the link. After a failed step, the test also starts a handshake
-as a hidden node, to check TLS and the peer's name, and stops before the login.
+as a hidden node, to check TLS and the peer's name, and stops before the login. Only ``probe_logins`` goes on.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from collections import defaultdict
 from typing import Any, Iterable, Mapping, NamedTuple, Optional, Sequence, Tuple
 
 from ...._erldist.errors import BadRpc
-from ...._erldist.handshake import build_anonymous_greeting
+from ...._erldist.handshake import build_anonymous_greeting, build_named_greeting
 from ...._erldist.terms import Atom
 from ...._io.text import make_printable
 from ...._model.errors import UnreachableError
@@ -29,6 +29,7 @@ QUICK_TIMEOUT = 0.5
 
 # The result has an entry for each target: {ok, HasOwnCookie}, {Stage, Error}, or unknown if the node cannot test.
 # Hello is the first frame of the handshake, or empty to stop at the port.
+# A cookie that is set for the target alone is not tried, because the target would not accept it from another name.
 # The TLS options are in the order of inet_tls_dist. On OTP 25, that order overrides a disabled server_name_indication.
 _PROBE = """
 {Family, IsTls} = case init:get_argument(proto_dist) of
@@ -43,12 +44,28 @@ end,
 Epmd = net_kernel:epmd_module(),
 Resolver = case erlang:function_exported(Epmd, address_please, 3) of true -> Epmd; false -> erl_epmd end,
 Options = [Family, {active, false} | application:get_env(kernel, inet_dist_connect_options, [])],
+LogIn = fun(Module, Socket, Challenge) ->
+    Digest = erlang:md5([atom_to_list(erlang:get_cookie()), integer_to_list(Challenge)]),
+    Module:send(Socket, [<<$r, (erlang:phash2(make_ref())):32>>, Digest]),
+    case Module:recv(Socket, 0) of {ok, _} -> ok; _ -> {login, rejected} end
+end,
 Greet = fun(Module, Socket, Target) ->
     Module:send(Socket, Hello),
     Expected = atom_to_binary(Target, utf8),
-    case case Module:recv(Socket, 0) of {ok, <<"snamed:", _/binary>>} -> Module:recv(Socket, 0); First -> First end of
+    Reply = case Module:recv(Socket, 0) of
+        {ok, <<"snamed:", _/binary>>} -> Module:recv(Socket, 0);
+        {ok, <<"sok">>} -> Module:recv(Socket, 0);
+        First -> First
+    end,
+    case Reply of
         {ok, <<$N, _:128, Size:16, Found:Size/binary, _/binary>>} when Found =/= Expected -> {identity, Found};
+        {ok, <<$N, _:64, Challenge:32, _/binary>>} when WithLogin ->
+            case erlang:get_cookie(Target) =:= erlang:get_cookie() of
+                true -> LogIn(Module, Socket, Challenge);
+                false -> ok
+            end;
         {error, {tls_alert, {Alert, _}}} -> {tls, Alert};
+        {error, closed} when WithLogin -> {login, closed};
         _ -> ok
     end
 end,
@@ -155,7 +172,18 @@ async def probe_directions(
 ) -> Mapping[Pair, Attempt]:
     """Have the first node of each pair connect to the second, and return the attempts that prove something."""
     hello = build_anonymous_greeting() if with_handshake else b""
-    answers = await evaluate_for_pairs(members, _PROBE, {"Hello": hello}, timeout, pairs)
+    return await _probe(members, pairs, timeout, hello, with_login=False)
+
+
+async def probe_logins(members: BeamMembers, pairs: Iterable[Pair], timeout: float) -> Mapping[Pair, Attempt]:
+    """Have the first node of each pair complete a handshake with the second. Each second node may occur only once."""
+    return await _probe(members, pairs, timeout, build_named_greeting(), with_login=True)
+
+
+async def _probe(
+    members: BeamMembers, pairs: Iterable[Pair], timeout: float, hello: bytes, with_login: bool
+) -> Mapping[Pair, Attempt]:
+    answers = await evaluate_for_pairs(members, _PROBE, {"Hello": hello, "WithLogin": with_login}, timeout, pairs)
     return {pair: attempt for pair, answer in answers.items() if (attempt := _parse_attempt(answer, pair[1]))}
 
 
@@ -212,6 +240,10 @@ def _parse_handshake_failure(stage: Any, result: Any, host: str) -> Optional[Att
         return Attempt(Code.WRONG_IDENTITY, fact, cause=_MIXED_NAMES, remedy=_SAME_KIND)
     if stage == "handshake":
         return Attempt(Code.UNRESPONSIVE, "the port is open, and the handshake gets no reply", is_timeout=True)
+    if stage == "login" and result == "rejected":
+        return Attempt(Code.LOGIN_FAILED, "the cookie is rejected")
+    if stage == "login":
+        return Attempt(Code.CONNECTION_LOST, "the connection is closed during the handshake")
     if stage == "tls" and isinstance(result, str):
         return Attempt(Code.TLS_FAILED, f"TLS failed: {make_printable(result).replace('_', ' ')}")
     if stage == "certificate":
