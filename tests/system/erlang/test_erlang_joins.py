@@ -337,6 +337,28 @@ def test_only_hordes_listener_waits_for_the_link_of_a_slow_member(module, seen, 
         assert seen_by_listener(new) == seen
 
 
+def test_hordes_listener_also_waits_if_it_starts_between_two_slow_handshakes(monkeypatch):
+    monkeypatch.setattr(joins, "_LONGEST_SUSPENSION", 60.0)
+    dial = joins._dial
+
+    async def start_between_dials(members, pairs):
+        monkeypatch.setattr(joins, "_dial", dial)
+        new.eval("{ok, _} = gen_server:start({local, listener}, 'Elixir.Horde.NodeListener', [], [])")
+        state = "{status, _, _, [_, State | _]} = sys:get_status(listener), State"
+        wait_until(lambda: new.eval(state) == "suspended", 10, "the suspension")
+        new.connect(first)
+        return await dial(members, pairs)
+
+    monkeypatch.setattr(joins, "_dial", start_between_dials)
+    with beams(3, connect_all=False) as nodes:
+        first, _slow, new = nodes
+        join(nodes[:2])
+        start_listener(new, "Elixir.Horde.NodeListener")
+        new.eval("gen_server:stop(listener)")  # a release has loaded the module long before
+        assert heal(nodes)["verdict"] == "whole"
+        assert seen_by_listener(new) == "[2,2]"
+
+
 def test_nodes_with_horde_form_their_first_mesh_in_turn(monkeypatch, tmp_path):
     with beams(4) as nodes:
         for node in nodes:

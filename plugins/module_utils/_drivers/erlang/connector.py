@@ -113,6 +113,7 @@ class ErlangConnector:
     async def undo_connects(self, names: Sequence[str], mesh: Sequence[str]) -> Sequence[str]:
         """Make the nodes leave, and return those that stay out. An unfinished ``global`` can bring a node back."""
         leaving = listed = frozenset(filter(self._members.is_responding, names))
+        self._members.leaving.update(leaving)
         for _attempt in range(_UNDO_ATTEMPTS):
             if not listed:
                 break
@@ -185,6 +186,7 @@ class ErlangConnector:
         if name not in missing_links_within_connected_groups(views, names):
             return None
         self._members.mesh.rejoined.add(name)
+        self._members.leaving.add(name)
         bindings = {"Milliseconds": int(_RECONNECT_DELAY * 1000), "Connect": _CONNECT_NODE}
         try:
             answer = await self._members.call_member(name, eval_call(_LEAVE_AND_RECONNECT, bindings))
@@ -223,8 +225,9 @@ class ErlangConnector:
         if not actions:
             return {}
         call = RemoteCall("lists", "map", [_CONNECT_NODE, [Atom(action.node) for action in actions]])
+        self._members.keep_away_from(action.node for action in actions)
         try:
-            answers = await self._members.call_member(observer, call, _CONNECT_TIMEOUT)
+            answers = await self._members.call_to_link(observer, call, _CONNECT_TIMEOUT)
         except (UnreachableError, BadRpc) as error:
             return dict.fromkeys(actions, error.reason)
         if not isinstance(answers, list) or len(answers) != len(actions):
@@ -253,6 +256,7 @@ class ErlangConnector:
             if self._connect
             else RemoteCall("net_kernel", "connect_node", [Atom(name)])
         )
+        self._members.keep_away_from([name])
         try:
             return await self._why_connect_failed(
                 await self._members.call_member(observer, call, _CONNECT_TIMEOUT), observer, name

@@ -106,6 +106,7 @@ class ErlangDriver(BeamDriver):
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         if stage[0].kind == PRUNE:
             self._nodes.pruned.update(action.node for action in stage)
+            self._nodes.leaving.update(action.node for action in stage)
             await self._pruner.prune(stage, desired, self.rules.leaves_itself, report)
         else:
             await self._connector.connect(stage, desired, report)

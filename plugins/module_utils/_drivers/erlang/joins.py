@@ -24,6 +24,8 @@ from .members import ErlangMembers
 
 _DIAL_TIMEOUT = 2.0
 """Seconds to wait for the links. A slower attempt continues on the node while the next node joins."""
+_UNSEEN_TURN = 0.1
+"""Seconds until the next node's turn if all nodes are booting. No member can then relay the result of the dials."""
 _DIAL = """
 Deadline = erlang:monotonic_time(millisecond) + Milliseconds,
 Dials = [spawn_monitor(fun() -> exit(net_kernel:connect_node(Peer)) end) || Peer <- Targets],
@@ -40,7 +42,11 @@ IsListener = fun(Pid) -> is_pid(Pid) andalso proc_lib:translate_initial_call(Pid
 IsSuspended = fun(Pid) ->
     case catch sys:get_status(Pid, 250) of {status, _, _, [_, suspended | _]} -> true; _ -> false end
 end,
-Listeners = [Pid || Name <- registered(), Pid <- [whereis(Name)], IsListener(Pid), not IsSuspended(Pid)],
+SuspendOthers = fun(Held) ->
+    Listeners = [Pid || Name <- registered(), Pid <- [whereis(Name)] -- Held, IsListener(Pid), not IsSuspended(Pid)],
+    [catch sys:suspend(Pid, 250) || Pid <- Listeners],
+    Listeners ++ Held
+end,
 IsRunning = fun(Missing) ->
     Replies = erpc:multicall([Peer || Peer <- nodes(), lists:member(Peer, Targets)], erlang, nodes, [], 250),
     Lists = [Peers || {ok, Peers} <- Replies],
@@ -52,16 +58,22 @@ Wait = fun Wait() ->
 end,
 Suspend = fun(Caller) ->
     erlang:send_after(Milliseconds, self(), timeout),
-    [catch sys:suspend(Pid, 250) || Pid <- Listeners],
+    First = SuspendOthers([]),
     Caller ! {self(), suspended},
     {Waiter, Monitor} = spawn_monitor(fun() -> net_kernel:monitor_nodes(true), Wait() end),
-    receive {'DOWN', Monitor, _, _, _} -> ok; timeout -> exit(Waiter, kill) end,
-    [catch sys:resume(Pid, 0) || Pid <- Listeners]
+    Hold = fun Hold(Held) ->
+        receive {'DOWN', Monitor, _, _, _} -> Held; timeout -> exit(Waiter, kill), Held
+        after 25 -> Hold(SuspendOthers(Held))
+        end
+    end,
+    [catch sys:resume(Pid, 0) || Pid <- Hold(First)]
 end,
-Suspenders = [spawn(erlang, apply, [Suspend, [self()]]) || Listeners =/= []],
-[receive {Suspender, suspended} -> suspended after Milliseconds -> late end || Suspender <- Suspenders]
+Suspender = spawn(erlang, apply, [Suspend, [self()]]),
+[receive {Suspender, suspended} -> suspended after Milliseconds -> late end]
 """
 """Erlang code that suspends Horde's listeners until the links stand. A node resumes them even if the run is killed.
+
+That includes the listeners that start meanwhile.
 
 The node does not wait for a member that its new peers have lost. A call to a frozen peer can block beyond its timeout,
 so a process of its own makes those calls.
@@ -132,8 +144,8 @@ async def open_links(members: ErlangMembers, links: Collection[Pair]) -> set[Pai
     turned = {pair for pair, attempt in attempts.items() if attempt.failure}
     linked: set[Pair] = set()
     horde = {**_HORDE, "Stopping": list(map(Atom, _find_stopping_members(members)))}
-    for node in sorted(new - left_out):
-        own = [pair for pair in links if pair[0] == node and pair[1] not in left_out]
+
+    async def join(node: str, own: Sequence[Pair]) -> None:
         with_horde = [pair for pair in own if listeners.get(pair) == "true"]
         await _evaluate(members, _SUSPEND_HORDE, _LONGEST_SUSPENSION, with_horde, horde)
         results = await _dial(members, [pair[::-1] if pair in turned else pair for pair in own])
@@ -143,6 +155,20 @@ async def open_links(members: ErlangMembers, links: Collection[Pair]) -> set[Pai
         linked.update(pair for pair in own if "true" in (results.get(pair), results.get(pair[::-1])))
         if linked.isdisjoint(own):
             left_out.add(node)
+
+    joining: list[asyncio.Future[None]] = []
+    try:
+        for node in sorted(new - left_out):
+            own = [pair for pair in links if pair[0] == node and pair[1] not in left_out]
+            joining.append(asyncio.ensure_future(join(node, own)))
+            if all(map(members.is_booting, chain(*own))):
+                await asyncio.wait(joining[-1:], timeout=_UNSEEN_TURN)
+            else:
+                await joining[-1]
+        await asyncio.gather(*joining)
+    finally:
+        for task in joining:
+            task.cancel()
     return linked
 
 
@@ -157,7 +183,9 @@ def _find_stopping_members(members: ErlangMembers) -> list[str]:
 
 
 async def _dial(members: ErlangMembers, pairs: Sequence[Pair]) -> dict[Pair, object]:
-    return await _evaluate(members, _DIAL, _DIAL_TIMEOUT, pairs, {})
+    possible = [pair for pair in pairs if members.is_responding(pair[0])]
+    members.keep_away_from(peer for _node, peer in possible)
+    return await evaluate_for_pairs(members, _DIAL, {}, _DIAL_TIMEOUT, possible, members.call_to_link)
 
 
 async def _evaluate(

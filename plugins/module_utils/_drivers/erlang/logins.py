@@ -10,6 +10,7 @@ firewall. Nor does the driver's open connection rule it out. So a node makes the
 
 from __future__ import annotations
 
+from itertools import filterfalse
 from typing import Collection, Mapping, Sequence
 
 from ..._model.findings import Code, Finding
@@ -58,7 +59,7 @@ async def _choose_testers(members: ErlangMembers, pairs: Collection[Pair]) -> Ma
     testers: dict[str, list[str]] = {}
     fenced = members.fencing.fenced if members.fencing else ()
     usable = set(filter(members.is_responding, views)).difference(fenced)
-    doubtful = linked - stopping - members.logged_in
+    doubtful = set(filterfalse(members.is_booting, linked - stopping - members.logged_in))
     for pair in pairs:
         for name, other in (pair, pair[::-1]):
             if name in doubtful:

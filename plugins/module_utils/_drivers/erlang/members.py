@@ -9,9 +9,10 @@ import asyncio
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
-from typing import Any, Callable, Collection, Mapping, Optional, Sequence
+from typing import Any, Callable, Collection, Iterable, Mapping, Optional, Sequence, cast
 
 from ..._erldist.calls import RemoteCall
+from ..._erldist.connection import NodeConnection
 from ..._erldist.errors import BadRpc, ConnectionLost
 from ..._model.errors import UnreachableError
 from ..._model.findings import NO_ANSWER_CODES, Code
@@ -22,6 +23,7 @@ from ..._model.outcomes import Failed
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
 from ..common.beam.paths import explain_failed_link
+from .booting import BootingNode, is_booting
 from .fence import FencedNodeOpener
 from .link_status import HAS_HORDE, READ_UPTIME, build_call_to_report_lost_links
 from .mfa import CustomFunction
@@ -31,10 +33,14 @@ from .silence import PEER_TIMEOUT, PeerPings
 
 _NONE: frozenset[str] = frozenset()
 _RECONNECT_TIMEOUT = 0.5
+_REOPEN_TIMEOUT = 2.0
 _LAST_ATTEMPT_TIMEOUT = 1.0
 """Seconds for the last query of a host that has not replied, before a member connects to its node."""
 _MEMBER_TEST_INTERVAL = 10.0
 """Seconds after which a member tests again whether it can reach a node that the driver cannot reach."""
+_BOOT_INTERVAL = 5.0
+"""Seconds after which a loop reads a booting node again, because no open connection reports on that node."""
+_MAX_RELAYS = 3
 _SLOW_FAILURES = (Code.CONNECT_TIMEOUT, Code.NO_ROUTE, Code.UNRESPONSIVE)
 _CODES_BEFORE_START = NO_ANSWER_CODES - {Code.UNRESPONSIVE}
 _PROOFS_OF_NO_PATH = (Code.CONNECT_TIMEOUT, Code.NO_ROUTE, Code.PORT_CLOSED)
@@ -48,6 +54,7 @@ class ErlangMembers(BeamMembers):
     ``pings``: what the members reported, in the last observation, about the linked nodes that gave no peer list.
     ``views``: the last observation's views. ``pruned``: the members that were made to leave since.
     ``working_paths``: the directions between two nodes that have passed a test since.
+    ``leaving``: the nodes that are being made to drop their links, which therefore can carry no relayed call.
     ``logged_in``: the nodes that have accepted a new connection from the driver in this round.
 
     :param list_nodes: the custom function that lists peers, if any.
@@ -62,7 +69,9 @@ class ErlangMembers(BeamMembers):
         self.views: Mapping[str, View] = {}
         self.pruned: set[str] = set()
         self.working_paths: set[tuple[str, str]] = set()
+        self.leaving: set[str] = set()
         self.logged_in: set[str] = set()
+        self._boot_timer: Optional[asyncio.TimerHandle] = None
         self._earlier_failures: Mapping[str, Unreachable] = {}
         self._has_own_links = list_nodes is None
         self._uptimes: Mapping[str, float] = {}
@@ -88,6 +97,7 @@ class ErlangMembers(BeamMembers):
     ) -> Observation:
         """Read the nodes' peer lists and, if a node may have to join, what decides when and through which member."""
         self.pings, self._earlier_failures = PeerPings(self._try_call, self.pings.silent), self._unreachable
+        self.leaving = set()
         if retry_unreachable:
             self.logged_in = set()
         observation = await super().observe(desired, in_scope, retry_unreachable)
@@ -102,6 +112,24 @@ class ErlangMembers(BeamMembers):
             silent = frozenset(self.pings.silent)
         self.views, self.pruned, self.working_paths, self._last_attempts = views, set(), set(), {}
         return replace(observation, views=views, silent_members=silent, uptimes=self._uptimes, skipped=self._skipped)
+
+    def is_booting(self, name: str) -> bool:
+        return self._get_booting(name) is not None
+
+    def keep_away_from(self, names: Iterable[str]) -> None:
+        """Disconnect from those of the nodes that are booting, before another node gives them their first link."""
+        for booting in filter(None, map(self._get_booting, names)):
+            booting.keep_away()
+
+    async def call_to_link(self, name: str, call: RemoteCall, extra: float = 0.0) -> Any:
+        """Make a call that opens links, as ``call_member`` does. A lone, booting node makes it without the driver."""
+        booting = self._get_booting(name)
+        if not booting or booting.peers:
+            return await self.call_member(name, call, extra)
+        answer = await booting.call_detached(call, self.timeout + extra)
+        if isinstance(answer, BadRpc):
+            raise answer
+        return answer
 
     async def find_answering_peers(self, names: Collection[str]) -> set[str]:
         """Return those of the nodes that respond to a member's ping now."""
@@ -162,6 +190,8 @@ class ErlangMembers(BeamMembers):
     async def close(self) -> None:
         if self._retries:
             self._retries.stop_all()
+        if self._boot_timer:
+            self._boot_timer.cancel()
         await super().close()
 
     async def _read_first_views(self, desired: Sequence[Node], names: frozenset[str]) -> dict[str, View]:
@@ -214,15 +244,55 @@ class ErlangMembers(BeamMembers):
             return None
 
     async def _read_view(self, node: Node, slots: asyncio.Semaphore) -> View:
+        booting = self._get_booting(node.name)
+        if booting and await booting.has_booted(self.timeout):
+            booting.close()
         is_new = not self.is_responding(node.name)
         view = await super()._read_view(node, slots)
-        if is_new:
-            self.logged_in.add(node.name)
         connection = self._connections.get(node.name)
-        if self._retries and connection and not self._is_watched(node.name):
+        if is_new and connection:
+            self.logged_in.add(node.name)
+            # A single run is connected to a linked node only briefly, and saves the call.
+            if (self._retries or not view.peers) and await is_booting(connection, self.timeout):
+                stand_in = BootingNode(connection, partial(self._reopen, node), self._find_relays)
+                self._connections[node.name] = cast(NodeConnection, stand_in)
+        if booting := self._get_booting(node.name):
+            booting.record_peers(view.peers)
+            self._watch_booting_node(booting)
+        elif self._retries and connection and not self._is_watched(node.name):
             await connection.call_all([build_call_to_report_lost_links(connection.pid)], self.timeout)
             connection.on_change = self._retries.changed.set
         return view
+
+    def _get_booting(self, name: str) -> Optional[BootingNode]:
+        connection: object = self._connections.get(name)
+        return connection if isinstance(connection, BootingNode) and not connection.closed else None
+
+    def _watch_booting_node(self, booting: BootingNode) -> None:
+        if self._retries:
+            booting.on_change = self._retries.changed.set
+            if self._boot_timer:
+                self._boot_timer.cancel()
+            self._boot_timer = asyncio.get_running_loop().call_later(_BOOT_INTERVAL, booting.on_change)
+
+    async def _reopen(self, node: Node) -> NodeConnection:
+        """Connect to a booting node again. If its host is gone, a loop leaves the wait to the retries."""
+        opening = self._opener.open(self._fill_in_node_address_and_port(node), ())
+        try:
+            return await asyncio.wait_for(opening, _REOPEN_TIMEOUT if self._retries else None)
+        except asyncio.TimeoutError:
+            raise ConnectionLost(evidence=f"{node.name} stopped responding while it was booting") from None
+
+    def _find_relays(self, booting: BootingNode) -> Sequence[NodeConnection]:
+        """Return the members that are most likely to be linked to a booting node, and to stay so."""
+        if booting.name in self.leaving:
+            return ()
+        names = [name for name in self.views if self.is_responding(name) and not self.is_booting(name)]
+        staying = sorted(
+            (name for name in names if name not in self.leaving),
+            key=lambda name: (name not in booting.peers, -len(self.views[name].peers)),
+        )
+        return [self._connections[name] for name in staying[:_MAX_RELAYS]]
 
     def _is_watched(self, name: str) -> bool:
         """Return True if a node has responded on a connection that is still open."""

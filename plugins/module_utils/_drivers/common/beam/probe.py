@@ -12,8 +12,9 @@ from __future__ import annotations
 
 import asyncio
 from collections import defaultdict
-from typing import Any, Iterable, Mapping, NamedTuple, Optional, Sequence, Tuple
+from typing import Any, Awaitable, Callable, Iterable, Mapping, NamedTuple, Optional, Sequence, Tuple
 
+from ...._erldist.calls import RemoteCall
 from ...._erldist.errors import BadRpc
 from ...._erldist.handshake import build_anonymous_greeting, build_named_greeting
 from ...._erldist.terms import Atom
@@ -188,9 +189,17 @@ async def _probe(
 
 
 async def evaluate_for_pairs(
-    members: BeamMembers, script: str, bindings: Mapping[str, Any], timeout: float, pairs: Iterable[Pair]
+    members: BeamMembers,
+    script: str,
+    bindings: Mapping[str, Any],
+    timeout: float,
+    pairs: Iterable[Pair],
+    call: Optional[Callable[[str, RemoteCall, float], Awaitable[Any]]] = None,
 ) -> dict[Pair, Any]:
-    """Run a script on the first node of each pair. It has ``Milliseconds`` to answer for each of its ``Targets``."""
+    """Run a script on the first node of each pair. It has ``Milliseconds`` to answer for each of its ``Targets``.
+
+    :param call: replaces ``members.call_member``.
+    """
     targets: dict[str, list[str]] = defaultdict(list)
     for source, target in pairs:
         targets[source].append(target)
@@ -199,7 +208,7 @@ async def evaluate_for_pairs(
     async def run_on(source: str) -> Sequence[Any]:
         own = {"Targets": list(map(Atom, targets[source])), "Milliseconds": int(timeout * 1000), **bindings}
         try:
-            answers = await members.call_member(source, eval_script_call(script, own), timeout)
+            answers = await (call or members.call_member)(source, eval_script_call(script, own), timeout)
         except UnreachableError as error:
             if source in responding:
                 members.mark_unreachable(source, error)

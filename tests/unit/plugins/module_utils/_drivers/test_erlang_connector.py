@@ -104,6 +104,7 @@ class Mesh:
         self.views, self.down, self.answers, self.attempts, self.log = views_of(MESH, "xy"), set(), {}, {}, []
         self.pings = SimpleNamespace(silent=set(), replaced=set())
         self.pruned, self.working_paths, self.mesh = set(), set(), SimpleNamespace(rejoined=set())
+        self.leaving, self.booting, self.call_to_link = set(), set(), self.call_member
         self.fencing, self.outcomes, self.links = None, {}, MESH
         self.why_member_cannot_reach, self.has_come_up = AsyncMock(return_value=None), AsyncMock(return_value=False)
         self.pruner = SimpleNamespace(disconnect_from_all_peers=self._disconnect)
@@ -122,6 +123,12 @@ class Mesh:
 
     def is_responding(self, name):
         return name in self.views and name not in self.down
+
+    def is_booting(self, name):
+        return name in self.booting
+
+    def keep_away_from(self, names):
+        self.log += [f"keep away from {name}" for name in names if name in self.booting]
 
     def why_unreachable(self, _name):
         return None
@@ -161,7 +168,7 @@ class Mesh:
             raise answer
         return answer
 
-    async def _evaluate(self, _members, script, bindings, _timeout, pairs):
+    async def _evaluate(self, _members, script, bindings, _timeout, pairs, _call=None):
         kind = SCRIPTS[script]
         suffix = "".join(f" until {name}" for name in bindings.get("Stopping", ()))
         default = self.answers.get(kind, "false" if kind == "horde" else "true")
@@ -190,6 +197,11 @@ def test_node_that_one_member_may_reject_neither_dials_nor_is_dialled(mesh, caus
     else:
         mesh.uses_tls, mesh.attempts[pair] = True, Attempt(code=cause, failure="rejected")
     assert (open_links(mesh), mesh.log) == ("ya yb", ["dial ya", "dial yb"])
+
+
+def test_driver_disconnects_from_a_booting_node_before_a_member_dials_it(mesh):
+    mesh.booting, mesh.attempts["xa"] = {"x"}, Attempt(failure="refused")
+    assert (open_links(mesh, "xa"), mesh.log) == ("xa", ["keep away from x", "dial ax"])
 
 
 def test_member_that_stops_during_the_path_test_is_not_dialled(mesh, monkeypatch):
