@@ -37,6 +37,7 @@ _PATTERNS = {
     "_rules/stopping.py": ("_planner/test_stopping.py",),
     "_rules/links/*.py": _LINKS,
     "_rules/tables/*.py": _VOTING,
+    "_drivers/erlang/logins.py": ("_drivers/test_erlang_logins.py",),
     "_drivers/etcd/rules.py": _VOTING,
     "_drivers/external/rules.py": ("_rules/test_external_rules.py",),
     "_drivers/rabbitmq/rules.py": ("_rules/test_rabbitmq_rules.py", "_drivers/test_rabbitmq.py"),

@@ -261,7 +261,8 @@ def test_node_with_a_mnesia_schema_of_its_own_is_reported_until_the_advice_is_fo
         start_mnesia(nodes, tmp_path)
         share(one, other)
         own.eval("{atomic, ok} = mnesia:change_table_copy_type(schema, node(), disc_copies)")
-        own.eval("{atomic, ok} = mnesia:create_table(kept, [{disc_copies, [node()]}]), mnesia:dirty_write({kept, a, 1})")
+        own.eval("{atomic, ok} = mnesia:create_table(kept, [{disc_copies, [node()]}])")
+        own.eval("mnesia:dirty_write({kept, a, 1})")
         for options in ({}, MESH_ONLY):
             result = heal(nodes, **options)
             (reason,) = result["reasons"]
