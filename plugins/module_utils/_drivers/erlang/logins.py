@@ -15,7 +15,7 @@ from typing import Collection, Mapping, Sequence
 
 from ..._model.findings import Code, Finding
 from ..._model.harm import BrokenPath
-from ..common.beam.probe import QUICK_TIMEOUT, Attempt, Pair, probe_logins
+from ..common.beam.probe import QUICK_TIMEOUT, Pair, probe_logins
 from .members import ErlangMembers
 
 _HANDSHAKE_FAILURES = (Code.UNRESPONSIVE, Code.LOGIN_FAILED, Code.CONNECTION_LOST)
@@ -35,7 +35,7 @@ async def find_members_that_reject_logins(members: ErlangMembers, pairs: Collect
     second = await probe_logins(members, again, members.timeout)
     passing = {tester for (tester, _name), attempt in {**first, **second}.items() if not attempt.failure}
     findings = {
-        name: _describe_failure(tester, name, attempt)
+        name: _describe_failure(tester, name, attempt.code, attempt.failure)
         for (tester, name), attempt in second.items()
         if attempt.code in _HANDSHAKE_FAILURES
         # The test may be wrong about a node's TLS options, so it needs the driver's failure or a counterexample.
@@ -74,7 +74,6 @@ async def _choose_testers(members: ErlangMembers, pairs: Collection[Pair]) -> Ma
     return {name: nodes for name, nodes in chosen.items() if nodes}
 
 
-def _describe_failure(tester: str, name: str, attempt: Attempt) -> Finding:
-    code = attempt.code or Code.UNRESPONSIVE
-    evidence = f"{name} completes no new connection from {tester} ({attempt.failure})"
+def _describe_failure(tester: str, name: str, code: Code, failure: str) -> Finding:
+    evidence = f"{name} completes no new connection from {tester} ({failure})"
     return Finding(_CAUSE, code, f"Restart {name}{_ALTERNATIVES.get(code, '')}", (evidence,), (name,), tester)

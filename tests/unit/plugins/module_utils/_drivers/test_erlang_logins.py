@@ -66,7 +66,7 @@ def run(monkeypatch):
         pytest.param({"unread": "a", "gone": "a"}, "xb xc", "a", id="a member that is found silent"),
         pytest.param({"unread": "x"}, "ab ac ba", "", id="an unreachable new node"),
         pytest.param({"fenced": "x"}, "ab ac ba", "", id="a fenced new node"),
-        pytest.param({"unread": "xbc", "logged_in": "bc"}, "", "", id="no node can test"),
+        pytest.param({"unread": "xc", "fenced": "b", "logged_in": "bc"}, "", "", id="no node can test"),
     ],
 )
 def test_each_doubtful_member_is_tested_once_and_a_success_holds_nothing(run, options, tested, pinged):
@@ -81,6 +81,7 @@ def test_each_doubtful_member_is_tested_once_and_a_success_holds_nothing(run, op
         pytest.param({"xa": Attempt(Code.UNRESPONSIVE, "no reply")}, {}, "xa", id="a hanging acceptor"),
         pytest.param({"xa": COOKIE, "ya": COOKIE}, {"new": "xy"}, "xa ya", id="two new nodes"),
         pytest.param({"xa": [COOKIE, Attempt()]}, {}, "", id="only the quick test fails"),
+        pytest.param({"xa": [Attempt(), COOKIE]}, {}, "", id="the quick test passes"),
         pytest.param({"xa": COOKIE}, {"gone": "a"}, "", id="the member has stopped"),
         pytest.param({"xa": Attempt(Code.NO_ROUTE, "no route")}, {"unread": "a"}, "", id="left to the test of paths"),
         pytest.param(dict.fromkeys(["ab", "ac", "ba", "ca"], COOKIE), {"unread": "x"}, "xa", id="a faulty tester"),

@@ -16,7 +16,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
     EmbeddedDatabase,
     EmbeddedDatabaseReport,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import NOT_READY, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.other_membership import compare_member_lists
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.round_inputs import (
     has_cluster_settled,
 )
@@ -138,6 +140,20 @@ def test_nodes_of_a_shared_mnesia_schema_are_compared_with_the_source(views, fau
     planned = plan(listing("abc"), lettered("abc", **views), AT_ONCE, PAIRWISE)
     found = [one for one in planned.blockers if "partitioned" not in one]
     assert [fault in one for one in found] == [True] * bool(fault)
+
+
+def test_member_lists_are_compared_only_for_ready_listed_nodes() -> None:
+    seen = lettered("abc", a=schema("ab"), b=schema("ab"), c=schema("c"))
+    starting = Discovery.complete([Node("a"), Node("b"), Node("c", state=NOT_READY)])
+    assert list(compare_member_lists(starting, seen, lambda _name: False)) == []
+    seen = lettered("abc", a=schema("a"), b=schema("bc"), c=schema("bc"))
+    assert list(compare_member_lists(listing("a"), seen, lambda _name: False)) == []
+
+
+def test_member_is_not_called_unlisted_if_it_is_protected_or_the_discovery_is_partial() -> None:
+    seen = lettered("ab", a=schema("abc", "ab"), b=schema("abc", "ab"))
+    assert list(compare_member_lists(listing("ab"), seen, "c".__eq__)) == []
+    assert list(compare_member_lists(listing("ab").derive(problems=["a timeout"]), seen, lambda _name: False)) == []
 
 
 @pytest.mark.parametrize("option", ["connect", "disconnect", "list_nodes"])
