@@ -167,3 +167,13 @@
   mutated: 'if plan.problem and (obstacle := _TOO_EARLY if session.waiter.elapsed <= plan.delay else
     _find_obstacle(poll)):'
   reason: On a real clock, the two times are never exactly equal.
+- file: _maintenance/restarts.py
+  function: record_processes
+  original: new.append(record._replace(run_id=None, is_restart_due=False))
+  mutated: new.append(record._replace(run_id=None, is_restart_due=True))
+  reason: No restart is awaited for a record without a process.
+- file: _maintenance/run.py
+  function: MaintenanceRun.run
+  original: 'if request.is_present and not request.check_mode:'
+  mutated: 'if True and not request.check_mode:'
+  reason: The end of a maintenance has deleted the records, so there is none to update.

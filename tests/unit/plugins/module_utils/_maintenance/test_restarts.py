@@ -59,10 +59,12 @@ def test_unreadable_process_is_not_a_restart(scene, run_ids):
     assert "does not respond" in scene.end(A, **CHANGED)["msg"]
 
 
-def test_one_failed_read_of_the_process_is_repeated(tmp_path):
+@pytest.mark.parametrize("reads", [(None, "1"), ("1", None)])
+def test_one_failed_read_of_the_process_costs_no_protection(tmp_path, reads):
     scene = mesh_scene(tmp_path)
-    scene.driver.read_process = AsyncMock(side_effect=[ServerProcess(), *[ServerProcess("1")] * 99])
+    scene.driver.read_process = AsyncMock(side_effect=map(ServerProcess, reads))
     scene.begin(A)
+    scene.driver.read_process = AsyncMock(return_value=ServerProcess("1"))
     assert is_waiting(scene.end(A, **CHANGED))
 
 
@@ -80,6 +82,40 @@ def test_member_without_a_process_is_confirmed_only_if_it_was_seen_down(scene, i
     scene.after(1, scene.driver.down.clear)
     result = scene.end(A, **CHANGED)
     assert (scene.recorded, findings(result)) == ([], [] if is_seen_down else ["stop_risk"])
+
+
+def test_member_without_a_process_gets_no_warning_without_a_change(scene):
+    scene.begin(A)
+    scene.begin(A, holder="next run")
+    assert findings(scene.end(A, holder="next run")) == []
+
+
+def test_node_without_a_process_has_restarted_if_it_has_a_new_name(tmp_path):
+    scene = mesh_scene(tmp_path)
+    scene.begin(A)
+    scene.listed = ["new@a", *NAMES[1:]]
+    scene.driver = type(scene.driver)(Cluster(scene.listed))
+    result = scene.end(A, **CHANGED)
+    assert (result["node"], codes(result), findings(result)) == ("new@a", [], [])
+
+
+def test_check_mode_keeps_the_stored_process(scene, run_ids):
+    scene.begin(A)
+    run_ids[A] = "2"
+    scene.begin(A, check_mode=True)
+    assert codes(scene.end(A, **CHANGED)) == []
+
+
+def test_restart_is_awaited_from_the_recorded_member_although_its_host_now_matches_another(scene, run_ids):
+    scene.begin("host", machines={"host": ["10.9.9.9", A]})
+    assert is_waiting(scene.end("host", machines={"host": ["10.9.9.9", B]}, **CHANGED))
+
+
+def test_restart_of_the_named_member_is_enough_on_a_shared_machine(scene, run_ids):
+    scene.share_machine(A, B)
+    scene.begin(A)
+    run_ids[A] = "2"
+    assert (codes(scene.end(A, **CHANGED)), scene.recorded) == ([], [])
 
 
 @pytest.mark.parametrize("is_machine", [True, False])
@@ -157,3 +193,19 @@ def test_one_of_two_nodes_returns_during_a_pause(tmp_path, name):
     scene.begin(name)
     scene.cluster.isolate(name)
     assert (codes(scene.end(name)), scene.cluster.peers(A)) == ([], {B})
+
+
+def test_returning_node_is_linked_to_every_listed_node_without_a_pause(tmp_path):
+    scene = mesh_scene(tmp_path, Cluster(NAMES, transitive=False))
+    scene.begin(A)
+    scene.cluster.isolate(A)
+    scene.cluster.isolate(E)
+    assert (codes(scene.end(A)), scene.cluster.peers(A)) == ([], {B, C, D, E})
+
+
+def test_pause_holds_for_a_machine_with_a_node_that_was_not_in_maintenance(tmp_path):
+    scene = paused(mesh_scene(tmp_path))
+    scene.begin(A)
+    scene.share_machine(A, B)
+    scene.cluster.isolate(B)
+    assert "paused_until" in scene.end(A, is_machine=True)["msg"]

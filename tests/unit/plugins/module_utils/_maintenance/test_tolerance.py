@@ -181,3 +181,8 @@ def test_lock_that_cannot_be_used_fails_only_the_hand_back(tmp_path, monkeypatch
     result = scene.end(A, before=BEFORE)
     assert (scene.driver.hand_overs, "msg" in result) == ([], False)
     assert "move it by hand. The run's own attempt failed: the API is down" in str(result["warnings"])
+
+
+def test_nothing_is_handed_back_when_a_maintenance_begins(tmp_path):
+    scene = TimedScene(tmp_path, Crowded())
+    assert findings(scene.begin(A, before=BEFORE)) == []
