@@ -31,8 +31,8 @@ config.ansible_directory:
   - If it is not set, the controller uses the directory in which Ansible was started.
 config.api_key: The bearer token for the API server.
 config.argv:
-  - The program and its arguments, as a list of strings. No shell is used. Pass secrets in the environment or in files,
-    since other users of the host can see the arguments.
+  - The program and its arguments, as a list of strings. No shell is used. Pass secrets in files, since other users of
+    the host can see the arguments, and Ansible's keyword C(environment) shows its values in C(-vvv) and C(ps).
   - The program must print at most 4 MB of entries as in O(config.nodes), in O(config.format), and exit with 0.
     Otherwise the discovery fails. An invalid entry, or any text on standard error, makes it partial.
 config.broadcast_only: Whether the nodes send heartbeats to a broadcast address. If so, no multicast group is joined.
@@ -45,7 +45,7 @@ config.directory:
     cluster file. Another host uses the module's working directory.
 config.epmd_port:
   - The port of the Erlang port mapper (epmd).
-  - V(local_epmd) connects to it on 127.0.0.1, V(erlang_hosts) on every listed host. The other strategies use it only if
+  - V(local_epmd) connects to it on 127.0.0.1, V(erlang_hosts) on every listed host. Other strategies take it only if
     O(config.node_basename) is a pattern.
   - With a pattern, the driver's C(epmd_port) replaces the default if it is set to a number.
 config.field_selector:
@@ -71,7 +71,8 @@ config.if_addr:
 config.include_not_ready:
   - Whether to connect nodes that are not ready. Such nodes are listed and never pruned, whatever this option says.
   - If it is not set, V(kubernetes) uses V(true) with O(config.lookup=pods), because a readiness check may pass only
-    after the node has joined, and otherwise V(false).
+    after the node has joined, and otherwise V(false). The Erlang driver then still connects the unready pods of a
+    Service that has C(publishNotReadyAddresses).
 config.kubeconfig:
   - The kubeconfig file, read in the same way as by C(kubectl). Separate several files with colons. Every file must
     exist.
@@ -92,9 +93,7 @@ config.multicast_if:
     nodes' network.
   - If it is not set, the operating system chooses the interface from its route to O(config.multicast_addr).
 config.multicast_ttl:
-  - The hop limit of heartbeats. It is accepted for compatibility with libcluster configurations. It has no effect,
-    because this strategy only listens.
-  - A value that is not between 0 and 255 is an error.
+  - The hop limit of heartbeats. It cannot be changed, because this strategy only listens.
 config.name_variable:
   - The host variable with the node's name, such as V(inventory_hostname). A value without C(@) gets
     O(config.node_basename) as its prefix.
@@ -170,10 +169,12 @@ config.service:
   - With V(kubernetes_dns) give the fully qualified name. Inside a pod, V(chat), V(chat.prod) and V(chat.prod.svc) are
     completed with the cluster's domain, unless they end with a dot.
 config.service_name:
-  - The Service whose EndpointSlices or Endpoints are read. If it is not set, every Service that matches
+  - The Service whose nodes are listed. If it is not set, every Service that matches
     O(config.selector) is read, or every Service in the namespace if there is no selector.
   - With O(config.mode=hostname) it is also part of the node names. It is required if that mode is combined with
     O(config.lookup=pods). It is also the value of C(<service>) in O(config.node_host).
+  - With O(config.lookup=pods), the Service's selector chooses the pods, unless O(config.selector) is set and the node
+    names contain the Service.
 config.sources:
   - The inventory files, scripts and directories, as for C(ansible-inventory -i). They must not include a cluster file.
   - Ansible's configuration and environment apply, including credentials and Vault password files. Extra variables do
@@ -192,7 +193,7 @@ config.timeout:
   - With V(kubernetes), a list also fails if it still has pages left after six times the timeout.
 config.types:
   - The record types to query. Each address counts as a separate node, so for dual-stack hosts choose the address family
-    that the node names use.
+    that the node names use. A dual-stack Kubernetes Service gives only the nodes of the first type.
   - Set a single type if the nameserver reports the name as unknown for the other type.
 config.validate_certs:
   - Whether the certificate of the API server is verified.

@@ -82,6 +82,8 @@ def check_plays(plays: Sequence[Mapping[str, Any]]) -> None:
 def completed_topology(options: Mapping[str, Any]) -> dict[str, Any]:
     """Complete a partial topology with default values, so that it can be validated."""
     found = {key: value for key, value in options.items() if key in TOPOLOGY_KEYS}
+    if found.keys() == {"policy"} and "accept_loss" in found["policy"]:
+        found["driver"] = "rabbitmq"  # the default driver keeps no data
     found.setdefault("strategy", "static")
     if found["strategy"] == "static":
         found.setdefault("config", {"nodes": ["app@10.0.0.1"]})

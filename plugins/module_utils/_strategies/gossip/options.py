@@ -21,7 +21,7 @@ GOSSIP = StrategyOptions(
         "listen": duration_option(6.0),
         "multicast_addr": Option(default="233.252.1.32"),
         "multicast_if": Option(),
-        # Only senders use this libcluster option, so it is accepted and ignored.
+        # Only senders use this libcluster option, so only its default is accepted.
         "multicast_ttl": Option("int", 1, check=_check_ttl),
         "port": port_option(45892),
         "secret": Option(no_log=True),
