@@ -11,6 +11,7 @@ from typing import Any, Iterable, Optional
 
 from .addresses import canonical_ip, normalize_host
 from .errors import OptionError
+from .limits import MAX_FIELD_LENGTH, MAX_NAME_LENGTH
 
 _MAX_NAMES_SHOWN = 5
 
@@ -29,11 +30,23 @@ def check_node_name(option: str, name: Any) -> str:
 
     :raises OptionError: the name is invalid.
     """
-    if isinstance(name, str) and len(name) > 255:
-        raise OptionError(option, f"{name!r} is not a node name: it has {len(name)} characters, and the limit is 255")
+    _check_length(option, name, MAX_NAME_LENGTH)
     if not isinstance(name, str) or not _NODE_NAME.fullmatch(name):
         raise OptionError(option, f"{name!r} is not a node name such as 'app@10.0.0.1'")
     return name
+
+
+def check_field_length(option: str, text: Any) -> None:
+    """Raise :class:`OptionError` if a text is too long for a name or an address, even with a scheme and a port."""
+    _check_length(option, text, MAX_FIELD_LENGTH)
+
+
+def _check_length(option: str, text: Any, limit: int) -> None:
+    if isinstance(text, str) and len(text) > limit:
+        # The text is not quoted, because a secret that is cut in two would not be masked.
+        raise OptionError(
+            option, f"is not a node name: it has {len(text)} characters, and the limit is {MAX_NAME_LENGTH}"
+        )
 
 
 def has_port(text: str) -> bool:
@@ -66,7 +79,7 @@ def spelling_insensitive_key(name: str) -> str:
 
 def is_basename(text: Any) -> bool:
     """Return True if the text can be the part of a node name before the ``@``."""
-    return isinstance(text, str) and _BASENAME.fullmatch(text) is not None
+    return isinstance(text, str) and len(text) < MAX_NAME_LENGTH and _BASENAME.fullmatch(text) is not None
 
 
 def is_basename_pattern(text: Any) -> bool:
@@ -98,6 +111,7 @@ def check_name(option: str, name: Any) -> str:
 
     :raises OptionError: the name is invalid.
     """
+    check_field_length(option, name)
     if not isinstance(name, str) or "@" in name:
         return check_node_name(option, name)
     if not _OTHER_NAME.fullmatch(name):

@@ -12,6 +12,7 @@ from typing import Any, Mapping, NoReturn, Union
 from .._io.process import MAX_OUTPUT_BYTES
 from .._io.programs import find_program, sanitize_program_message
 from .._model.errors import DiscoveryError, OptionError
+from .._model.limits import check_node_count
 from .._model.nodes import Discovery
 from .common.listed_nodes import discovery_from_node_entries
 from .common.programs import run_program
@@ -55,6 +56,7 @@ def _parse_json_list(label: str, output: bytes) -> list[tuple[str, Any]]:
     entries = _parse_json(label, output, advice)
     if not isinstance(entries, list):
         raise DiscoveryError(f'{label} printed JSON that is not a list such as ["app@10.0.0.1"]{advice}')
+    check_node_count(len(entries))
     return [(f"entry {number} of the output", entry) for number, entry in enumerate(entries, 1)]
 
 
@@ -69,6 +71,7 @@ def _parse_lines(label: str, output: bytes, is_json: bool) -> list[tuple[str, An
             f"{label} printed nothing, which may mean that it failed. To report that there are no nodes, print [] and "
             f"set config.format to {JSON}"
         )
+    check_node_count(sum(map(bool, lines)))
     # jq -r and aws --output text print these words for a value that is missing.
     names = [None if line in ("null", "None") else line for line in lines]
     return [

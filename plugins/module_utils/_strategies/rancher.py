@@ -21,6 +21,7 @@ from .._io.http import TIMEOUT_ERRORS, HttpChannel, read_body
 from .._model.addresses import format_address, parse_ip, why_address_is_unusable
 from .._model.endpoints import parse_port
 from .._model.errors import DiscoveryError, OptionError
+from .._model.limits import is_too_long
 from .._model.names import build_node_name
 from .._model.nodes import NODE_STATES, NOT_READY, OTHER_ADDRESSES, READY, TERMINATING, Discovery, Node
 
@@ -177,6 +178,8 @@ def _is_container(value: Any) -> bool:
         return False
     ips = value.get("ips")
     if ips is not None and not (isinstance(ips, list) and all(isinstance(ip, str) for ip in ips)):
+        return False
+    if is_too_long(*(ips or ()), *map(value.get, _ATTRIBUTES)):
         return False
     return all(value.get(key) is None or isinstance(value[key], str) for key in _ATTRIBUTES)
 

@@ -16,6 +16,7 @@ from typing import Any, Callable, Mapping
 from .._io.tasks import run_until_first_error
 from .._io.threads import start_daemon_thread
 from .._model.errors import DiscoveryError, options_under
+from .._model.limits import check_node_count
 from .._model.names import is_basename_pattern
 from .._model.nodes import Discovery
 from .._model.options import Option, Source, StrategyOptions
@@ -114,8 +115,11 @@ def _poll_one_source(source: Source, attempt: int) -> Discovery:
         if is_basename_pattern(source.config.get("node_basename")):
             from .common.basename_patterns import discover_with_pattern
 
-            return discover_with_pattern(source.config, lambda config: poll(config, attempt))
-        return poll(source.config, attempt)
+            found = discover_with_pattern(source.config, lambda config: poll(config, attempt))
+        else:
+            found = poll(source.config, attempt)
+        check_node_count(len(found.nodes))
+        return found
     except DiscoveryError as error:
         return Discovery.failed([str(error)], source.authoritative)
 

@@ -13,6 +13,7 @@ from typing import Any, Callable, Iterable, Mapping
 
 from ..._io.text import summarize_output
 from ..._model.errors import MissingLibraryError, OptionError, UnreachableError
+from ..._model.limits import MAX_NODES
 from ..._model.names import check_name
 
 
@@ -88,7 +89,9 @@ def _extract_names(option: str, search: Any, document: Any) -> frozenset[str]:
 def _validate_names(names: Iterable[Any]) -> frozenset[str]:
     """Validate node names from a command's output. They are untrusted and become arguments of other commands."""
     checked = set()
-    for name in names:
+    for count, name in enumerate(names, 1):
+        if count > MAX_NODES:
+            raise UnreachableError(f"list_nodes printed more than {MAX_NODES:,} nodes")
         try:
             checked.add(check_name("list_nodes", name))
         except OptionError:

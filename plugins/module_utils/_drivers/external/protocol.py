@@ -12,6 +12,7 @@ import re
 from typing import Any, Callable, Mapping, NamedTuple, Optional, Sequence
 
 from ..._model.endpoints import try_parse_endpoint
+from ..._model.limits import is_too_long
 from ..._model.suggestions import did_you_mean
 
 VERSION = 1
@@ -46,7 +47,8 @@ def _is_integer(value: Any) -> bool:
 
 
 def _is_address(value: Any) -> bool:
-    return isinstance(value, str) and "://" not in value and try_parse_endpoint(value) is not None
+    is_plain = isinstance(value, str) and not is_too_long(value) and "://" not in value
+    return is_plain and try_parse_endpoint(value) is not None
 
 
 _FLAG = _Kind("true or false", lambda value: isinstance(value, bool))

@@ -10,7 +10,7 @@ from typing import Any, Mapping, Optional
 from ..._model.addresses import normalize_address, normalize_host
 from ..._model.endpoints import Endpoint, has_credentials, parse_endpoint, parse_port, try_parse_endpoint
 from ..._model.errors import OptionError
-from ..._model.names import check_name, check_node_name, has_port
+from ..._model.names import check_field_length, check_name, check_node_name, has_port
 from ..._model.nodes import NODE_STATES, READY, Node
 from ..._model.suggestions import did_you_mean, join_problems
 
@@ -24,6 +24,8 @@ def parse_node(option: str, entry: Any, verbatim: bool, basename: Optional[str] 
     :param basename: turns a name without ``@`` into ``<basename>@<host>``.
     :raises OptionError: the entry is not a node.
     """
+    for field in (*entry, *entry.values()) if isinstance(entry, Mapping) else (entry,):
+        check_field_length(option, field)
     node = (_parse_node_from_mapping if isinstance(entry, Mapping) else _parse_node_from_name)(option, entry, verbatim)
     if not basename or "@" in node.name:
         return node

@@ -16,6 +16,7 @@ from ..._model.addresses import canonical_ip, normalize_address
 from ..._model.aliases import host_of, nested_strings
 from ..._model.endpoints import Endpoint, parse_endpoint, parse_port, try_parse_endpoint
 from ..._model.errors import DiscoveryError
+from ..._model.limits import MAX_NAME_LENGTH, check_node_count, is_too_long
 from ..._model.nodes import (
     ADDRESS_CANDIDATES,
     MEMBER_NAME,
@@ -43,6 +44,7 @@ _CLUSTER_ADDRESSES = (
 )
 """The variables in which common inventories keep the address that a host's services use, the likeliest first."""
 _MAX_CONCURRENT_LOOKUPS = 32
+_TOO_LONG = f"is too long: the limit is {MAX_NAME_LENGTH} characters"
 _HOST_NAME_VARIABLE = re.compile(r"^ansible_(?:ssh_)?host$|(?:dns_?name|host_?name|fqdn)$", re.IGNORECASE)
 _MAY_HAVE_IP = re.compile(r"\d\.\d+\.\d|:[0-9A-Fa-f]*:").search
 
@@ -100,7 +102,10 @@ def discovery_from_hosts(
     :raises DiscoveryError: no host can become a node.
     """
     any_has_address = any(_DEFAULT_ADDRESS in variables for variables in hosts.values())
-    entries, skipped, reasons = [], [], list(doubts)
+    entries, reasons = [], list(doubts)
+    check_node_count(len(hosts))
+    skipped = [f"a host is skipped: its name {_TOO_LONG}" for name in hosts if is_too_long(name)]
+    hosts = {name: variables for name, variables in hosts.items() if not is_too_long(name)}
     other_addresses = _find_addresses_by_host(hosts)
     without_own_address = set() if config["address_variable"] else _find_aliases_of_ssh_hosts(hosts)
     for number, (name, variables) in enumerate(hosts.items(), 1):
@@ -169,7 +174,7 @@ def _find_addresses_by_host(hosts: Mapping[str, Mapping[str, Any]]) -> dict[str,
             (key, address)
             for key, value in variables.items()
             for text in nested_strings(value)
-            if (address := _find_address(key, text))
+            if not is_too_long(text) and (address := _find_address(key, text))
         }
         for name, variables in hosts.items()
     }
@@ -300,6 +305,8 @@ class _Host:
             )
         if isinstance(value, bool) or not isinstance(value, (str, int)):
             raise ValueError(f"{variable} is not a string or a whole number")
+        if is_too_long(value):
+            raise ValueError(f"{variable} {_TOO_LONG}")
         if TEMPLATE.search(str(value)):
             raise ValueError(
                 f"{variable} is a template, which ansible-inventory does not resolve. Choose the variable that has the "

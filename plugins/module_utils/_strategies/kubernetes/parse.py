@@ -18,6 +18,7 @@ from ..._model.addresses import canonical_ip
 from ..._model.endpoints import parse_port
 from ..._model.errors import OptionError
 from ..._model.host_templates import MODES, HostTemplate, dashed_ip, parse_host_form
+from ..._model.limits import MAX_NAME_LENGTH, is_too_long
 from ..._model.names import check_name, is_basename
 from ..._model.nodes import NOT_READY, OTHER_ADDRESSES, PUBLISHED, READY, TERMINATING, Node
 from .merge import Endpoint, FqdnSlice, PageContent, UnnamedEndpoint
@@ -71,6 +72,7 @@ class NodeNamingRules:
         value = labels.get(self.label)
         if is_basename(value):
             return replace(self, basename=value)
+        value = value[:63] if is_too_long(value) else value
         what = f"is {value!r}, which is not valid before the @ of a node name" if value else "is missing"
         return replace(self, label_problem=f"label {self.label!r} (config.node_basename_label) {what}"[:200])
 
@@ -112,7 +114,7 @@ class NodeNamingRules:
         if self.host_form == "ip":
             # A validated basename plus an IP address is a valid name, unless it is too long.
             name = f"{self.basename}@{ip}" if self.basename else ip
-            if len(name) <= 255:
+            if len(name) <= MAX_NAME_LENGTH:
                 return name
         template = self._template(hostname)
         values = {
@@ -314,7 +316,7 @@ def _add_address(
     port: Optional[int],
 ) -> None:
     """Add an endpoint for this IP address to the parsed page, or record a problem if the address is invalid."""
-    address = canonical_ip(ip)
+    address = None if is_too_long(ip) else canonical_ip(ip)
     if address is None:
         place = f"{attributes['namespace']}/{attributes['pod_name'] or ip}"[:200]
         page_content.add_problem("an endpoint's address is not an IP address", place)
@@ -338,6 +340,10 @@ def _add_endpoint(
     namespace = attributes["namespace"]
     if not isinstance(namespace, str):
         raise TypeError("namespace")
+    if is_too_long(namespace, attributes["pod_name"], attributes["hostname"], attributes["service_name"]):
+        place = f"{namespace[:63]}/{address}"
+        page_content.add_problem(f"a name is longer than the limit of {MAX_NAME_LENGTH} characters", place)
+        return
     reference = target.get("uid") or target.get("name")
     instance = f"{namespace}/{reference or address}"
     try:
