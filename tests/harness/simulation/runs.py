@@ -64,7 +64,8 @@ class Runs:
         self.warnings: list[str] = []
         policy = {"scope": ["app@*"], "confirmation_interval": 0, **options.pop("policy", {})}
         self.topology = parse_topology(
-            {"topology": "chat", "strategy": "static", "config": {"nodes": []}, **options, "policy": policy}
+            {"topology": "chat", "strategy": "static", "config": {"nodes": []}, **options, "policy": policy},
+            uses_driver=False,  # a simulated driver takes its place
         )
         self.folder = Path(topology_directory(str(place / "memory"), self.topology) or "")
 
