@@ -44,7 +44,7 @@ class Reconnector:
         self._pause = state.pause
         if ignores_pause:
             state = copy(state)
-            state.pause = _NoPause(state.store, None)
+            state.pause = _NoPause(state.store, state.pause.cluster, ())
         self._policy = policy
         self._driver = driver
         self._state = state
